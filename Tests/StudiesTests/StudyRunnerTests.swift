@@ -94,6 +94,27 @@ struct StudyRunnerTests {
         #expect(problems.values[0] != problems.values[6])
     }
 
+    @Test("without a language model runs a cell on each core, to the record that one core makes")
+    func besideEachOther() async throws {
+        let begun = Recorder<UInt64>()
+        let body: TwoArms.Body = { bench in
+            begun.record(bench.seed)
+            for _ in 0..<100_000 where begun.values.count < 2 { await Task.yield() }
+            var measurements = Measurements()
+            measurements["x"] = Double(bench.seed)
+            measurements["has company"] = begun.values.count < 2 ? 0 : 1
+            return measurements
+        }
+        func record(cores: Int) async throws -> StudyRecord {
+            try await StudyRunner(policy: ScriptedPolicy(), versions: [:], clock: ManualClock(), cores: cores)
+                .run(TwoArms(first: body, second: body, subject: "numbers"), seeds: 3, scale: .full, cells: nil, command: "")
+        }
+        let together = try await record(cores: 2)
+        #expect(together.arms.map { $0.measurements["has company"]?.values } == [[1, 1, 1], [1, 1, 1]])
+        #expect(together.arms.map { $0.measurements["x"]?.values } == [[1, 2, 3], [1, 2, 3]])
+        #expect(try await record(cores: 1) == together)
+    }
+
     @Test("says when arms with an equal budget did not sample equally much")
     func unequalTokens() async throws {
         var study = ScriptedStudy()
@@ -192,6 +213,7 @@ private struct TwoArms: Study {
     let first: Body
     let second: Body
     var draw = 0
+    var subject: String?
 
     var card: StudyCard {
         StudyCard(slug: "two", title: "Two", arxiv: "0000.00000", claim: "", quantity: StudyQuantity("x", title: "x"), draw: draw)

@@ -7,6 +7,7 @@ import Logging
 import Reports
 import RunStore
 import Systems
+import Tensors
 import Texts
 
 struct StudyCommand: AsyncParsableCommand {
@@ -70,7 +71,8 @@ struct StudyCommand: AsyncParsableCommand {
         let shelf = try await models.shelf(with: model, console: console)
         let policy = try OpenedModel(model, on: shelf).policy(engine.cores, conversation: ConversationFormat.automatic)
         let composed = StudyComposition(
-            policy: policy, seeds: seeds, scale: scale, folder: keeps ? folder : nil, console: console, log: logger.map(StudyLog.init))
+            policy: policy, cores: engine.cores, seeds: seeds, scale: scale, folder: keeps ? folder : nil, console: console,
+            log: logger.map(StudyLog.init))
         var records: [StudyRecord] = []
         for study in studies {
             let command = command(for: study)
@@ -167,6 +169,7 @@ extension Study {
 /// A policy, a place and a form in which studies are run one after the other.
 struct StudyComposition: Sendable {
     let policy: EmbeddedPolicy
+    let cores: Cores
     /// How many seeds; the study's own number where nil.
     let seeds: Int?
     let scale: StudyScale
@@ -179,7 +182,7 @@ struct StudyComposition: Sendable {
     /// Runs a study to its record, line by line on stderr.
     func run(_ study: any Study, command: String) async throws -> StudyRecord {
         let (clock, slug, console, log) = (SystemClock(), study.card.slug, console, log)
-        let runner = StudyRunner(policy: policy, versions: try Versions.ofStudies(), clock: clock) { event in
+        let runner = StudyRunner(policy: policy, versions: try Versions.ofStudies(), clock: clock, cores: cores.count) { event in
             log?.receive(event, slug: slug)
             if let line = Self.line(for: event, slug: slug, quantity: study.card.quantity) { console.note(line) }
         }

@@ -4,23 +4,29 @@ import Randomness
 import Texts
 
 /// Runs studies: arm by arm and seed by seed on one policy, each cell from the base state.
+///
+/// A language model uses all cores by itself. Cells of a study without one need no policy and run beside each other, one for each core.
 public struct StudyRunner: Sendable {
     private let policy: any TrainablePolicy
     private let versions: [String: String]
     private let clock: any WorldClock
+    private let cores: Int
     private let events: @Sendable (StudyEvent) -> Void
     private let cache = EvaluationCache()
 
     /// A runner on a policy whose present state is the base of every arm.
     ///
-    /// - Parameter versions: What decides results besides settings and weights; part of the cells' fingerprints.
+    /// - Parameters:
+    ///   - versions: What decides results besides settings and weights; part of the cells' fingerprints.
+    ///   - cores: How many cells run at once where no language model is studied; never changes a result.
     public init(
-        policy: any TrainablePolicy, versions: [String: String], clock: any WorldClock,
+        policy: any TrainablePolicy, versions: [String: String], clock: any WorldClock, cores: Int = 1,
         events: @escaping @Sendable (StudyEvent) -> Void = { _ in }
     ) {
         self.policy = policy
         self.versions = versions
         self.clock = clock
+        self.cores = max(1, cores)
         self.events = events
     }
 
@@ -37,15 +43,20 @@ public struct StudyRunner: Sendable {
         let base = try await policy.snapshot()
         let model =
             study.subject.map { StudyModel(name: $0, weightsHash: "") } ?? StudyModel(name: policy.name, weightsHash: base.weightsHash)
-        var done: [StudyCell] = []
         let total = arms.count * seeds
         let work = LongWork("study \(study.card.slug)", of: total, "cells", isCountedBelow: false)
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
-        for seed in 1...UInt64(seeds) {
-            for arm in arms {
+        let order = (1...UInt64(seeds)).flatMap { seed in arms.map { (arm: $0, seed: seed) } }
+        let width = study.subject == nil ? 1 : cores
+        let done = try await withThrowingTaskGroup(of: StudyCell.self) { group in
+            var (done, running) = ([StudyCell](), 0)
+            for (place, (arm, seed)) in order.enumerated() {
+                if running == width, let cell = try await group.next() {
+                    done.append(cell)
+                    running -= 1
+                }
                 work.reach(done.count)
-                let number = done.count + 1
                 let identity = CellIdentity(
                     study: arm.isShared ? "" : study.card.slug, arm: arm.isShared ? "" : arm.name, settings: arm.settings, scale: scale,
                     seed: seed, draw: study.card.draw, weightsHash: model.weightsHash, versions: versions)
@@ -53,40 +64,47 @@ public struct StudyRunner: Sendable {
                 if var kept = try cells?.cell(fingerprint, isShared: arm.isShared) {
                     kept.arm = arm.name
                     done.append(kept)
-                    events(.cellFinished(kept, number: number, of: total, isReused: true))
+                    events(.cellFinished(kept, number: place + 1, of: total, isReused: true))
                     continue
                 }
-                events(.cellStarted(arm: arm.name, seed: seed, number: number, of: total))
-                let cell = try await cell(
-                    arm, seed: seed, draw: study.card.draw, scale: scale, base: base, fingerprint: fingerprint)
-                try cells?.keep(cell, isShared: arm.isShared)
-                done.append(cell)
-                events(.cellFinished(cell, number: number, of: total, isReused: false))
+                running += 1
+                group.addTask {
+                    events(.cellStarted(arm: arm.name, seed: seed, number: place + 1, of: total))
+                    let cell = try await cell(
+                        arm, seed: seed, of: study, scale: scale, base: base, fingerprint: fingerprint, width: width)
+                    try cells?.keep(cell, isShared: arm.isShared)
+                    events(.cellFinished(cell, number: place + 1, of: total, isReused: false))
+                    return cell
+                }
             }
+            for try await cell in group { done.append(cell) }
+            return done
         }
         return try StudyRecord(
             study.card, isThesis: study.isThesis, criteria: criteria, arms: arms, results: StudyResults(done), seeds: seeds, scale: scale,
             model: model, versions: versions, command: command)
     }
 
+    /// - Parameter width: How many cells run at once.
     private func cell(
-        _ arm: StudyArm, seed: UInt64, draw: Int, scale: StudyScale, base: PolicySnapshot, fingerprint: String
+        _ arm: StudyArm, seed: UInt64, of study: any Study, scale: StudyScale, base: PolicySnapshot, fingerprint: String, width: Int
     ) async throws -> StudyCell {
         try Task.checkCancellation()
-        try await policy.restore(base)
+        let (draw, usesPolicy) = (study.card.draw, study.subject == nil)
+        if usesPolicy { try await policy.restore(base) }
         let began = clock.monotonic()
         let bench = StudyBench(
             policy: policy, base: base, seed: draw == 0 ? seed : SeedTree(root: seed)("draw", draw).key, draw: draw, scale: scale,
             clock: clock, cache: cache, events: events)
         let measurements = try await arm.run(bench)
         try Task.checkCancellation()
-        try await policy.restore(base)
+        if usesPolicy { try await policy.restore(base) }
         for (name, value) in measurements.values.sorted(by: { $0.key < $1.key }) where !value.isFinite {
             throw StudyError.notFinite(name, arm: arm.name, seed: seed)
         }
         return StudyCell(
             fingerprint: fingerprint, arm: arm.name, seed: seed, measurements: measurements, tokens: bench.tokens,
-            seconds: (clock.monotonic() - began) / .seconds(1))
+            seconds: (clock.monotonic() - began) / .seconds(1) / Double(width))
     }
 }
 
@@ -116,7 +134,8 @@ public struct StudyCell: Sendable, Hashable, Codable {
     public let measurements: Measurements
     /// The tokens it took.
     public let tokens: StudyTokens
-    /// Wall seconds: measured, so never part of what must be reproducible.
+    /// Wall seconds, divided by how many cells ran at once, so that all add up to the study's: measured, so never part of what must be
+    /// reproducible.
     public let seconds: Double
 
     /// A finished cell.
