@@ -91,7 +91,9 @@ public struct UPO: PreferenceRecipe {
     public var extraBudget: GenerationBudget {
         let (upper, estimators) = (settings.samplesPerProblem / 2, settings.choice == .certain ? settings.estimators : 0)
         let candidates = settings.problems * upper * (settings.samplesPerProblem - upper)
-        let critics = (0...estimators).map { _ in GenerationBudget.critic(2 * settings.labelledProblems, by: criticPlan) }
+        // What a user doubts is a lesson for both answers.
+        let lessons = (settings.judged == .given ? 4 : 2) * settings.labelledProblems
+        let critics = (0...estimators).map { _ in GenerationBudget.critic(lessons, by: criticPlan) }
         let labelled =
             settings.judged == .given
             ? GenerationBudget() : .rollouts(problems: settings.labelledProblems, samples: settings.samplesPerProblem)
@@ -126,7 +128,7 @@ public struct UPO: PreferenceRecipe {
         if settings.judged == .given {
             return try await workshop.givenPreferences(settings.labelledProblems).compactMap { given in
                 guard let better = given.chosen, let worse = given.rejected else { return nil }
-                return KnownPair(question: given.question, better: better, worse: worse)
+                return KnownPair(question: given.question, better: better, worse: worse, doubt: Double(given.doubt))
             }
         }
         let groups_P = try await workshop.rollouts(
@@ -140,7 +142,7 @@ public struct UPO: PreferenceRecipe {
     /// A copy of the policy that learned the answers to questions.
     private func critic(taught lessons: [Lesson], in workshop: Workshop) async throws -> Critic {
         let critic = try await workshop.copy(of: .generationStart)
-        let examples = try lessons.map { try $0.probe.lesson($0.label, about: $0.question, for: critic) }
+        let examples = try lessons.flatMap { try $0.probe.lessons(probability: $0.probability, about: $0.question, for: critic) }
         try await workshop.train(critic, on: examples, objective: SupervisedFineTuning(), plan: criticPlan)
         return critic
     }
@@ -171,8 +173,8 @@ public struct UPO: PreferenceRecipe {
 }
 
 extension UPO {
-    /// A question to a critic, the place of its answer, and what it is about.
-    typealias Lesson = (probe: LabelProbe, label: Int, question: Question)
+    /// A question to a critic, the chance that its first answer is right, and what it is about.
+    typealias Lesson = (probe: LabelProbe, probability: Double, question: Question)
 
     /// H(mean p) − mean H(p) of what several judges say of one question with two answers, nats (BALD, arXiv:1112.5745).
     ///
@@ -188,15 +190,19 @@ extension UPO {
         let question: Question
         let better: String
         let worse: String
+        /// The chance that it is the other way round.
+        var doubt = 0.0
 
         /// Is it good? Yes of the one, no of the other.
-        var valueLessons: [Lesson] { [better, worse].enumerated().map { (.isCorrect($1, to: question), $0, question) } }
+        var valueLessons: [Lesson] {
+            [(.isCorrect(better, to: question), 1 - doubt, question), (.isCorrect(worse, to: question), doubt, question)]
+        }
 
         /// Which is better? Asked in both orders, so that the place says nothing.
         var orderLessons: [Lesson] {
             [
-                (.preference(better, over: worse, for: question), 0, question),
-                (.preference(worse, over: better, for: question), 1, question),
+                (.preference(better, over: worse, for: question), 1 - doubt, question),
+                (.preference(worse, over: better, for: question), doubt, question),
             ]
         }
     }
