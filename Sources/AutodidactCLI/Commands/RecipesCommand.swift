@@ -23,15 +23,15 @@ struct RecipesCommand: ParsableCommand {
             let rows = systems.map { system in
                 let card = system.recipe?.card
                 return [
-                    system.slug, system.form.rawValue, system.arxiv, card?.feedback.inShort ?? "", card?.interaction.rawValue ?? "",
-                    system.summary,
+                    system.slug, system.form.rawValue, system.study == nil ? "" : "yes", system.arxiv, card?.feedback.inShort ?? "",
+                    card?.interaction.rawValue ?? "", system.summary,
                 ]
             }
             try console.show(
                 // Programs run what this lists.
                 systems.filter { all || $0.recipe != nil }.map(SystemLine.init),
                 text: table(
-                    columns: ["system", "form", "arXiv", "reward", "task", "what it does"].map { TextColumn($0) }, rows: rows,
+                    columns: ["system", "form", "study", "arXiv", "reward", "task", "what it does"].map { TextColumn($0) }, rows: rows,
                     width: console.width, color: console.color)
                     + "\n\nIf answers can be checked, start with expert-iteration or grpo; if not, with internal-consistency. "
                     + "'autodidact recipes show NAME'\nhas a recipe's settings.")
@@ -64,7 +64,7 @@ struct RecipesCommand: ParsableCommand {
 private struct SystemLine: Encodable {
     let system: SystemEntry
 
-    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs }
+    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs, hasStudy }
 
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
@@ -76,6 +76,7 @@ private struct SystemLine: Encodable {
         try container.encode(system.arxiv, forKey: .arxiv)
         try container.encode(system.summary, forKey: .summary)
         try container.encode(system.form, forKey: .form)
+        try container.encode(system.study != nil, forKey: .hasStudy)
     }
 }
 
