@@ -170,6 +170,8 @@ struct SamplingShard {
         let slot: Int
         var sequence = SampledSequence()
         var isFinished = false
+        /// Its row in the last pass, shared by all samples of its prompt that had drawn the same tokens; nil after the prefill.
+        var passRow: Int?
 
         /// Takes the next token, and ends where it is the last.
         mutating func take(_ drawn: DrawnToken, _ job: SamplingJob) {
@@ -190,6 +192,13 @@ struct SamplingShard {
             }
             isFinished = true
         }
+    }
+
+    /// Equal for continuations of one prompt that have drawn the same tokens so far.
+    private struct History: Hashable {
+        let request: Int
+        let passRow: Int?
+        let token: Int32
     }
 
     /// A shard of at most so many rows at a time, which the workers, if any, continue together.
@@ -252,13 +261,26 @@ struct SamplingShard {
         job.count(tokensOf: rows.count)
     }
 
-    /// Continues every active row by one token.
+    /// Continues every active row by one token; samples that are equal so far pass through the model as one.
     private mutating func decode() {
-        let positions = active.map { Int32(job.requests[$0.entry.request].prompt.count + $0.sequence.tokens.count - 1) }
-        let tokens = active.map { $0.sequence.tokens[$0.sequence.tokens.count - 1] }
-        let logits = passes.advance(tokens, at: positions, slots: active.map(\.slot), workers: workers)
+        var passRows = [History: Int](minimumCapacity: active.count)
+        var (tokens, positions, slots, copies) = ([Int32](), [Int32](), [Int](), [(row: Int, slot: Int)]())
+        for member in active.indices {
+            let row = active[member], last = row.sequence.tokens.count - 1
+            let history = History(request: row.entry.request, passRow: row.passRow, token: row.sequence.tokens[last])
+            if let known = passRows[history] {
+                active[member].passRow = known
+                copies.append((known, row.slot))
+                continue
+            }
+            (passRows[history], active[member].passRow) = (tokens.count, tokens.count)
+            tokens.append(history.token)
+            positions.append(Int32(job.requests[history.request].prompt.count + last))
+            slots.append(row.slot)
+        }
+        let logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
         guard !Cancellation.isCancelled else { return }
-        draw(Array(active.indices), from: logits, at: Array(active.indices))
+        draw(Array(active.indices), from: logits, at: active.compactMap(\.passRow))
         job.count(tokensOf: active.count)
     }
 
@@ -340,13 +362,20 @@ struct SlottedPasses {
     }
 
     /// Takes one token for each of some slots, at its position there; returns the logits [n, V] of what follows.
-    func advance(_ tokens: [Int32], at positions: [Int32], slots: [Int], workers: WorkerGroup? = nil) -> Tensor {
+    ///
+    /// - Parameter copies: Further slots that hold the same sequence as a row's, and get its key and value too.
+    func advance(
+        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], workers: WorkerGroup? = nil
+    ) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
         let headWidth = transformer.architecture.headWidth
         let hidden = transformer.hiddenStates(
             tape, tokens: tokens, positions: positions, adapter: adapter
         ) { layer, queries, keys, values in
-            tape.cachedAttention(
+            for (row, slot) in copies {
+                cache.store(keys: keys, values: values, rows: row..<row + 1, layer: layer, slot: slot, start: Int(positions[row]))
+            }
+            return tape.cachedAttention(
                 q: queries, k: keys, v: values, headWidth: headWidth, cache: cache, layer: layer, slots: slots, positions: positions,
                 window: transformer.architecture.attention(ofBlock: layer).window)
         }

@@ -222,31 +222,26 @@ extension Trainer {
 
     /// The logprob of each target, nats, under the model's own distribution.
     ///
-    /// Continuations of one long context, such as the labels of a probe, share its pass through the model wherever a row's bits do not
-    /// depend on its batch.
+    /// A common beginning passes through the model once (`PrefixTree`), wherever a row's bits do not depend on its batch.
     public func logprobs(_ sequences: [ScoringSequence]) -> [[Float]] { logprobs(sequences, as: WorkBoard.current?.underWay) }
 
     /// The same, each sequence counted as a unit of some work.
     func logprobs(_ sequences: [ScoringSequence], as work: LongWork?) -> [[Float]] {
         let results = Mutex(sequences.map { [Float](repeating: 0, count: $0.targets.count) })
         transformer.prepare(cores: cores, forBackward: false)
-        var alone = Array(sequences.indices)
         if MatrixProduct.usesKernels {
-            let split = ContextBranches.split(sequences)
-            alone = split.alone
-            score(split.together, of: sequences, as: work, into: results)
+            scoreTogether(sequences, as: work, into: results)
+        } else {
+            scoreApart(sequences, as: work, into: results)
         }
-        score(alone, of: sequences, as: work, into: results)
         return results.withLock { $0 }
     }
 
-    /// Sequences one by one.
-    private func score(_ members: [Int], of sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>) {
-        let plan = ShardPlan(lengths: members.map { sequences[$0].count }, limit: Self.shards)
+    private func scoreApart(_ sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>) {
+        let plan = ShardPlan(lengths: sequences.map(\.count), limit: Self.shards)
         cores.forEach(plan.shards.count) { shard in
-            let own = plan.shards[shard].map { members[$0] }
             pools.lending { pool in
-                for group in Self.groups(own, tokens: Self.tokensTogether, count: { sequences[$0].count })
+                for group in Self.groups(plan.shards[shard], tokens: Self.tokensTogether, count: { sequences[$0].count })
                 where !Cancellation.isCancelled {
                     let tape = Tape(recording: false, pool: pool)
                     let values = forward(tape, group.map { sequences[$0] }).values
@@ -257,21 +252,16 @@ extension Trainer {
         }
     }
 
-    /// Continuations of shared contexts.
-    private func score(
-        _ branches: [ContextBranches], of sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>
-    ) {
-        let plan = ShardPlan(lengths: branches.map(\.context.count), limit: Self.shards)
-        cores.forEach(plan.shards.count) { shard in
-            var scored: [(logprob: Float, place: (member: Int, offset: Int))] = []
+    private func scoreTogether(_ sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>) {
+        let trees = PrefixTree.shards(of: sequences, limit: Self.shards)
+        work?.advance(by: sequences.count(where: \.targets.isEmpty))
+        cores.forEach(trees.count) { shard in
             pools.lending { pool in
-                let scorer = BranchScorer(transformer: transformer, adapter: adapter, pool: pool)
-                scorer.score(plan.shards[shard].map { branches[$0] }, of: sequences) { scored.append(($0, $1)) }
+                trees[shard].score(by: transformer, adapter: adapter, pool: pool) { targets, logprobs, completed in
+                    results.withLock { for (target, logprob) in zip(targets, logprobs) { $0[target.member][target.offset] = logprob } }
+                    work?.advance(by: completed)
+                }
             }
-            results.withLock { results in
-                for (logprob, place) in scored { results[place.member][place.offset] = logprob }
-            }
-            work?.advance(by: plan.shards[shard].reduce(0) { $0 + branches[$1].members.count })
         }
     }
 

@@ -92,7 +92,11 @@ public final class Transformer: Sendable {
     typealias Attend = (_ layer: Int, _ queries: Tensor, _ keys: Tensor, _ values: Columns) -> Tensor
 
     /// The normed hidden states [T, C] of tokens at positions, from which the head reads logits, with the updates of an adapter.
-    func hiddenStates(_ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, attend: Attend) -> Tensor {
+    ///
+    /// - Parameter rows: The rows to return, at least one and none twice; all where nil. The others stop after the last block's attention.
+    func hiddenStates(
+        _ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, rows: [Int]? = nil, attend: Attend
+    ) -> Tensor {
         let a = architecture
         var x_TC = embedded(tape, tokens, positions)
         for (layer, block) in blocks.enumerated() where !Cancellation.isCancelled {
@@ -102,9 +106,9 @@ public final class Transformer: Sendable {
             let queries = scaled(tape, placed(tape, qkv.columns(0..<a.queryWidth), gain: block.headGains?.queries, block, positions))
             let keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
             let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
-            x_TC = added(
-                tape, attend(layer, queries, keys, values), block.attentionOutput, update?.attentionOutput, block.norms.afterAttention,
-                to: x_TC)
+            var attended = attend(layer, queries, keys, values)
+            if let rows, layer == blocks.count - 1 { (attended, x_TC) = (tape.rows(rows, of: attended), tape.rows(rows, of: x_TC)) }
+            x_TC = added(tape, attended, block.attentionOutput, update?.attentionOutput, block.norms.afterAttention, to: x_TC)
             let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
             let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp))
             x_TC = added(tape, s_TF, block.down, update?.down, block.norms.afterFeedForward, to: x_TC)

@@ -197,6 +197,40 @@ extension Tape {
         return y
     }
 
+    /// Attention of branches that follow each other in the first slot of a cache: each replaces the keys and values from its first
+    /// position on, and attends over those before.
+    ///
+    /// Computes what `attention` computes for these rows, by the same kernel. Not differentiable.
+    /// - Parameter branches: The rows of each, at least one, in order and without gaps.
+    package func branchAttention(
+        q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, branches: [Range<Int>], positions: [Int32],
+        window: Int?
+    ) -> Tensor {
+        precondition(!isRecording, "cached attention has no backward pass")
+        precondition(positions.count == q.rows && branches.allSatisfy { $0.upperBound <= q.rows }, "a branch is outside \(q.rows) rows")
+        let y = make([q.rows, q.width], requiresGradient: false)
+        let group = q.width / k.width, scale = 1 / Float(D).squareRoot(), scratch = pool.storage(ck_attend_scratch(cache.capacity))
+        for rows in branches {
+            let start = Int(positions[rows.lowerBound])
+            cache.store(keys: k, values: v, rows: rows, layer: layer, slot: 0, start: start)
+            for head in 0..<q.width / D {
+                let base = cache.base(layer: layer, slot: 0) + head / group * D * cache.capacity
+                let first = rows.lowerBound * q.width + head * D
+                if let window, window < start + rows.count {
+                    unsafe ck_attend_window(
+                        rows.count, 1, start + 1, window, D, q.base + first, q.width, cache.keys.base + base, cache.values.base + base, D,
+                        scale, y.base + first, q.width, nil, scratch.base)
+                } else {
+                    unsafe ck_attend(
+                        rows.count, 1, start + 1, D, q.base + first, q.width, cache.keys.base + base, cache.values.base + base, D, scale,
+                        y.base + first, q.width, nil, scratch.base)
+                }
+            }
+        }
+        withExtendedLifetime((scratch, cache)) {}
+        return y
+    }
+
     /// Row by row, over the last positions alone.
     private func attend(
         _ q: Tensor, _ k: Tensor, _ v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, slots: [Int], positions: [Int32],
