@@ -41,12 +41,18 @@ extension SkyRLTests {
             #expect(difference < 1e-3)
         }
 
-        /// This service copies no model that has learned: AlphaLLM copies its critic, and some others copy the policy in their second
-        /// generation.
-        private static let first = RecipeCatalogue.all.map { $0.card.slug }.filter { $0 != AlphaLLM.card.slug }
+        /// They copy a model that has learned, at the latest in their second generation.
+        private static let copiers = [AlphaLLM.card, LiST.card, ReSTMCTS.card, TSR.card, UPO.card].map(\.slug)
 
-        @Test("every recipe trains there by the code that it trains by here", arguments: first)
-        func every(slug: String) async throws {
+        @Test("recipes that copy a model that has learned go on into a second generation", arguments: copiers)
+        func copying(slug: String) async throws { try await train(slug, generations: 2) }
+
+        @Test(
+            "every other recipe trains there by the code that it trains by here",
+            arguments: RecipeCatalogue.all.map { $0.card.slug }.filter { !copiers.contains($0) })
+        func every(slug: String) async throws { try await train(slug, generations: 1) }
+
+        private func train(_ slug: String, generations: Int) async throws {
             let recipe = try Self.small(try RecipeCatalogue.recipe(named: slug))
             let card = type(of: recipe).card
             let family: any TaskFamily =
@@ -55,7 +61,7 @@ extension SkyRLTests {
             let base = try await policy.snapshot()
             var (trained, past) = (0, [[Episode]]())
             // Recipes that rank their own pairs give their first generation to right answers.
-            for number in 1...(recipe is any SeededPreferenceRecipe ? 2 : 1) {
+            for number in 1...(recipe is any SeededPreferenceRecipe ? 2 : generations) {
                 let history = past
                 let workshop = try Workshop(
                     policy: policy, generation: number, seed: SeedTree(root: 5)("generation", number), family: family,

@@ -58,6 +58,21 @@ extension SkyRLTests {
             #expect(cosine > 0.99 && (0.97...1.03).contains(size), "cosine \(cosine), size ×\(size)")
         }
 
+        @Test("a copy of a model that has learned begins with a fresh optimiser, as in the embedded engine")
+        func copies() async throws {
+            let policy = try await SkyRL.freshPolicy()
+            let sequences = try await Self.sequences(by: policy)
+            var changes: [[Float]] = []
+            for learner in [try await SkyRL.embedded(adapterOf: policy), policy] as [any TrainablePolicy] {
+                _ = try await Self.change(of: learner, Self.batch(sequences, weights: [-1]), SupervisedFineTuning(), steps: 5)
+                let batch = Self.batch(sequences, weights: [1, -0.2, 0.5])
+                changes.append(try await Self.change(of: learner.copy(), batch, SupervisedFineTuning(), steps: 3))
+            }
+            let (cosine, size) = Self.compare(changes[1], changes[0])
+            print("three steps of a copy: cosine \(cosine), size ×\(size)")
+            #expect(cosine > 0.99 && (0.97...1.03).contains(size), "cosine \(cosine), size ×\(size)")
+        }
+
         /// Samples of the policy, four to each prompt.
         private static func sequences(by policy: TinkerPolicy) async throws -> [(prompt: [TokenID], completion: Completion, group: Int)] {
             let prompts = ["choice 7+2, 9 A, 8 B, 12 C, 3 D\n", "choice largest, 4 A, 8 B, 1 C, 3 D\n", "choice 2*3, 5 A, 6 B, 7 C, 8 D\n"]

@@ -21,6 +21,8 @@ struct RemoteState: Sendable, Hashable {
         let memory: Lineage
         /// Logprobs of the fingerprint's tokens under these weights.
         let fingerprint: [Float]
+        /// When the moments there were cleared by a step; nil where they never were.
+        var reset: OptimizerReset?
     }
 
     let weights: Weights

@@ -245,7 +245,7 @@ extension TinkerPolicy {
         try check()
         if let known = saved.first(where: { isCurrent($0) }) { return known }
         let path = try await model.save(as: "s\(saved.count + 1)-\(lineage.short)")
-        let place = RemoteState.Place(path: path, weights: lineage, memory: memory, fingerprint: try await fingerprintNow())
+        let place = RemoteState.Place(path: path, weights: lineage, memory: memory, fingerprint: try await fingerprintNow(), reset: reset)
         let state = RemoteState(weights: weights(lineage), place: place)
         saved.append(state)
         return state
@@ -274,10 +274,11 @@ extension TinkerPolicy {
 
     /// A copy of the policy as it is now that learns on its own, from an optimiser without memory.
     ///
-    /// - Throws: `TinkerError.unsupported` where the service loads an optimiser's memory with the weights, and there is one.
+    /// - Throws: `TinkerError.unsupported` where the optimiser has a memory that the service can neither leave out nor clear.
     public func copy() async throws -> any TrainablePolicy {
         let state = try await state()
         if memory == noMemory { return try await duplicate(of: state) }
+        _ = try await measuredResetMethod()  // here, so that not every copy measures it
         let place = RemoteState.Place(path: "", weights: noMemory, memory: noMemory, fingerprint: [])
         return try await duplicate(of: RemoteState(weights: state.weights, place: place))
     }
@@ -292,7 +293,7 @@ extension TinkerPolicy {
 
     /// Becomes what another policy knows how to load.
     private func take(_ state: RemoteState, from other: TinkerPolicy) async throws {
-        (saved, loadsWeightsAlone) = await (other.saved, other.loadsWeightsAlone)
+        (saved, resetMethod) = await (other.saved, other.resetMethod)
         try await load(state)
     }
 }

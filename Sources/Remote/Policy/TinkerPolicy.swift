@@ -39,8 +39,10 @@ public actor TinkerPolicy: TrainablePolicy {
     var drawn: ProofDraws?
     /// States saved or loaded by this process.
     var saved: [RemoteState] = []
-    /// Whether the service loads weights without the optimiser's memory; nil until that is asked for.
-    var loadsWeightsAlone: Bool?
+    /// How the service gives weights a fresh optimiser; nil until that is asked for.
+    var resetMethod: ResetProbe.Method?
+    /// When the optimiser's moments were cleared by a step; nil where they never were.
+    var reset: OptimizerReset?
     var pushes = 0
     /// How far sampler and trainer disagreed since that was last asked.
     var reading = MismatchReading.none
@@ -199,7 +201,7 @@ extension TinkerPolicy {
 
     /// Has the service load a saved state, and proves by its fingerprint that it did.
     ///
-    /// The weights of one state go with an optimiser that remembers nothing, where the service loads weights alone, and with no other.
+    /// The weights of one state go with their own optimiser or with one that remembers nothing, and with no other.
     /// - Throws: `TinkerError`.
     public func restore(_ snapshot: PolicySnapshot) async throws {
         let state = try RemoteState(snapshot, url: url)
@@ -219,6 +221,7 @@ extension TinkerPolicy {
     func load(_ state: RemoteState) async throws {
         if state.isWhole {
             try await replace { try await self.loadWhole(state.place.path) }
+            reset = state.place.reset
             try await settle(weights: state.weights, memory: state.place.memory, fingerprint: state.place.fingerprint)
             if !saved.contains(state) { saved.append(state) }
             return
@@ -231,21 +234,30 @@ extension TinkerPolicy {
         guard let known = saved.first(where: { $0.weights == state.weights && $0.isWhole }) else {
             throw TinkerError.unusable(reason: "it is not known where the weights of the snapshot are; restore them whole first")
         }
-        guard try await loadsAlone() else {
+        switch try await measuredResetMethod() {
+        case .loading:
+            try await replace { try await self.loadAlone(known.place.path) }
+            reset = nil
+        case .clearing:
+            try await replace {
+                try await self.loadWhole(known.place.path)
+                try await OptimizerReset.clearMoments(of: self.model, tokens: self.fingerprint.tokens)
+            }
+            reset = OptimizerReset(step: known.weights.lineage.steps, count: (known.place.reset?.count ?? 0) + 1)
+        case .unsupported:
             throw TinkerError.unsupported(
                 url: url, what: "weights of a model that has learned, without its optimiser's memory",
                 remedy: "keep the optimiser, copy the model that the run began with, or use a newer service")
         }
-        try await replace { try await self.loadAlone(known.place.path) }
         try await settle(weights: known.weights, memory: noMemory, fingerprint: known.place.fingerprint)
     }
 
     /// Measured when it is first asked for.
-    private func loadsAlone() async throws -> Bool {
-        if let loadsWeightsAlone { return loadsWeightsAlone }
-        let loads = try await LoadProbe(session: session, adapter: options.adapter, tokens: fingerprint.tokens).loadsWeightsAlone()
-        loadsWeightsAlone = loads
-        return loads
+    func measuredResetMethod() async throws -> ResetProbe.Method {
+        if let resetMethod { return resetMethod }
+        let method = try await ResetProbe(session: session, adapter: options.adapter, tokens: fingerprint.tokens).method()
+        resetMethod = method
+        return method
     }
 
     /// Does something after which the model is another; gradients that a failed step may have left at the service are cleared before, by
@@ -348,7 +360,8 @@ extension TinkerPolicy {
             let positions = try zip(chunks, outcomes).flatMap { try $1.logprobs(positions: $0.map(\.positions), url: url) }
             let computed = zip(load.sequences, positions).map { Array($1.suffix($0.targets.count)) }
             try check(computed)
-            let outcome = try await model.step(adam, isKnownAgain: traits.knowsRequestsAgain)
+            let sent = reset?.corrected(adam, atStep: lineage.steps + 1) ?? adam
+            let outcome = try await model.step(sent, isKnownAgain: traits.knowsRequestsAgain)
             // Only the first step after a push was computed by the weights that the sampler has.
             if stalenessCheck == nil || served?.lineage == lineage {
                 stalenessCheck = StalenessCheck(of: load, computed: computed, room: contextLength) ?? stalenessCheck

@@ -84,6 +84,7 @@ struct FakeModel {
             for index in gradient.indices { gradient[index] += contribution.gradient[index] / divisor }
         }
         contributions = []
+        if adam.learningRate == 0 && traits.skipsIdleSteps { return }
         if adam.learningRate != 0 { steps += 1 }
         let clips = traits.clipsGradients && adam.gradClipNorm > 0
         _ = state.optimizer.step(

@@ -10,6 +10,8 @@ struct FakeTraits: Sendable, Hashable {
     var loadsInPlace = true
     /// Whether weights are loaded without the optimiser where that is asked for.
     var loadsWeightsAlone = true
+    /// Whether a step of length 0 leaves the optimiser as it is.
+    var skipsIdleSteps = false
     var clipsGradients = true
     /// Advantages are scaled by their sizes: a distortion that nothing can undo.
     var normalizesAdvantages = false

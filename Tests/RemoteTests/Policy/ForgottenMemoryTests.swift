@@ -54,10 +54,32 @@ struct ForgottenMemoryTests {
         #expect(try await policy.snapshot() == forgotten)
     }
 
-    @Test("that a service always loads is a reason to refuse, before anything is changed")
+    @Test("that a service always loads is cleared by a step, also twice, and another process goes on from there", arguments: [true, false])
+    func cleared(inPlace: Bool) async throws {
+        var traits = FakeTraits.plain
+        (traits.loadsWeightsAlone, traits.loadsInPlace) = (false, inPlace)
+        let (world, local) = (FakeWorld(traits), ScriptedPolicy())
+        func copied(_ policy: any TrainablePolicy) async throws -> any TrainablePolicy {
+            _ = try await course(policy)
+            let copy = try await policy.copy()
+            try await step(copy)
+            return copy
+        }
+        let (there, here) = (try await copied(world.policy()), try await copied(local))
+        let resumed = try await world.policy()
+        try await resumed.restore(there.snapshot())
+        for policy in [there, here, resumed] { for _ in 0..<2 { try await step(policy) } }
+        let expected = try await here.logprobs(of: scored).flatMap(\.values)
+        for policy in [there, resumed] {
+            let found = try await policy.logprobs(of: scored).flatMap(\.values)
+            #expect(zip(found, expected).allSatisfy { abs($0 - $1) < 1e-4 })
+        }
+    }
+
+    @Test("that a service can neither leave out nor clear is a reason to refuse, before anything is changed")
     func always() async throws {
         var traits = FakeTraits.plain
-        traits.loadsWeightsAlone = false
+        (traits.loadsWeightsAlone, traits.skipsIdleSteps) = (false, true)
         let world = FakeWorld(traits)
         let policy = try await world.policy()
         let base = try await policy.snapshot()
