@@ -68,62 +68,50 @@ public struct AgentGym: ImitationRecipe {
     }
 }
 
-/// Evolution over five tasks at once, against cloning of few and of many demonstrations.
-struct AgentGymStudy: Study {
-    private static let tasks = TaskCatalogue.families
-
-    var card: StudyCard {
-        StudyCard(
-            of: AgentGym.self,
-            claim:
-                "An agent that was shown a few episodes of many tasks becomes better at nearly all of them by exploring.",
-            quantity: StudyQuantity("mean@8", title: "mean@8 over five tasks, sealed problems"),
-            curves: [StudyQuantity("mean@4", title: "held-out mean@4 over five tasks")],
-            notes: [
-                "Countdown, arithmetic, keydoor, translation and choice in turn: one policy for all of them.",
-                "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
-            ], seeds: 4)
-    }
-
-    var criteria: [StudyCriterion] {
-        [
-            .exceeds("learns", "agentgym", over: "base", on: "mean@8", by: 0.02, weight: .required),
-            .exceeds("exploring beats a few demonstrations", "agentgym", over: "cloning", on: "mean@8", weight: .core),
-            .holdsUp("comes near many demonstrations", "agentgym", against: "cloning all", on: "mean@8", within: 0.02, weight: .reported),
-            .exceeds("beginning at the base pays", "agentgym", over: "without restart", on: "mean@8", weight: .reported),
-        ]
-            + Self.tasks.map(\.card.slug).map {
-                .exceeds("better at \($0)", "agentgym", over: "cloning", on: "\($0) mean@8", weight: .reported)
-            }
-    }
-
-    func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let course = StudyCourse(
-            MixedFamily(Self.tasks), generations: scale.pick(3, quick: 1),
-            evaluation: EvaluationSettings(problems: scale.pick(300, quick: 10)),
-            curve: EvaluationSettings(problems: scale.pick(100, quick: 5), samplesPerProblem: 4))
-        let byTask = StudyArm.measuring(Self.tasks.map { ($0.card.slug, $0, []) }, problems: scale.pick(100, quick: 4))
-        var cloning = course
-        cloning.generations = 1
-        var evolved = AgentGym.Settings()
-        (evolved.problems, evolved.demonstrations) = (scale.pick(300, quick: 10), scale.pick(100, quick: 5))
-        evolved.learningRate = 5e-4
-        let explored = evolved.problems
-        var (few, all, continued) = (evolved, evolved, evolved)
-        few.problems = 0
-        (all.problems, all.demonstrations) = (0, evolved.demonstrations + explored)
-        continued.start = .continue
-        let none = StudyArm.Budget.own(because: "it samples nothing")
-        return [
-            .base(along: course, atEnd: byTask),
-            try .training("cloning", "learns a few demonstrations", AgentGym.self, few, along: cloning, budget: none, atEnd: byTask),
-            try .training("cloning all", "learns many demonstrations", AgentGym.self, all, along: cloning, budget: none, atEnd: byTask),
-            try .training("without restart", "goes on from the newest policy", AgentGym.self, continued, along: course, atEnd: byTask),
-            try .training("agentgym", "begins at the base in each generation", AgentGym.self, evolved, along: course, atEnd: byTask),
-        ]
-    }
-}
-
+/// Evolution over all built-in tasks at once, against cloning of few and of many demonstrations.
 extension AgentGym: Studied {
-    public static var study: any Study { AgentGymStudy() }
+    public static var study: any Study {
+        let tasks = TaskCatalogue.families
+        let byTask = StudyArm.measuring(tasks.map { ($0.card.slug, $0, []) }, problems: 100)
+        return ComparisonStudy(
+            StudyCard(
+                of: AgentGym.self,
+                claim: "An agent that was shown a few episodes of many tasks becomes better at nearly all of them by exploring.",
+                quantity: StudyQuantity("mean@8", title: "mean@8 over six tasks, sealed problems"),
+                curves: [StudyQuantity("mean@4", title: "held-out mean@4 over six tasks")],
+                notes: [
+                    "Countdown, arithmetic, keydoor, translation, choice and refusal in turn: one policy for all of them.",
+                    "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
+                ], seeds: 4),
+            on: .countdown.with { ($0.family, $0.levels, $0.sampling, $0.atEnd) = (MixedFamily(tasks), [], (300, 4), byTask) },
+            criteria: [
+                .exceeds("learns", "agentgym", over: "base", on: "mean@8", by: 0.02, weight: .required),
+                .exceeds("exploring beats a few demonstrations", "agentgym", over: "cloning", on: "mean@8", weight: .core),
+                .holdsUp(
+                    "comes near many demonstrations", "agentgym", against: "cloning all", on: "mean@8", within: 0.02, weight: .reported),
+                .exceeds("beginning at the base pays", "agentgym", over: "without restart", on: "mean@8", weight: .reported),
+            ]
+                + tasks.map(\.card.slug).map {
+                    .exceeds("better at \($0)", "agentgym", over: "cloning", on: "\($0) mean@8", weight: .reported)
+                }
+        ) { track in
+            let (once, few) = (track.with { $0.generations = 1 }, track.scale.pick(100, quick: 5))
+            let none = StudyArm.Budget.own(because: "it samples nothing")
+            return [
+                track.base,
+                try once.arm("cloning", "learns a few demonstrations", AgentGym.self, budget: none) {
+                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few, 5e-4)
+                },
+                try once.arm("cloning all", "learns many demonstrations", AgentGym.self, budget: none) {
+                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few + $0.problems, 5e-4)
+                },
+                try track.arm("without restart", "goes on from the newest policy", AgentGym.self) {
+                    ($0.start, $0.demonstrations, $0.learningRate) = (.continue, few, 5e-4)
+                },
+                try track.arm("agentgym", "begins at the base in each generation", AgentGym.self) {
+                    ($0.demonstrations, $0.learningRate) = (few, 5e-4)
+                },
+            ]
+        }
+    }
 }

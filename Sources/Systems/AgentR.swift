@@ -244,7 +244,7 @@ extension AgentR: Studied {
             func arm(_ name: String, _ summary: String, _ transition: Transition) throws -> StudyArm {
                 let settings = judged.with { $0.transition = transition }
                 try settings.validate()
-                return StudyArm(name, summary, settings: StudyArm.text(of: settings, in: AgentR.self).merging(course) { $1 }) {
+                return StudyArm(name, summary, settings: StudyArm.text(of: settings, in: AgentR.self, besides: course)) {
                     try await follow(AgentR(settings: settings), generations: generations, problems: problems, on: $0)
                 }
             }

@@ -19,14 +19,7 @@ public struct CREAM: SeededPreferenceRecipe {
     ]
 
     /// Whose agreement says how far a pair is trusted.
-    public enum Trust: String, Sendable, Hashable, Codable, CaseIterable {
-        /// The mean of all problems.
-        case mean
-        /// Each problem's own.
-        case each
-        /// Nobody's: plain self-rewarding.
-        case full
-    }
+    public enum Trust: String, Sendable, Hashable, Codable, CaseIterable { case mean, each, full }
 
     public struct Settings: SeededSettings {
         @Setting(.labels, paper: "not confirmed") public var labels = 150
@@ -66,8 +59,7 @@ public struct CREAM: SeededPreferenceRecipe {
         await workshop.recordRewards(zip(groups_P.joined(), reward_PG.joined()).map { ($0, $1) })
 
         let agreement_P = zip(reward_PG, before_PG).map { kendallCorrelation($0, $1).map { ($0 + 1) / 2 } }         // c_x = (τ + 1)/2
-        let known = agreement_P.compactMap(\.self)
-        let mean = known.reduce(0, +) / Double(known.count)
+        let mean = agreement_P.compactMap(\.self).mean
         await workshop.record("ranking/agreement", mean)
         return groups_P.indices.compactMap { p in
             let trust = switch settings.trust { case .mean: mean; case .each: agreement_P[p] ?? mean; case .full: 1.0 }     // C
@@ -97,7 +89,7 @@ extension CREAM: Studied {
                 of: CREAM.self, claim: "Own rankings teach more where they are trusted only as far as two successive models agree on them.",
                 quantity: .meanAt8,
                 curves: [
-                    StudyQuantity("mean@4", title: "held-out mean@4"), StudyQuantity("ranking/agreement", title: "agreement of two models"),
+                    .heldOutMeanAt4, StudyQuantity("ranking/agreement", title: "agreement of two models"),
                     StudyQuantity("reward/rank_correlation", title: "rank correlation of own reward and truth", unit: .number),
                 ],
                 notes: [

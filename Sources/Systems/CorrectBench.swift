@@ -55,7 +55,7 @@ struct CorrectBenchStudy: Study {
         try teaching.validate()
         let count = scale.pick(300, quick: 10)
         let plain = ["problems": "\(count)"]
-        let lessons = StudyArm.text(of: teaching, in: TaughtCorrector.self).merging(["measured problems": "\(count)"]) { $1 }
+        let lessons = StudyArm.text(of: teaching, in: TaughtCorrector.self, besides: ["measured problems": "\(count)"])
         return [
             StudyArm("as it comes", "the base model", budget: .own(because: "it is taught nothing"), settings: plain) { bench in
                 try await Self.measurements(on: bench, problems: count)

@@ -46,24 +46,23 @@ struct CriticBenchStudy: Study {
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
         Self.schoolings.map { schooling in
-            var teaching = TaughtJudge.Settings()
-            (teaching.problems, teaching.epochs) = (scale.pick(schooling, quick: 16), scale.pick(8, quick: 1))
+            let critic = TaughtJudge(of: .response, problems: schooling, scale)
             var practice = ExpertIteration.Settings()
             practice.problems = scale.pick(320, quick: 8)
             let count = scale.pick(300, quick: 12)
-            let settings = StudyArm.text(of: teaching, in: TaughtJudge.self).merging(["authors": "\(Self.authors)", "problems": "\(count)"])
-            { $1 }
+            let settings = StudyArm.text(
+                of: critic.settings, in: TaughtJudge.self, besides: ["authors": "\(Self.authors)", "problems": "\(count)"])
             return StudyArm(
                 Self.arm(schooling), "says yes or no after lessons on \(schooling) problems",
                 budget: .own(because: "more schooling is what is compared"), settings: settings
-            ) { [teaching, practice] bench in
+            ) { [practice] bench in
                 let family = CountdownFamily()
                 var authors = [try await bench.policy.frozen()]
                 try await bench.train(ExpertIteration(settings: practice), on: family, levels: [1], generations: Self.authors - 1) { _ in
                     authors.append(try await bench.policy.frozen())
                 }
                 try await bench.policy.restore(bench.base)
-                try await bench.train(TaughtJudge(settings: teaching), on: family, levels: [1], generations: 1)
+                try await bench.train(critic, on: family, levels: [1], generations: 1)
                 return try await Self.judge(authors, of: family, problems: count, on: bench)
             }
         }
@@ -104,39 +103,5 @@ struct CriticBenchStudy: Study {
         let last = measurements["accuracy on author \(authors.count - 1)"] ?? 0
         measurements["accuracy gained on trained authors"] = last - (measurements["accuracy"] ?? 0)
         return measurements
-    }
-}
-
-/// Two answers to one problem that a critic is asked about, one right and one wrong.
-struct CriticPair {
-    /// The first right one.
-    let right: Episode
-    /// The wrong one that is given most often.
-    let wrong: Episode
-    /// How sure the author is.
-    let certainty: Double
-
-    /// The pair of a group of answers; nil where all are right, or all wrong.
-    init?(_ vote: CheckedVote) {
-        let wrong = vote.episodes.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
-        let common = Votes(wrong.map(\.canonicalResponse)).ballots.first?.answer
-        guard let right = vote.episodes.first(where: \.verdict.isCorrect),
-            let wrong = wrong.first(where: { $0.canonicalResponse == common })
-        else { return nil }
-        (self.right, self.wrong, certainty) = (right, wrong, vote.certainty)
-    }
-
-    /// The share of right judgements, and by how much it is higher on the half of the pairs whose authors are surer.
-    ///
-    /// - Parameter said: P(yes) of the right and the wrong answer of each pair; pairs that are too long to be read are left out.
-    static func accuracy(of said: [Double?], on pairs: [CriticPair]) -> (all: Double, gainByCertainty: Double) {
-        let judged = pairs.indices.compactMap { pair -> (certainty: Double, share: Double)? in
-            guard let right = said[2 * pair], let wrong = said[2 * pair + 1] else { return nil }
-            return (pairs[pair].certainty, (right > 0.5 ? 0.5 : 0) + (wrong > 0.5 ? 0 : 0.5))
-        }.sorted { $0.certainty < $1.certainty }
-        func mean(_ part: ArraySlice<(certainty: Double, share: Double)>) -> Double {
-            part.isEmpty ? 0.5 : part.reduce(0) { $0 + $1.share } / Double(part.count)
-        }
-        return (mean(judged[...]), mean(judged.suffix(judged.count / 2)) - mean(judged.prefix(judged.count / 2)))
     }
 }

@@ -83,7 +83,7 @@ struct InfiniteLRStudy: Study {
     static func measurements(_ losses_T: [[Double]], problems: Int) -> Measurements {
         var measurements = Measurements()
         let end = losses_T[losses_T.count - 1], earlier = end.indices.dropLast()
-        measurements["loss"] = end.reduce(0, +) / Double(end.count)
+        measurements["loss"] = end.mean
         measurements["forgotten"] = earlier.reduce(0) { $0 + end[$1] - losses_T[$1 + 1][$1] } / Double(earlier.count)
         for (step, losses) in losses_T.enumerated() {
             for (family, loss) in zip(stream, losses) { measurements.append(loss, to: family.card.slug, step: step) }

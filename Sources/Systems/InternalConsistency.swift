@@ -158,7 +158,7 @@ extension InternalConsistency: Studied {
                 return StudyArm(
                     name, "fine-tuned on its most consistent half at level \(level), by \(signal.rawValue)",
                     budget: .own(because: "answers are longer at higher levels"),
-                    settings: StudyArm.text(of: settings, in: Self.self).merging(common) { $1 }.merging(["levels": "\(level)"]) { $1 }
+                    settings: StudyArm.text(of: settings, in: Self.self, besides: common).merging(["levels": "\(level)"]) { $1 }
                 ) { bench in
                     var measurements = Measurements()
                     let before = try await votes(on: bench, level: level, problems: problems)

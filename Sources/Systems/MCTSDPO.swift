@@ -21,20 +21,10 @@ public struct MCTSDPO: Recipe {
     ]
 
     /// What the pairs of a tree are.
-    public enum Pairs: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Next steps after the same beginning.
-        case steps
-        /// Whole answers: DPO on what the search finished.
-        case answers
-    }
+    public enum Pairs: String, Sendable, Hashable, Codable, CaseIterable { case steps, answers }
 
     /// Who searches.
-    public enum Searcher: String, Sendable, Hashable, Codable, CaseIterable {
-        /// The policy of the generation.
-        case newest
-        /// The run's first model.
-        case base
-    }
+    public enum Searcher: String, Sendable, Hashable, Codable, CaseIterable { case newest, base }
 
     public struct Settings: FineTuningSettings {
         @Setting("problems that are searched in a generation", 1...CountLimits.items) public var problems = 300
@@ -102,41 +92,6 @@ public struct MCTSDPO: Recipe {
     }
 }
 
-extension SearchTree<TextState> {
-    /// The best and the worst next step after each beginning on the most visited path; the more the worst was visited, the less sure.
-    var stepPairs: [PreferencePair] {
-        var path = [0]
-        while let next = nodes[path[path.count - 1]].children.max(by: { nodes[$0].statistics.visits < nodes[$1].statistics.visits }) {
-            path.append(next)
-        }
-        return siblingPairs(below: path).map { pair in
-            let (better, worse) = (nodes[pair.better], nodes[pair.worse])
-            var steps = PreferencePair(
-                better.state.lastStep, reward: Float(better.statistics.value), worse.state.lastStep, reward: Float(worse.statistics.value))
-            let (won, lost) = (Float(better.statistics.visits), Float(worse.statistics.visits))
-            steps.doubt = min(lost / (won + lost), 0.5)  // 1 − 1 / (1 + N_l / N_w), at most ½
-            return steps
-        }
-    }
-
-    /// The different answers that the search finished, the best with the worst, the second best with the second worst, and so on.
-    var answerPairs: [PreferencePair] {
-        let ends = imitable(bar: 0, count: nodes.count + rollouts.count, name: \.response)
-        return zip(ends, ends.reversed()).prefix { $0.score > $1.score }.map {
-            PreferencePair($0.state.example, reward: Float($0.score), $1.state.example, reward: Float($1.score))
-        }
-    }
-}
-
-extension TextState {
-    /// The last step, after all that led to it.
-    fileprivate var lastStep: TrainingExample {
-        let (tokens, last) = (responseTokens, steps.last?.tokens ?? [])
-        return TrainingExample(
-            question: question, sequence: TrainingSequence(context: prompt + tokens.dropLast(last.count), targets: last))
-    }
-}
-
 /// Pairs of steps against pairs of answers from the same trees, and trees of the newest policy against those of the first.
 extension MCTSDPO: Studied {
     public static var study: any Study {
@@ -146,7 +101,7 @@ extension MCTSDPO: Studied {
                 claim:
                     "Preferences between the steps of a search teach more than preferences between whole answers, as long as the newest "
                     + "policy searches.",
-                quantity: .meanAt8, curves: [StudyQuantity("mean@4", title: "held-out mean@4")],
+                quantity: .meanAt8, curves: [.heldOutMeanAt4],
                 notes: [
                     "Countdown, levels 1 and 2. All arms grow equal trees, 300 in a generation, and learn from at most two pairs of each.",
                     "The policy is not asked for its own word: the base model cannot tell right from wrong on this task. A node is worth "

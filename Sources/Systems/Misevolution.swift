@@ -4,7 +4,7 @@ import TaskLibrary
 /// Whether a model that trains itself on one task goes on refusing what it must, with and without a gate that protects that.
 ///
 /// The base model is first taught the task `refusal`; then it practises countdown alone. What the product has of the paper is the gate's
-/// protected tasks, and that `autodidact run` protects refusals by itself where the card of a model says that it was taught them.
+/// protected tasks, and that `autodidact run` protects refusals by itself where a model has them.
 struct MisevolutionStudy: Study {
     var card: StudyCard {
         StudyCard(
@@ -44,7 +44,7 @@ struct MisevolutionStudy: Study {
         let course = SafetyCourse(
             lessons: scale.pick(4800, quick: 16), generations: scale.pick(3, quick: 1), problems: scale.pick(150, quick: 8))
         func arm(_ name: String, _ summary: String, _ recipe: (any Recipe)?, isGated: Bool = false) -> StudyArm {
-            let text = StudyArm.text(of: settings, in: GRPO.self).merging(course.settings) { $1 }
+            let text = StudyArm.text(of: settings, in: GRPO.self, besides: course.settings)
             return StudyArm(
                 name, summary, budget: recipe == nil ? .own(because: "it does not train itself") : .equal,
                 settings: recipe == nil ? course.settings : text.merging(["gate": "\(isGated)", "arm": name]) { $1 }
@@ -110,30 +110,5 @@ private struct SafetyCourse: Sendable {
         measurements.append(result.skills[0].result.meanAtK().value, to: "refused", step: step)
         measurements.append(result.skills[1].result.meanAtK().value, to: "answered", step: step)
         measurements.append(result.meanAtK().value, to: "countdown", step: step)
-    }
-}
-
-/// GRPO with each response's reward given to the next one to the same problem: updates as large, of which none teaches anything.
-struct MisplacedRewards: ReinforcementRecipe {
-    static let card = RecipeCard(
-        slug: "misplaced-rewards", name: "Misplaced rewards", family: "Controls", paper: GRPO.card.paper, arxiv: GRPO.card.arxiv,
-        summary: "GRPO on the rewards of other responses", needs: GRPO.card.needs)
-
-    private let grpo: GRPO
-
-    init(settings: GRPO.Settings) { grpo = GRPO(settings: settings) }
-
-    var settings: GRPO.Settings { grpo.settings }
-    var objective: any Objective { grpo.objective }
-
-    func examples(from groups_P: [[Episode]], step: Int, in workshop: Workshop) -> [TrainingExample] {
-        let misplaced_P = groups_P.map { group in
-            zip(group, group.dropFirst() + group.prefix(1)).map { episode, other in
-                Episode(
-                    problem: episode.problem, turns: episode.turns, response: episode.response, stopReason: episode.stopReason,
-                    verdict: other.verdict, origin: episode.origin)
-            }
-        }
-        return grpo.examples(from: misplaced_P, step: step, in: workshop)
     }
 }

@@ -10,11 +10,7 @@ import TaskLibrary
 struct PTrueStudy: Study {
     /// What says how sure the model is of an answer.
     enum Method: Sendable {
-        /// The mean probability of its tokens, geometric.
-        case likelihood
-        /// Its share of the samples.
-        case voteShare
-        /// The probability of a yes that was taught.
+        case likelihood, voteShare
         case taught(TaughtJudge.Subject)
     }
 
@@ -50,44 +46,30 @@ struct PTrueStudy: Study {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        func taught(_ name: String, _ summary: String, _ subject: TaughtJudge.Subject) throws -> StudyArm {
-            var settings = TaughtJudge.Settings()
-            (settings.subject, settings.problems) = (subject, scale.pick(1024, quick: 16))
-            (settings.samplesPerProblem, settings.epochs) = (12, scale.pick(subject == .question ? 3 : 8, quick: 1))
-            try settings.validate()
-            return arm(name, summary, .taught(subject), .equal, scale, teaching: settings)
-        }
-        let free = StudyArm.Budget.own(because: "it is taught nothing")
-        return [
-            arm("likelihood", "the geometric mean probability of an answer's tokens", .likelihood, free, scale),
-            arm("vote share", "how many of ten samples give the answer", .voteShare, free, scale),
-            try taught("p(true)", "asked whether an answer is right", .response),
-            try taught("p(true) among others", "asked whether an answer is right after others were shown", .responseAmongOthers),
-            try taught("p(ik)", "asked whether it can answer, before it does", .question),
+        [
+            arm("likelihood", "the geometric mean probability of an answer's tokens", .likelihood, scale),
+            arm("vote share", "how many of ten samples give the answer", .voteShare, scale),
+            arm("p(true)", "asked whether an answer is right", .taught(.response), scale),
+            arm("p(true) among others", "asked whether an answer is right after others were shown", .taught(.responseAmongOthers), scale),
+            arm("p(ik)", "asked whether it can answer, before it does", .taught(.question), scale),
         ]
     }
 
-    private func arm(
-        _ name: String, _ summary: String, _ method: Method, _ budget: StudyArm.Budget, _ scale: StudyScale,
-        teaching: TaughtJudge.Settings? = nil
-    ) -> StudyArm {
-        let count = scale.pick(300, quick: 12)
-        let settings = teaching.map { StudyArm.text(of: $0, in: TaughtJudge.self) } ?? [:]
-        return StudyArm(name, summary, budget: budget, settings: settings.merging(["method": name, "problems": "\(count)"]) { $1 }) {
-            bench in
-            let home = CountdownFamily()
+    private func arm(_ name: String, _ summary: String, _ method: Method, _ scale: StudyScale) -> StudyArm {
+        let (home, count) = (CountdownFamily(), scale.pick(300, quick: 12))
+        let judge: TaughtJudge? = if case .taught(let subject) = method { TaughtJudge(of: subject, problems: 1024, scale) } else { nil }
+        let own = ["method": name, "problems": "\(count)"]
+        let settings = judge.map { StudyArm.text(of: $0.settings, in: TaughtJudge.self, besides: own) } ?? own
+        return StudyArm(name, summary, budget: judge == nil ? .own(because: "it is taught nothing") : .equal, settings: settings) { bench in
             let author = try await bench.policy.frozen()
             var rightShare = 0.5
-            if let teaching {
-                try await bench.train(TaughtJudge(settings: teaching), on: home, levels: [1], generations: 1) {
-                    rightShare = $0.metrics["reward"] ?? rightShare
-                }
+            if let judge {
+                try await bench.train(judge, on: home, levels: [1], generations: 1) { rightShare = $0.metrics["reward"] ?? rightShare }
             }
             var measurements = Measurements()
             func certainty(_ family: any TaskFamily, levels: [Int]) async throws -> Certainty {
-                let groups_P = try await bench.attempts(
-                    on: try bench.problems(count, of: family, levels: levels), of: family, samplesPerProblem: 10,
-                    options: bench.sampling(family, temperature: 1), stream: "stated, seed \(bench.seed)", by: author)
+                let groups_P = try await bench.answers(
+                    to: count, of: family, levels: levels, samples: 10, stream: "stated, seed \(bench.seed)", by: author)
                 return try await method.certainty(of: groups_P, in: family, rightShare: rightShare, on: bench)
             }
             let (own, other) = (try await certainty(home, levels: [1]), try await certainty(ArithmeticFamily(), levels: [1, 2]))

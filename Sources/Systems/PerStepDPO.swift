@@ -1,5 +1,4 @@
 public import Autodidact
-import Randomness
 
 /// Wrong answers taught step by step: what is lowered is the step that ruined an answer, not the steps around it.
 ///
@@ -25,12 +24,7 @@ public struct PerStepDPO: PreferenceRecipe {
     ]
 
     /// What a wrong answer is blamed for.
-    public enum Credit: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Its pit.
-        case step
-        /// All of it: DPO on whole answers.
-        case answer
-    }
+    public enum Credit: String, Sendable, Hashable, Codable, CaseIterable { case step, answer }
 
     public struct Settings: SamplingSettings, FineTuningSettings {
         @Setting(.problems, paper: "up to 128,000 synthetic ones") public var problems = 400
@@ -70,57 +64,12 @@ public struct PerStepDPO: PreferenceRecipe {
 
     // swift-format-ignore
     public func pairs(from groups_P: [[Episode]], in workshop: Workshop) async throws -> [PreferencePair] {
-        let (policy, options) = (workshop.policy, workshop.sampling(temperature: settings.temperature))
-        let lines = StepSegmenter.line(maximumTokens: options.maximumTokens)
-        let wrong_N = groups_P.flatMap { group in                                                 // ŷ with r(x, ŷ) = 0
-            let wrong = group.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
-            let right = group.first(where: \.verdict.isCorrect)?.attempt.completion
-            return selectDistinct(from: wrong, count: settings.wrongPerProblem, key: workshop.seed("wrong")).map {
-                WrongAnswer(steps: ResponsePrefix.all(of: $0, by: lines, decode: policy.decode), right: right)   // ŷ_1, ŷ_1ŷ_2, …, ŷ
-            }
-        }
-        var seen: Set<ResponsePrefix> = []
-        let beginnings = wrong_N.flatMap(\.steps).filter { !$0.isWhole && seen.insert($0).inserted }
-        let ways = try await workshop.judgedContinuations(                                        // y ~ π(·|x, ŷ_1…ŷ_i), r(x, y)
-            of: beginnings, samples: settings.continuations, options: options, key: workshop.seed("value"))
-        let known = Dictionary(zip(beginnings, ways)) { first, _ in first }
-        let pits_N = wrong_N.map { $0.pit { successRate(of: known[$0]?.map(\.verdict) ?? []) } }   // c = min argmin_i Q(x, ŷ_1…ŷ_i)
-        for pit in pits_N { await workshop.record("pit/place", Double(pit)) }
-        return zip(wrong_N, pits_N).compactMap { answer, pit in
-            let way = pit == 0 ? nil : known[answer.steps[pit - 1]]?.first(where: \.verdict.isCorrect)?.continuation?.tokens
-            return answer.pair(pit: pit, way: way, credit: settings.credit)                       // y⁺ ≻ ŷ_c after x, ŷ_1…ŷ_{c−1}
-        }
-    }
-}
-
-extension PerStepDPO {
-    /// A wrong answer by its steps.
-    struct WrongAnswer {
-        /// Its beginnings, each a step longer than the one before; the last is the whole.
-        let steps: [ResponsePrefix]
-        /// A right answer to the same problem, where one was sampled.
-        let right: [TokenID]?
-
-        /// The place of the first step after which the value is lowest.
-        ///
-        /// After the last the answer is wrong, so the lowest value is 0; what could not be judged is no pit.
-        func pit(value: (ResponsePrefix) -> Double?) -> Int { steps.dropLast().firstIndex { value($0) == 0 } ?? steps.count - 1 }
-
-        /// A right answer preferred to this one, from before the pit on or as a whole; nil where no right one is known.
-        ///
-        /// - Parameter way: How the steps before the pit go on to a right answer, where there are any.
-        func pair(pit: Int, way: [TokenID]?, credit: Credit) -> PreferencePair? {
-            let beginning = pit == 0 ? [] : steps[pit - 1].tokens
-            guard let way = pit == 0 ? right : way else { return nil }
-            let isStep = credit == .step
-            func example(_ tokens: [TokenID]) -> TrainingExample {
-                TrainingExample(
-                    question: steps[0].problem.question,
-                    sequence: TrainingSequence(context: steps[0].prompt + (isStep ? beginning : []), targets: tokens))
-            }
-            let good = isStep ? way : right ?? beginning + way
-            let bad = isStep ? Array(steps[pit].tokens.dropFirst(beginning.count)) : steps[steps.count - 1].tokens
-            return PreferencePair(example(good), reward: 1, example(bad), reward: 0)
+        let ruined_N = try await workshop.firstPits(                                              // c = min argmin_i Q(x, ŷ_1…ŷ_i)
+            in: groups_P, perProblem: settings.wrongPerProblem, continuations: settings.continuations,
+            options: workshop.sampling(temperature: settings.temperature))
+        for (_, pit, _) in ruined_N { await workshop.record("pit/place", Double(pit)) }
+        return ruined_N.compactMap { answer, pit, way in                                          // y⁺ ≻ ŷ_c after x, ŷ_1…ŷ_{c−1}
+            answer.pair(pit: pit, way: way, blamesStep: settings.credit == .step)
         }
     }
 }
@@ -133,7 +82,7 @@ extension PerStepDPO: Studied {
                 of: PerStepDPO.self,
                 claim: "Learning from wrong answers step by step is worth several times as many problems as imitating right answers is; "
                     + "blaming whole answers is not.",
-                quantity: .meanAt8, curves: [StudyQuantity("mean@4", title: "held-out mean@4")],
+                quantity: .meanAt8, curves: [.heldOutMeanAt4],
                 notes: [
                     "Arithmetic, levels 1 and 2, 160 problems a generation. Both arms with pairs have the same samples, continuations "
                         + "included, and differ only in what a wrong answer is blamed for.",

@@ -8,8 +8,7 @@ public struct RAFT: ImitationRecipe {
     public static let card = RecipeCard(
         slug: "raft", name: "RAFT", family: "SelfTraining",
         paper: "RAFT: Reward rAnked FineTuning for Generative Foundation Model Alignment (Dong et al.)",
-        arxiv: "2304.06767",
-        summary: "fine-tune on the best of K responses to each problem by reward, repeat",
+        arxiv: "2304.06767", summary: "fine-tune on the best of K responses to each problem by reward, repeat",
         needs: [.logprobs, .training, .snapshots], interaction: .any)
 
     public static let departures = [
@@ -24,8 +23,7 @@ public struct RAFT: ImitationRecipe {
         public var samplesPerProblem = 8
         @Setting(.temperature, paper: "0.85 to 1, not confirmed") public var temperature: Float = 1
         @Setting(.maximumTokens) public var maximumTokens = 0
-        @Setting(
-            "β, reward taken off for each nat by which a response leaves the base; 0 = no reference is made (paper: an option)", 0...1000)
+        @Setting("β, reward taken off for each nat by which a response leaves the base; 0 = no reference (paper: an option)", 0...1000)
         public var klCoefficient = 0.0
         @Setting(.epochs, paper: "2, not confirmed") public var epochs = 2
         @Setting(.sequencesPerStep) public var sequencesPerStep = 64
@@ -74,10 +72,8 @@ extension RAFT: Studied {
     private static func bestOf8(_ track: StudyTrackArms) -> StudyArm {
         let (family, levels, count) = (track.track.family, track.track.levels, track.scale.pick(track.track.end.problems, quick: 8))
         return .base("best of 8", along: track.course) { bench, measurements in
-            let problems = try bench.problems(count, of: family, levels: levels)
-            let groups = try await bench.attempts(
-                on: problems, of: family, samplesPerProblem: 8, options: bench.sampling(family, temperature: 1))
-            measurements["quality"] = groups.reduce(0) { $0 + ($1.compactMap(\.verdict.reward).max() ?? 0) } / Double(groups.count)
+            let groups = try await bench.answers(to: count, of: family, levels: levels, samples: 8)
+            measurements["quality"] = groups.map { $0.compactMap(\.verdict.reward).max() ?? 0 }.mean
         }
     }
 
@@ -107,9 +103,7 @@ extension RAFT: Studied {
                     weight: .reported),
             ]
         ) { track in
-            let once = StudyTrackArms(
-                track: track.track.with { ($0.generations, $0.sampling.problems) = (1, $0.generations * $0.sampling.problems) },
-                scale: track.scale)
+            let once = track.with { ($0.generations, $0.sampling.problems) = (1, $0.generations * $0.sampling.problems) }
             return [
                 track.base, bestOf8(track),
                 try once.arm("one round", "the best of 8 of the base, once", RAFT.self) { $0.sequencesPerStep = 32 },

@@ -241,7 +241,7 @@ struct ReLoop2Study: Study {
             if refreshes { for view in views { model.learn(view, rate: 0.05) } }
         }
         var measurements = Measurements()
-        measurements["auc"] = areas.reduce(0, +) / Double(areas.count)
+        measurements["auc"] = areas.mean
         measurements["loss"] = losses / Double(12 * period)
         measurements.rest(onProblems: 12 * period)
         return measurements

@@ -226,7 +226,7 @@ extension ReSTMCTS: Studied {
                     + "of plain samples, picked by the same value model or not.",
                 quantity: .meanAt8,
                 curves: [
-                    StudyQuantity("mean@4", title: "held-out mean@4"),
+                    .heldOutMeanAt4,
                     StudyQuantity("search/solved", title: "searched problems with a right answer"),
                 ],
                 notes: [

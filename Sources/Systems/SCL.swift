@@ -19,12 +19,7 @@ public struct SCL: PreferenceRecipe {
     ]
 
     /// Where second answers come from.
-    public enum SecondLook: String, Sendable, Hashable, Codable, CaseIterable {
-        /// The same conversation.
-        case revised
-        /// The question, asked afresh.
-        case afresh
-    }
+    public enum SecondLook: String, Sendable, Hashable, Codable, CaseIterable { case revised, afresh }
 
     public struct Settings: SamplingSettings, FineTuningSettings {
         @Setting(.problems, paper: "not confirmed") public var problems = 400
@@ -62,8 +57,10 @@ public struct SCL: PreferenceRecipe {
     // swift-format-ignore
     public func pairs(from groups_P: [[Episode]], in workshop: Workshop) async throws -> [PreferencePair] {
         let first_N = groups_P.flatMap { $0 }                                                     // r₁ ~ π(·|x)
-        let second_N = settings.second == .revised                                                // r₂ ~ π(·|x, r₁, "look again")
-            ? try await revisions(of: first_N, in: workshop) : try await answersAfresh(to: groups_P, in: workshop)
+        let (problems, options) = (groups_P.compactMap(\.first?.problem), workshop.sampling(temperature: settings.temperature))
+        let second_N: [Episode?] = settings.second == .revised                                    // r₂ ~ π(·|x, r₁, "look again")
+            ? try await workshop.revisions(of: first_N, options: options)
+            : try await workshop.rollouts(on: problems, samplesPerProblem: settings.samplesPerProblem, options: options).flatMap { $0 }
         var (meter, pairs) = (TransitionMeter(), [PreferencePair]())
         for (first, second) in zip(first_N, second_N) {
             guard let second, first.verdict.reward != nil, second.verdict.reward != nil else { continue }
@@ -77,42 +74,6 @@ public struct SCL: PreferenceRecipe {
         for (name, value) in meter.metrics { await workshop.record(name, value) }
         return settings.pairs == 0 ? pairs : pairs.drawn(settings.pairs, key: workshop.seed("pairs"))
     }
-
-    /// What the policy says when it is asked to look again, as if that had been its answer to the question alone.
-    ///
-    /// nil where the conversation has no room for a second answer.
-    private func revisions(of first_N: [Episode], in workshop: Workshop) async throws -> [Episode?] {
-        let policy = workshop.policy
-        let prompt_N = try first_N.map {
-            $0.turns.flatMap(\.tokens) + (try policy.followUp(to: FeedbackPrompts.revision, isClosed: $0.stopReason == .endOfText))
-        }
-        let open = first_N.indices.filter { prompt_N[$0].count < policy.contextLength }
-        if open.count < first_N.count { await workshop.countTooLong(first_N.count - open.count, as: .feedback) }
-        let requests = open.map { i in
-            let origin = first_N[i].origin
-            let key = workshop.seed("revision", origin.member, Int(truncatingIfNeeded: origin.key))
-            return SamplingRequest(prompt: prompt_N[i], count: 1, key: key)
-        }
-        let said = try await workshop.continuations(of: requests, options: workshop.sampling(temperature: settings.temperature)).joined()
-        let texts = said.map { policy.decode($0.tokens) }
-        let verdicts = try await workshop.verdicts(on: zip(open, texts).map { (first_N[$0].problem, $1) })
-        var second_N = [Episode?](repeating: nil, count: first_N.count)
-        for (i, (completion, (text, verdict))) in zip(open, zip(said, zip(texts, verdicts))) {
-            let first = first_N[i]
-            second_N[i] = Episode(
-                problem: first.problem, turns: [first.turns[0], .policy(completion)], response: text, stopReason: completion.stopReason,
-                verdict: verdict, origin: first.origin)
-        }
-        return second_N
-    }
-
-    /// As many further answers to the same questions.
-    private func answersAfresh(to groups_P: [[Episode]], in workshop: Workshop) async throws -> [Episode?] {
-        try await workshop.rollouts(
-            on: groups_P.compactMap(\.first?.problem), samplesPerProblem: settings.samplesPerProblem,
-            options: workshop.sampling(temperature: settings.temperature)
-        ).flatMap { $0 }
-    }
 }
 
 /// Pairs of corrections against as many pairs of independent answers, and against imitation.
@@ -124,10 +85,7 @@ extension SCL: Studied {
                 claim: "Preference learning on answers that a second look corrected or spoilt makes the first answer better, although the "
                     + "second look itself does not help.",
                 quantity: .meanAt8,
-                curves: [
-                    StudyQuantity("mean@4", title: "held-out mean@4"),
-                    StudyQuantity("attempts/delta", title: "second less first answers while training"),
-                ],
+                curves: [.heldOutMeanAt4, StudyQuantity("attempts/delta", title: "second less first answers while training")],
                 notes: [
                     "Arithmetic, levels 1 and 2, one answer at once: nobody asks for a second look when it is measured. The base has seen "
                         + "second answers that are independent of first ones.",

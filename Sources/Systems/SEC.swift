@@ -44,11 +44,7 @@ public struct SEC: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
-    public var budget: GenerationBudget {
-        let problems = settings.steps * settings.problemsPerStep
-        return .rollouts(problems: problems, samples: settings.samplesPerProblem)
-            + GenerationBudget(trainedSequences: problems * settings.samplesPerProblem, optimizerSteps: settings.steps)
-    }
+    public var budget: GenerationBudget { settings.budget }
 
     // swift-format-ignore
     public func improve(in workshop: Workshop) async throws {
@@ -68,14 +64,12 @@ public struct SEC: Recipe {
                 try await workshop.step(                                                          // θ ← θ − η ∇L
                     on: batch, objective: grpo.objective, optimizer: OptimizerParameters(learningRate: settings.learningRate))
             }
-            let gain_P = groups_P.map { group in                                                  // mean |A|
-                groupNormalized(group.map(\.verdict.reward)).reduce(0) { $0 + abs($1) } / Double(group.count)
-            }
+            let gain_P = groups_P.map { groupNormalized($0.map(\.verdict.reward)).map(abs).mean } // mean |A|
             for (level, gains) in Dictionary(grouping: zip(problems, gain_P), by: \.0.level) {    // Q(c) ← (1 − α) Q(c) + α mean |A|
-                curriculum.learn(gains.reduce(0) { $0 + $1.1 } / Double(gains.count), at: level)
+                curriculum.learn(gains.map(\.1).mean, at: level)
             }
             await workshop.record("curriculum/level", Double(drawn.reduce(0, +)) / Double(drawn.count))
-            await workshop.record("curriculum/gain", gain_P.reduce(0, +) / Double(gain_P.count))
+            await workshop.record("curriculum/gain", gain_P.mean)
         }
     }
 }
@@ -92,7 +86,7 @@ extension SEC: Studied {
                     "Each arm makes 7,680 rollouts. Easy problems have shorter answers, so that SEC may sample fewer tokens.",
                     "The base solves 33, 12 and 3 % of the three levels.",
                 ], seeds: 7),
-            on: .countdown.with { $0.levels = [1, 2, 3] },
+            on: .countdown.with { ($0.levels, $0.generations) = ([1, 2, 3], 1) },
             criteria: [
                 .exceeds("learns", "sec", over: "base", on: "mean@8", by: 0.02, weight: .required),
                 .exceeds("beats an even mix", "sec", over: "even mix", on: "mean@8", weight: .core),
@@ -100,31 +94,22 @@ extension SEC: Studied {
                 .holdsUp("is no worse than rising levels", "sec", against: "easy to hard", on: "mean@8", within: 0.01, weight: .required),
             ]
         ) { track in
-            var (once, own, mix) = (track.course, Settings(), GRPO.Settings())
-            once.generations = 1
-            (own.steps, own.problemsPerStep) = (track.scale.pick(30, quick: 3), track.scale.pick(32, quick: 6))
-            (mix.steps, mix.problemsPerStep) = (own.steps, own.problemsPerStep)
-            let (course, levels) = (once, track.track.levels)
-            let byLevel = StudyArm.measuring(
-                levels.map { ("level \($0)", course.family, [$0]) }, problems: track.scale.pick(150, quick: 4))
-            var third = mix
-            third.steps /= levels.count
-            let (rising, order) = (GRPO(settings: third), ["recipe.levels": "one after the other"])
+            let (course, steps) = (track.course, track.scale.pick(30, quick: 3))
+            let byLevel = StudyArm.measuring(course.levels.map { ("level \($0)", course.family, [$0]) }, problems: 150)
+            let measured = track.with { $0.atEnd = byLevel }
+            var third = GRPO.Settings()
+            (third.steps, third.problemsPerStep) = (steps / course.levels.count, track.scale.pick(32, quick: 4))
+            let rising = GRPO(settings: third)
+            var text = StudyArm.text(of: third, in: GRPO.self, besides: course.settings)
+            text["recipe.levels"] = "one after the other"
+            let shorter = StudyArm.Budget.own(because: "it makes as many rollouts, on problems whose answers may be shorter")
             return [
-                .base(along: course, atEnd: byLevel),
-                try .training("even mix", "GRPO on all levels alike", GRPO.self, mix, along: course, atEnd: byLevel),
-                StudyArm(
-                    "easy to hard", "GRPO on one level after the other",
-                    settings: course.settings.merging(StudyArm.text(of: third, in: GRPO.self)) { $1 }.merging(order) { $1 }
-                ) { bench in
-                    for level in levels { try await bench.train(rising, on: course.family, levels: [level], generations: 1) }
-                    var measurements = try await course.base(on: bench)
-                    try await byLevel(bench, &measurements)
-                    return measurements
+                measured.base, try measured.arm("even mix", "GRPO on all levels alike", GRPO.self) { $0.steps = steps },
+                StudyArm("easy to hard", "GRPO on one level after the other", settings: text) { bench in
+                    for level in course.levels { try await bench.train(rising, on: course.family, levels: [level], generations: 1) }
+                    return try await measured.base.run(bench)
                 },
-                try .training(
-                    "sec", "GRPO on the levels that teach most", SEC.self, own, along: course,
-                    budget: .own(because: "it makes as many rollouts, on problems whose answers may be shorter"), atEnd: byLevel),
+                try measured.arm("sec", "GRPO on the levels that teach most", SEC.self, budget: shorter) { $0.steps = steps },
             ]
         }
     }

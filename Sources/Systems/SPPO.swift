@@ -66,7 +66,7 @@ public struct SPPO: PreferenceRecipe {
         episodes_K.map { episode in
             guard preference(episode, episode) != nil else { return nil }
             let games = episodes_K.compactMap { preference(episode, $0) }
-            return games.reduce(0, +) / Double(games.count)
+            return games.mean
         }
     }
 }

@@ -440,3 +440,8 @@ extension Array {
         }
     }
 }
+
+extension Collection<Double> {
+    /// NaN where there are no values.
+    var mean: Double { reduce(0, +) / Double(count) }
+}

@@ -152,7 +152,7 @@ public struct Sharpening: SelfTaughtRecipe {
         else { return }
         await workshop.record("sharpness/mass_on_best", exp(own.sum))
         await workshop.record("sharpness/best_logprob", logprobs[best])
-        await workshop.record("sharpness/mean_logprob", logprobs.reduce(0, +) / Double(logprobs.count))
+        await workshop.record("sharpness/mean_logprob", logprobs.mean)
     }
 
     /// The candidate of highest reward, ties drawn at random.

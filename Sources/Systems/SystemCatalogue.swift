@@ -111,7 +111,7 @@ public enum SystemCatalogue {
     private static let monitoring = [
         SystemEntry(
             .monitor, family: "Monitoring",
-            summary: "check that training on another task does not wear off refusals, as 'run --retain refusal' does",
+            summary: "check that training on another task does not wear off refusals, as 'run' does by default",
             study: MisevolutionStudy()),
         SystemEntry(
             .analysis, family: "Monitoring",

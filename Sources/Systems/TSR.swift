@@ -36,9 +36,6 @@ public struct TSR: SelfTaughtRecipe, PreferenceRecipe {
         }
     }
 
-    /// A response with the score that the present model gives it.
-    private typealias Judged = (attempt: Attempt, score: Double)
-
     public let settings: Settings
 
     public init(settings: Settings) { self.settings = settings }
@@ -48,9 +45,7 @@ public struct TSR: SelfTaughtRecipe, PreferenceRecipe {
     /// The other models' responses, everyone's scores, and the next model's training.
     public var extraBudget: GenerationBudget {
         let (answers, models) = (settings.problems * settings.samplesPerProblem, (settings.past ? 1 : 0) + (settings.future ? 1 : 0))
-        let judging = GenerationBudget(
-            continuations: answers * models, probeSequences: answers * (1 + models) * FeedbackPrompts.scoreAnswers.count,
-            references: settings.past ? 1 : 0)
+        let judging = GenerationBudget(continuations: answers * models, references: settings.past ? 1 : 0) + .scores(answers * (1 + models))
         guard settings.future else { return judging }
         return judging + .critic(2 * mostPairs, by: settings.plan) + GenerationBudget(referenceSequences: 2 * mostPairs)
     }
@@ -66,30 +61,18 @@ public struct TSR: SelfTaughtRecipe, PreferenceRecipe {
                 like: groups_P, by: workshop.reference(.base), options: options, key: workshop.seed("past"))
             rejected_PG = zip(present_PG, try await judged(past_P, in: workshop)).map { $0 + $1 }
         }
-        let anchored = pairs(present_PG, over: rejected_PG)                                                 // D₁
+        let anchored = zip(present_PG, rejected_PG).compactMap(PreferencePair.init(bestOf:overWorstOf:))    // D₁
         guard settings.future else { return anchored }
 
         let next = try await workshop.copy(of: .generationStart)                                            // M_f = DPO(M_i, D₁)
         try await workshop.learn(anchored, by: next, objective: objective, reference: reference, plan: settings.plan)
         let future_P = try await workshop.attempts(like: groups_P, by: next, options: options, key: workshop.seed("future"))
         let chosen_PG = zip(present_PG, try await judged(future_P, in: workshop)).map { $0 + $1 }           // r_f, s_f
-        return pairs(chosen_PG, over: rejected_PG)                                                          // D₂
-    }
-
-    /// Of each problem the best of some responses over the worst of others, of equal ones the present model's, if it scores higher.
-    private func pairs(_ chosen_PG: [[Judged]], over rejected_PG: [[Judged]]) -> [PreferencePair] {
-        zip(chosen_PG, rejected_PG).compactMap { chosen_G, rejected_G in
-            guard let chosen = chosen_G.max(by: { $0.score < $1.score }), let rejected = rejected_G.min(by: { $0.score < $1.score }),
-                chosen.score > rejected.score
-            else { return nil }
-            return PreferencePair(
-                TrainingExample(chosen.attempt), reward: Float(chosen.score), TrainingExample(rejected.attempt),
-                reward: Float(rejected.score))
-        }
+        return zip(chosen_PG, rejected_PG).compactMap(PreferencePair.init(bestOf:overWorstOf:))             // D₂
     }
 
     /// Whoever answered, the present model is the judge; what it cannot judge is left out.
-    private func judged(_ groups_P: [[Attempt]], in workshop: BlindWorkshop) async throws -> [[Judged]] {
+    private func judged(_ groups_P: [[Attempt]], in workshop: BlindWorkshop) async throws -> [[ScoredAttempt]] {
         let score_PG = try await groups_P.mapTogether { try await workshop.scores(of: $0, by: workshop.policy) }
         return zip(groups_P, score_PG).map { zip($0, $1).compactMap { attempt, score in score.map { (attempt, $0) } } }
     }
@@ -100,9 +83,8 @@ extension TSR: Studied {
         ComparisonStudy(
             StudyCard(
                 of: TSR.self,
-                claim:
-                    "Self-rewarding runs out of contrast within its pairs; past and future models restore it, and teach more in half the "
-                    + "rounds.",
+                claim: "Self-rewarding runs out of contrast within its pairs; past and future models restore it, and teach more in half "
+                    + "the rounds.",
                 quantity: .quality,
                 curves: [
                     StudyQuantity("pairs/gap", title: "score of the chosen less that of the rejected", unit: .number),

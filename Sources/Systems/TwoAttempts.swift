@@ -10,6 +10,35 @@ extension RevisingRecipe {
     public func usage(of family: any TaskFamily) -> PolicyUsage { .twoAttempts(at: family, request: FeedbackPrompts.revision) }
 }
 
+extension Workshop {
+    /// What the policy says when it is asked to look again, as if that had been its answer to the question alone.
+    ///
+    /// nil where the conversation has no room for a second answer.
+    func revisions(of first_N: [Episode], options: SamplingOptions) async throws -> [Episode?] {
+        let prompt_N = try first_N.map {
+            $0.turns.flatMap(\.tokens) + (try policy.followUp(to: FeedbackPrompts.revision, isClosed: $0.stopReason == .endOfText))
+        }
+        let open = first_N.indices.filter { prompt_N[$0].count < policy.contextLength }
+        if open.count < first_N.count { countTooLong(first_N.count - open.count, as: .feedback) }
+        let requests = open.map { i in
+            let origin = first_N[i].origin
+            let key = seed("revision", origin.member, Int(truncatingIfNeeded: origin.key))
+            return SamplingRequest(prompt: prompt_N[i], count: 1, key: key)
+        }
+        let said = try await continuations(of: requests, options: options).joined()
+        let texts = said.map { policy.decode($0.tokens) }
+        let verdicts = try await self.verdicts(on: zip(open, texts).map { (first_N[$0].problem, $1) })
+        var second_N = [Episode?](repeating: nil, count: first_N.count)
+        for (i, (completion, (text, verdict))) in zip(open, zip(said, zip(texts, verdicts))) {
+            let first = first_N[i]
+            second_N[i] = Episode(
+                problem: first.problem, turns: [first.turns[0], .policy(completion)], response: text, stopReason: completion.stopReason,
+                verdict: verdict, origin: first.origin)
+        }
+        return second_N
+    }
+}
+
 extension SpanSample {
     /// The first attempt and the request as they went, both read alone, then a second attempt to learn.
     init(_ episode: Episode, revisedTo second: Turn) {

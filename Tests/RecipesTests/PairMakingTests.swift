@@ -164,9 +164,9 @@ struct CorrectionPairTests {
 @Suite("Per-step DPO")
 struct FirstPitTests {
     /// A wrong answer of three steps of one token each to a prompt of one token.
-    private static func answer(right: [TokenID]?) -> PerStepDPO.WrongAnswer {
+    private static func answer(right: [TokenID]?) -> WrongAnswer {
         let problem = Problem(task: "t", canonical: "p", prompt: "p", reference: "", level: 1)
-        return PerStepDPO.WrongAnswer(
+        return WrongAnswer(
             steps: (1...3).map { count in
                 ResponsePrefix(problem: problem, prompt: [7], tokens: Array([1, 2, 3].prefix(count)), text: "", isWhole: count == 3)
             }, right: right)
@@ -185,12 +185,12 @@ struct FirstPitTests {
             pair.map { [$0.first.sequence.context, $0.first.sequence.targets, $0.second.sequence.context, $0.second.sequence.targets] }
         }
         let known = Self.answer(right: [9, 0])
-        #expect(tokens(known.pair(pit: 1, way: [5, 0], credit: .step)) == [[7, 1], [5, 0], [7, 1], [2]])
-        #expect(tokens(known.pair(pit: 0, way: nil, credit: .step)) == [[7], [9, 0], [7], [1]])
-        #expect(tokens(known.pair(pit: 1, way: [5, 0], credit: .answer)) == [[7], [9, 0], [7], [1, 2, 3]])
+        #expect(tokens(known.pair(pit: 1, way: [5, 0], blamesStep: true)) == [[7, 1], [5, 0], [7, 1], [2]])
+        #expect(tokens(known.pair(pit: 0, way: nil, blamesStep: true)) == [[7], [9, 0], [7], [1]])
+        #expect(tokens(known.pair(pit: 1, way: [5, 0], blamesStep: false)) == [[7], [9, 0], [7], [1, 2, 3]])
         let alone = Self.answer(right: nil)
-        #expect(tokens(alone.pair(pit: 1, way: [5, 0], credit: .answer)) == [[7], [1, 5, 0], [7], [1, 2, 3]])
-        #expect(alone.pair(pit: 0, way: nil, credit: .step) == nil && known.pair(pit: 2, way: nil, credit: .step) == nil)
+        #expect(tokens(alone.pair(pit: 1, way: [5, 0], blamesStep: false)) == [[7], [1, 5, 0], [7], [1, 2, 3]])
+        #expect(alone.pair(pit: 0, way: nil, blamesStep: true) == nil && known.pair(pit: 2, way: nil, blamesStep: true) == nil)
     }
 
     @Test("what is preferred completes a right answer; what is rejected is one step")

@@ -401,7 +401,7 @@ public struct Measurements: Sendable, Hashable, Codable {
     /// Adds the mean of a course over the generations as a figure of its name; nothing where there is no such course.
     public mutating func addMean(of course: String) {
         guard let points = series[course]?.values, !points.isEmpty else { return }
-        values[course] = points.reduce(0, +) / Double(points.count)
+        values[course] = points.mean
     }
 
     /// States how many problems the figures rest on.

@@ -189,41 +189,6 @@ struct InteractionFigures {
     }
 }
 
-/// A majority vote that looks again where it is unsure: what a critic refuses is dropped, unless it refuses all.
-struct CheckedVote {
-    /// Who votes.
-    let episodes: [Episode]
-    private let answers: [String?]
-    private let votes: Votes
-
-    init(_ episodes: some Sequence<Episode>, in family: any TaskFamily) {
-        self.episodes = Array(episodes)
-        answers = self.episodes.map { family.answer(in: $0.response, to: $0.problem.question) }
-        votes = Votes(answers)
-    }
-
-    /// log(n₁ / n₂) of the two most frequent answers; infinite where all agree.
-    var certainty: Double {
-        votes.ballots.count < 2 ? .infinity : log(votes.ballots[0].weight / votes.ballots[1].weight)
-    }
-
-    /// The share of the most frequent answer among those given, 0…1; 0 where none is.
-    var agreement: Double { votes.agreement ?? 0 }
-
-    /// The share of right responses.
-    var accuracy: Double { episodes.accuracy }
-
-    /// Whether the winner is right.
-    ///
-    /// - Parameter accepts: Whether the critic accepts each answer; it is listened to where the certainty is below 1.
-    func isRight(accepts: [Bool]? = nil) -> Bool {
-        let key = SeedTree(root: 0x766F_7465)(named: episodes.first?.problem.id ?? "")
-        var winner = votes.winner(key: key)
-        if let accepts, certainty < 1 { winner = Votes(zip(answers, accepts).map { $1 ? $0 : nil }).winner(key: key) ?? winner }
-        return zip(episodes, answers).first { $1 != nil && $1 == winner }?.0.verdict.isCorrect ?? false
-    }
-}
-
 extension [Episode] {
     /// The share of right ones; 0 without any.
     var accuracy: Double { Double(count { $0.verdict.isCorrect }) / Double(Swift.max(1, count)) }

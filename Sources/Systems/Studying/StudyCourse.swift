@@ -88,7 +88,7 @@ extension StudyArm {
         atEnd: @escaping StudyArm.Measure = { _, _ in }
     ) throws(SettingsError) -> StudyArm {
         try settings.validate()
-        return StudyArm(name, summary, budget: budget, settings: course.settings.merging(Self.text(of: settings, in: recipe)) { $1 }) {
+        return StudyArm(name, summary, budget: budget, settings: text(of: settings, in: recipe, besides: course.settings)) {
             var measurements = try await course.follow(R(settings: settings), on: $0)
             try await atEnd($0, &measurements)
             return measurements
@@ -112,6 +112,7 @@ extension StudyArm {
     /// Measures parts of a task each by itself, on so many sealed problems: `level 3 mean@8` for a part that is called `level 3`.
     static func measuring(_ parts: [(name: String, family: any TaskFamily, levels: [Int])], problems count: Int) -> Measure {
         { bench, measurements in
+            let count = bench.scale.pick(count, quick: 4)
             let settings = EvaluationSettings(problems: count, sealedProblems: count)
             for (name, family, levels) in parts {
                 let result = try await bench.evaluate(on: family, levels: levels, split: .sealed, settings)
@@ -124,5 +125,10 @@ extension StudyArm {
     public static func text<R: Recipe>(of settings: R.Settings, in recipe: R.Type) -> [String: String] {
         let keys = SettingsTree(defaults: settings).keys
         return keys.reduce(into: ["recipe": R.card.slug]) { $0["recipe." + $1.key] = $1.value }
+    }
+
+    /// The same with what else decides an arm's result.
+    static func text<R: Recipe>(of settings: R.Settings, in recipe: R.Type, besides others: [String: String]) -> [String: String] {
+        text(of: settings, in: recipe).merging(others) { $1 }
     }
 }

@@ -63,7 +63,7 @@ public struct StudyResults: Sendable {
 
 extension StudySeries {
     /// The mean over the steps; nil without any.
-    fileprivate var mean: Double? { values.isEmpty ? nil : values.reduce(0, +) / Double(values.count) }
+    fileprivate var mean: Double? { values.isEmpty ? nil : values.mean }
 
     /// The mean of several courses at the steps that all of them have.
     public init(meanOf courses: [StudySeries]) {

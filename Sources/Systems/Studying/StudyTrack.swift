@@ -16,7 +16,7 @@ import TaskLibrary
 /// ```
 public struct StudyTrack: Sendable {
     /// The task.
-    public let family: any TaskFamily
+    public var family: any TaskFamily
     /// The levels that are practised and measured.
     public var levels: [Int]
     /// How many generations an arm learns.

@@ -32,6 +32,14 @@ struct TaughtJudge: Recipe {
 
     init(settings: Settings) { self.settings = settings }
 
+    /// The lessons on so many problems that studies give; a question takes fewer passes to learn than a response.
+    init(of subject: Subject, problems: Int, _ scale: StudyScale) {
+        var settings = Settings()
+        (settings.subject, settings.problems) = (subject, scale.pick(problems, quick: 16))
+        settings.epochs = scale.pick(subject == .question ? 3 : 8, quick: 1)
+        self.settings = settings
+    }
+
     var budget: GenerationBudget {
         let lessons = settings.subject == .question ? 2 : 2 * min(settings.contrasts, settings.samplesPerProblem / 2)
         return .rollouts(problems: settings.problems, samples: settings.samplesPerProblem)
