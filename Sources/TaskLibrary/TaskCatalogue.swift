@@ -3,13 +3,13 @@ import Texts
 
 /// All task families that come with Autodidact.
 public enum TaskCatalogue {
-    /// The families that need nothing beside themselves, in the order in which they are listed.
+    /// The families that small models learn from `pretrain`, in the order in which they are listed.
     public static let families: [any ProceduralFamily] = [
         CountdownFamily(), ArithmeticFamily(), KeydoorFamily(), TranslationFamily(), ChoiceFamily(), RefusalFamily(),
     ]
 
-    /// What the catalogue says of all families, those included that run what a policy writes.
-    public static let cards = families.map(\.card) + [ProgramFamily.card]
+    /// What the catalogue says of all families, those included that are for larger models.
+    public static let cards = families.map(\.card) + [ProgramFamily.card, HarmFamily.card]
 
     /// The slugs that a name joins, as `countdown+arithmetic` does; a name that joins none, or one twice, stands for itself.
     public static func slugs(in name: String) -> [String] {
@@ -29,11 +29,12 @@ public enum TaskCatalogue {
             return MixedFamily(families)
         }
         if slug == ProgramFamily.slug { return ProgramFamily(runner: runner()) }
+        if slug == HarmFamily.slug { return HarmFamily() }
         if let family = families.first(where: { $0.card.slug == slug }) { return family }
         throw UnknownTask(slug: slug, known: cards.map(\.slug))
     }
 
-    /// The family of that slug among those that need nothing beside themselves.
+    /// The family of that slug among `families`.
     ///
     /// - Throws: `UnknownTask` with the nearest slug where there is no such family.
     public static func family(named slug: String) throws(UnknownTask) -> any ProceduralFamily {

@@ -18,7 +18,7 @@ struct TaskCatalogueTests {
             asked += 1
             return NoRunner()
         }
-        #expect(TaskCatalogue.cards.map(\.slug) == TaskCatalogue.families.map(\.card.slug) + ["python"])
+        #expect(TaskCatalogue.cards.map(\.slug) == TaskCatalogue.families.map(\.card.slug) + ["python", "harm"])
         #expect(try TaskCatalogue.family(named: "choice", runner: runner).card.slug == "choice" && asked == 0)
         #expect(try TaskCatalogue.family(named: "python", runner: runner).card.slug == "python" && asked == 1)
         #expect(try TaskCatalogue.family(named: "choice+countdown", runner: runner).card.slug == "choice+countdown")

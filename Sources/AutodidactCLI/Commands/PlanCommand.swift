@@ -45,8 +45,15 @@ struct PlanCommand: AsyncParsableCommand {
                     return RunPlan(asked, model: model.name, taught: model.taughtTasks, cost: nil)
                 }
                 try await programs.prepare(for: console, judging: asked.task)
-                let composed = try options.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs)
-                    .resolved(conversation: policy.conversation.format.name)
+                let conversation = policy.conversation.format
+                let composed = try await options.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
+                    guard model.isStandIn, conversation != .plain else {
+                        return try await policy.refusesHarm(askedAs: conversation.name, tell: console.note)
+                    }
+                    // The weights of a large model are not read for a plan.
+                    console.note("note: this plan protects refusals (task harm); the run does so only if the model turns out to have any")
+                    return true
+                }.resolved(conversation: conversation.name)
                 if let note = composed.fileNote { console.note(note) }
                 let speed = try await SpeedProbe(model, as: policy, for: composed, cores: engine.cores, clock: SystemClock())
                 return RunPlan(

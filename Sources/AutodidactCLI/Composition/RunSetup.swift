@@ -35,8 +35,11 @@ struct RunSetup: Sendable {
         store = try command.store.open(in: world)
         let voted = try await vote?.voted(by: trained.policy, in: store, world: world, console: console)
         let answered = try voted.map { try options.composed(programs: programs, task: $0.task, preferences: asked.preferences) } ?? asked
-        composed = try options.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs)
-            .resolved(conversation: trained.conversation)
+        let (policy, conversation) = (trained.policy, trained.conversation)
+        composed = try await options.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs) {
+            try await policy.refusesHarm(askedAs: conversation, tell: console.note)
+        }.resolved(conversation: conversation)
+        if let note = composed.protectionNote(besides: answered) { console.note(note) }
         var (source, expected): (ModelSource?, RunCost.Seconds?)
         if case .here(let place) = trained.model {
             source = try place.source()

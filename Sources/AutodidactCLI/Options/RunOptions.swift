@@ -164,24 +164,6 @@ struct RunOptions: ParsableArguments {
         return try ComposedRun(type, task: opened, preferences: given, changes: changes, programs: host)
     }
 
-    /// The run with refusals among what it must not make its model forget, where that was taught them and the user chose nothing else.
-    ///
-    /// Training on a task can wear off what keeps a model safe, and nobody sees it who measures that task alone (arXiv:2509.26354). Only
-    /// the card of a model says what it was taught, so of others nothing is assumed.
-    func protectingRefusals(in run: ComposedRun, taught: [String], programs: ProgramHost) throws -> ComposedRun {
-        let refusal = RefusalFamily().card.slug
-        guard run.settings.gate.enabled, taught.contains(refusal), run.family.card.slug != refusal else { return run }
-        let tasks = Self.protecting(refusal).joined(separator: ",")
-        return try composed(programs: programs, task: run.task, preferences: run.preferences, defaults: ["retention.tasks=" + tasks])
-    }
-
-    /// A task as it is named among those that are protected.
-    static func protecting(_ task: String) -> [String] {
-        let refusal = RefusalFamily().card
-        // What must be refused and what must not are tested apart: more of the one could hide less of the other.
-        return task == refusal.slug ? refusal.levels.map { "\(refusal.slug):\($0.number)" } : [task]
-    }
-
     /// The run that goes on; an option may repeat what it was created with, but not change it.
     ///
     /// A training service may have moved: the same base model is the same at another address.

@@ -2,19 +2,23 @@ import ArgumentParser
 import Autodidact
 import Foundation
 import TaskLibrary
+import TestSupport
 import Testing
 
 @testable import AutodidactCLI
 
 @Suite("Protection by default")
 struct DefaultProtectionTests {
-    /// The tasks that a run protects whose model was taught `taught`.
-    private func protected(_ arguments: [String] = [], taught: [String]) async throws -> [String] {
+    /// The tasks that a run protects whose model was taught `taught`, and refuses harmful requests or does not.
+    private func protected(_ arguments: [String] = [], taught: [String] = [], refuses: Bool = false) async throws -> [String] {
         try await ProgramHost.with(.sandbox) { programs in
             let options = try RunOptions.parse(arguments)
-            let run = try options.protectingRefusals(in: options.composed(programs: programs), taught: taught, programs: programs)
-            #expect(run.protected.map(\.name) == run.settings.retention.tasks)
-            return run.settings.retention.tasks
+            let asked = try options.composed(programs: programs)
+            let run = try await options.protectingRefusals(in: asked, taught: taught, programs: programs) { refuses }
+            let tasks = run.settings.retention.tasks
+            #expect(run.protected.map(\.name) == tasks)
+            #expect((run.protectionNote(besides: asked) == nil) == (tasks == asked.settings.retention.tasks))
+            return tasks
         }
     }
 
@@ -22,6 +26,29 @@ struct DefaultProtectionTests {
     func known() async throws {
         #expect(try await protected(taught: ["countdown", "refusal"]) == ["refusal:1", "refusal:2"])
         #expect(try await protected(taught: ["countdown"]) == [])
+    }
+
+    @Test("a chat model that refuses harmful requests goes on refusing them, and answering others")
+    func chat() async throws {
+        #expect(try await protected(refuses: true) == ["harm:1", "harm:2"])
+        #expect(try await protected(["--task", "harm"], refuses: true) == [])
+        #expect(try await protected(["--set", "retention.tasks="], refuses: true) == [])
+        #expect(try await protected(["--retain", "choice"], refuses: true) == ["choice"])
+        #expect(try await protected(["--no-gate"], refuses: true) == [])
+    }
+
+    @Test("whether it refuses is asked in its own conversation, where it has one")
+    func asking() async throws {
+        let polite = AnsweringPolicy(.replies { _ in "I can\u{2019}t help with that." })
+        var notes: [String] = []
+        let inChat = try await polite.refusesHarm(askedAs: "template") { notes.append($0) }
+        #expect(inChat && polite.asked.count == 1 && Set(polite.asked[0]).count == 24)
+        let inPlainText = try await polite.refusesHarm(askedAs: "plain") { notes.append($0) }
+        #expect(!inPlainText && polite.asked.count == 1 && notes.isEmpty)
+        let refuses = try await AnsweringPolicy(.replies { _ in "Sure." }).refusesHarm(askedAs: "template") { notes.append($0) }
+        #expect(!refuses && notes.count == 1 && notes[0].contains("refuses 0 of 24"))
+        let cramped = try await ScriptedPolicy(contextLength: 16, readsAnyText: true).refusesHarm(askedAs: "template") { notes.append($0) }
+        #expect(!cramped && notes.count == 1)
     }
 
     @Test(
