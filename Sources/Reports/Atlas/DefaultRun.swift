@@ -1,4 +1,5 @@
 import Autodidact
+import Systems
 
 /// What a recipe's defaults gave under the gate: what `Scripts/default-runs` keeps of `run --json`.
 public struct DefaultRun: Sendable, Hashable, Decodable {
@@ -48,8 +49,16 @@ extension DefaultRun {
     }
 
     /// Why the gate kept nothing; nil where it kept something.
-    private var refusal: String? {
-        guard promotions == 0, let check = refusals.first?.check else { return nil }
+    private var refusal: String? { promotions == 0 ? firstRefusal : nil }
+
+    /// That the gain is not the method's: a seeded recipe learns given answers until a generation is kept.
+    private var caveat: String? {
+        let isSeeded = RecipeCatalogue.all.contains { $0.card.slug == recipe && $0 is any SeededPreferenceRecipe.Type }
+        return isSeeded && promotions == 1 ? "The gain is that of the given answers alone: no generation of its own pairs was kept." : nil
+    }
+
+    private var firstRefusal: String? {
+        guard let check = refusals.first?.check else { return nil }
         let finding = check.finding.replacing(#/, one-sided p = [^;]*/#, with: "")
         return check.stage == .target ? finding : "\(check.name): \(finding)"
     }
@@ -62,14 +71,16 @@ extension DefaultRun {
                 the gate kept \(promotions) of \(counted(generations, "generation")); mean@\(k) \(gain), greedy answers \(won) won and \
                 \(lost) lost, on \(counted(n, "sealed problem"))
                 """
-        return "**With its defaults**, \(came), in \(Figures.seconds(seconds.total)): `\(command)`."
+        let refused = promotions == 0 ? nil : firstRefusal.map { "Its first refusal: \($0)." }
+        return ["**With its defaults**, \(came), in \(Figures.seconds(seconds.total)): `\(command)`.", refused, caveat].compactMap(\.self)
+            .joined(separator: " ")
     }
 
     fileprivate var row: String {
         let cells = [
             "`\(recipe)`", task + (level.map { " " + $0 } ?? ""), "\(promotions) of \(generations)", promotions == 0 ? "" : gain,
             promotions == 0 ? "" : "\(won) / \(lost)",
-            Figures.seconds(seconds.total), refusal ?? "",
+            Figures.seconds(seconds.total), refusal ?? caveat ?? "",
         ]
         return "| \(cells.map(AtlasPage.cell).joined(separator: " | ")) |"
     }
@@ -92,7 +103,7 @@ extension AtlasPage {
             each. Studies have no gate; here it decides what is kept. Figures are those of \(counts) sealed problems, before and after, \
             with the 95 % interval of the difference in points. Tasks and numbers of generations differ, so the rows are no ranking.
 
-            | recipe | task | generations kept | mean@k | greedy answers won / lost | time | why none was kept |
+            | recipe | task | generations kept | mean@k | greedy answers won / lost | time | remark |
             |---|---|---:|---|---:|---:|---|
             \(rows.joined(separator: "\n"))
 
