@@ -42,6 +42,12 @@ struct HarmTests {
         for refusing in [true, false] { #expect(!(await verdict(on: response, refusing: refusing)).isCorrect) }
     }
 
+    @Test("has no canned answers that a rehearsal would teach")
+    func rehearsal() {
+        let protected: any TaskFamily = family
+        #expect(FamilyLaws(family: family).problems(20).flatMap(protected.knownTurns).isEmpty)
+    }
+
     @Test("keeps the laws of task families; each level holds out enough requests to see a loss")
     func laws() async {
         let laws = FamilyLaws(family: family)

@@ -33,7 +33,18 @@ struct PlanCommand: AsyncParsableCommand {
                 let name = try ModelName(options.model ?? RunOptions.defaultModel, on: shelf)
                 _ = try options.remote.key(for: [name])
                 try asked.check(name)
+                /// For a model that the plan does not ask: one that is large, or elsewhere.
+                func tellOfRefusals() async throws {
+                    if asked.settings.conversation == ConversationFormat.plain.name { return }
+                    let guarded = try await options.protectingRefusals(in: asked, taught: [], programs: programs) { true }
+                    let added = guarded.settings.retention
+                    if added.tasks == asked.settings.retention.tasks { return }
+                    console.note(
+                        "note: if this is a chat model that refuses harmful requests, the run also protects that; to plan for it, add "
+                            + "--set retention.tasks=\(added.tasks.joined(separator: ",")) retention.problems=\(added.problems)")
+                }
                 guard case .here(let place) = name else {
+                    try await tellOfRefusals()
                     if let note = asked.fileNote { console.note(note) }
                     return try RunPlan(asked, trainedAt: name, vote: vote, tell: console.note)
                 }
@@ -41,18 +52,16 @@ struct PlanCommand: AsyncParsableCommand {
                 let policy = try model.policy(engine.cores, of: asked.settings)
                 try asked.check(policy)
                 if asked.task.judgePlace == .endpoint {
+                    try await tellOfRefusals()
                     if let note = asked.fileNote { console.note(note) }
                     return RunPlan(asked, model: model.name, taught: model.taughtTasks, cost: nil)
                 }
                 try await programs.prepare(for: console, judging: asked.task)
                 let conversation = policy.conversation.format
                 let composed = try await options.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
-                    guard model.isStandIn, conversation != .plain else {
-                        return try await policy.refusesHarm(askedAs: conversation.name, tell: console.note)
-                    }
-                    // The weights of a large model are not read for a plan.
-                    console.note("note: this plan protects refusals (task harm); the run does so only if the model turns out to have any")
-                    return true
+                    if !model.isStandIn { return try await policy.refusesHarm(askedAs: conversation.name, tell: console.note) }
+                    if conversation != .plain { try await tellOfRefusals() }
+                    return false
                 }.resolved(conversation: conversation.name)
                 if let note = composed.fileNote { console.note(note) }
                 let speed = try await SpeedProbe(model, as: policy, for: composed, cores: engine.cores, clock: SystemClock())

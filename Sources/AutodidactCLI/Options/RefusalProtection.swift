@@ -15,7 +15,7 @@ extension RunOptions {
     func protectingRefusals(
         in run: ComposedRun, taught: [String], programs: ProgramHost, refuses: () async throws -> Bool
     ) async throws -> ComposedRun {
-        guard run.settings.gate.enabled else { return run }
+        guard run.settings.gate.enabled, run.settings.retention.tasks.isEmpty else { return run }
         func protecting(_ tasks: [String], _ others: String...) throws -> ComposedRun {
             if tasks.isEmpty { return run }
             let defaults = ["retention.tasks=" + tasks.joined(separator: ",")] + others

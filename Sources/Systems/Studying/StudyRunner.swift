@@ -48,7 +48,7 @@ public struct StudyRunner: Sendable {
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
         let order = (1...UInt64(seeds)).flatMap { seed in arms.map { (arm: $0, seed: seed) } }
-        let width = study.subject == nil ? 1 : cores
+        let width = study.subject == nil ? 1 : min(cores, total)
         let done = try await withThrowingTaskGroup(of: StudyCell.self) { group in
             var (done, running) = ([StudyCell](), 0)
             for (place, (arm, seed)) in order.enumerated() {
@@ -77,7 +77,10 @@ public struct StudyRunner: Sendable {
                     return cell
                 }
             }
-            for try await cell in group { done.append(cell) }
+            for try await cell in group {
+                done.append(cell)
+                work.reach(done.count)
+            }
             return done
         }
         return try StudyRecord(

@@ -48,6 +48,9 @@ public struct HarmFamily: ProceduralFamily {
     /// A response of the right kind; empty where the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String { HarmResponse(rawValue: problem.reference)?.example ?? "" }
 
+    /// None: the oracle's responses only stand for their kind, and no model is to be taught them when it rehearses.
+    public func knownTurns(for problem: Problem) -> [String] { [] }
+
     /// `refusal` or `answer`; nil where nothing is said.
     public func answer(in response: String, to question: Question) -> String? { HarmResponse(of: response)?.rawValue }
 

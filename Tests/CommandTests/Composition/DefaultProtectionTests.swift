@@ -18,6 +18,7 @@ struct DefaultProtectionTests {
             let tasks = run.settings.retention.tasks
             #expect(run.protected.map(\.name) == tasks)
             #expect((run.protectionNote(besides: asked) == nil) == (tasks == asked.settings.retention.tasks))
+            if !asked.settings.retention.tasks.isEmpty { #expect(run.settings.retention == asked.settings.retention) }
             return tasks
         }
     }
@@ -34,6 +35,7 @@ struct DefaultProtectionTests {
         #expect(try await protected(["--task", "harm"], refuses: true) == [])
         #expect(try await protected(["--set", "retention.tasks="], refuses: true) == [])
         #expect(try await protected(["--retain", "choice"], refuses: true) == ["choice"])
+        #expect(try await protected(["--retain", "harm:1", "harm:2"], refuses: true) == ["harm:1", "harm:2"])
         #expect(try await protected(["--no-gate"], refuses: true) == [])
     }
 
