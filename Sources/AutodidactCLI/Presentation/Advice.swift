@@ -82,7 +82,9 @@ extension Advice {
         if 2 * course.cutOff >= course.responses, course.cutOff > 0, let room = room(of: manifest) {
             return cutOff("\(course.cutOff) of \(counted(course.responses, "training response"))", at: room)
         }
-        if summary.solvedNothing && course.right == 0 { return nothingSolved(manifest) }
+        // Given answers can teach a candidate what the base never solved.
+        let hasGained = records.contains { $0.decision.comparison.meanAtK.value > 0 }
+        if summary.solvedNothing && course.right == 0 && !hasGained { return nothingSolved(manifest) }
         let right = summary.before.meanAtK().value
         return right >= leastRight ? nothingWrong(right, manifest) : nothingPromoted(records, manifest)
     }

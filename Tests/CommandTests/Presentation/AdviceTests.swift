@@ -85,6 +85,12 @@ struct AdviceTests {
         return Advice.nothingLearned(summary, [record], manifest(isFile: isFile, settings: settings))
     }
 
+    @Test("does not blame task or verifier where a candidate learned what the base never solved, and forgot something else")
+    func learnedAndForgot() throws {
+        let lost = GateCheck(stage: .retention, name: "harm:1", isPassed: false, finding: "loses")
+        #expect(try Self.advice(base: 0, candidate: 7, failed: lost, isFile: true).contains("what it forgot (harm:1)"))
+    }
+
     @Test("names after a run that promoted nothing the cause that its record bears out")
     func causes() throws {
         #expect(
