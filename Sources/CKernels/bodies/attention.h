@@ -3,11 +3,13 @@
 // of a training batch and a token being sampled get the same bits.
 
 // s := exp(s · scale − max) over the first n; *total := Σ. Returns max.
+// Zeros follow up to the next multiple of 16: a row of scores has 16 floats to spare (score_stride).
 INLINE float exponentials_of(long n, float *s, float scale, float *total) {
     long whole = n & ~15l;
     v16 top = v16_splat(-INFINITY);
     for (long j = 0; j < whole; j += 16) top = v16_larger(v16_load(s + j), top);
-    if (whole < n) top = v16_larger(v16_load_part(s + whole, n - whole, -INFINITY), top);
+    v16 rest = v16_first(v16_load(s + whole), n - whole, -INFINITY);
+    top = v16_larger(rest, top);
     float m = v16_largest(top) * scale;
     v16 sum = {0};
     for (long j = 0; j < whole; j += 16) {
@@ -16,8 +18,8 @@ INLINE float exponentials_of(long n, float *s, float scale, float *total) {
         sum += e;
     }
     if (whole < n) {
-        v16 e = v16_exp(v16_load_part(s + whole, n - whole, -INFINITY) * scale - m);
-        v16_store_part(s + whole, e, n - whole);
+        v16 e = v16_exp(rest * scale - m);
+        v16_store(s + whole, e);
         sum += e;
     }
     *total = v16_sum(sum);
@@ -25,6 +27,7 @@ INLINE float exponentials_of(long n, float *s, float scale, float *total) {
 }
 
 // Few rows leave the multipliers idle in one panel: two panels at once, with the same chain for each output.
+// Only AVX-512 has the registers for more than one such row.
 #define WIDE_TILE(ROWS)                                                                                                        \
     static void wide_tile_##ROWS(long width, const float *q, long q_stride, const float *keys, float *s, long s_stride) {       \
         v16 c[ROWS][4];                                                                                                        \
@@ -46,7 +49,7 @@ WIDE_TILE(1) WIDE_TILE(2) WIDE_TILE(4)
 
 INLINE void scores_of(long rows, long panels, long width, const float *q, long q_stride, const float *keys, float *s, long s_stride) {
     long p = 0;
-    for (; p + 2 <= panels && (rows <= 2 || rows == 4); p += 2) {
+    for (; p + 2 <= panels && (rows == 1 || (TILE_ROWS == 12 && (rows == 2 || rows == 4))); p += 2) {
         const float *panel = keys + p * width * CK_PANEL;
         if (rows == 1) wide_tile_1(width, q, q_stride, panel, s + p * CK_PANEL, s_stride);
         else if (rows == 2) wide_tile_2(width, q, q_stride, panel, s + p * CK_PANEL, s_stride);
@@ -153,7 +156,7 @@ static void kernel_attend(long rows, long step, long n, long width, const float 
             long own = n + (r0 + r) * step;
             float top = exponentials_of(own, s, scale, &total);
             // A weight of zero adds nothing to finite values, so that rows of different lengths can share a tile.
-            memset(s + own, 0, (size_t)(last - own) * sizeof(float));
+            for (long j = (own + 15) & ~15l; j < last; j += 16) v16_store(s + j, (v16){0});
             factors[r] = 1.0f / total;
             if (logsumexps) logsumexps[r0 + r] = top + logf(total);
         }
@@ -231,12 +234,14 @@ static void kernel_attend_backward(long n, long group, long width, const float *
                     v16_store(dsr + j, weight * (v16_load(dsr + j) - delta) * scale);
                 }
                 if (whole < own) {
-                    v16 weight = v16_exp(v16_load_part(pr + whole, own - whole, -INFINITY) * scale - total);
-                    v16_store_part(pr + whole, weight, own - whole);
-                    v16_store_part(dsr + whole, weight * (v16_load_part(dsr + whole, own - whole, 0) - delta) * scale, own - whole);
+                    v16 weight = v16_exp(v16_first(v16_load(pr + whole), own - whole, -INFINITY) * scale - total);
+                    v16_store(pr + whole, weight);
+                    v16_store(dsr + whole, v16_first(weight * (v16_load(dsr + whole) - delta) * scale, own - whole, 0));
                 }
-                memset(pr + own, 0, (size_t)(reach - own) * sizeof(float));
-                memset(dsr + own, 0, (size_t)(reach - own) * sizeof(float));
+                for (long j = (own + 15) & ~15l; j < reach; j += 16) {
+                    v16_store(pr + j, (v16){0});
+                    v16_store(dsr + j, (v16){0});
+                }
             }
             float *dq0 = dq + i0 * dq_stride + g * width;
             product(rows, width, last, ds, stride, 1, keys, n, dq0, dq_stride, add_q ? dq0 : 0, dq_stride);

@@ -24,32 +24,38 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
 // TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Where they go is fetched
 // into the cache while they are summed; so is what is read next, of which each tile of rows asks for a part: from `ahead` on, `step`
 // floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed.
+#define UNROLLED _Pragma("clang loop unroll(full)")
+#define TILE_STEP(ROWS)                                                                                                        \
+    v16 b[VECTORS];                                                                                                            \
+    UNROLLED for (int j = 0; j < VECTORS; j++) b[j] = v16_load(B + k * CK_PANEL + half + 16 * j);                              \
+    UNROLLED for (int i = 0; i < ROWS; i++) {                                                                                  \
+        v16 a = v16_splat(A[i * row_stride + k * k_stride]);                                                                   \
+        UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] += a * b[j];                                                        \
+    }
 #define TILE(ROWS)                                                                                                             \
-    static void tile_##ROWS(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,       \
+    static void tile_##ROWS(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,        \
                             const float *addend, long ld_addend, const float *ahead, long step, long columns) {                \
-        for (int half = 0; half < columns; half += TILE_COLUMNS) {                                                             \
-            v16 c[ROWS][TILE_COLUMNS / 16];                                                                                    \
-            _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++)                                                  \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++) c[i][j] = (v16){0};             \
-            _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++)                                                  \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++)                                 \
-                    __builtin_prefetch((addend ? addend + i * ld_addend : C + i * ldc) + half + 16 * j, 0);                     \
-            for (long k = 0; k < K; k++) {                                                                                     \
-                v16 b[TILE_COLUMNS / 16];                                                                                      \
-                __builtin_prefetch(ahead + k * step, 0, 2);                                                                    \
-                __builtin_prefetch(ahead + k * step + step / 2, 0, 2);                                                         \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++)                                 \
-                    b[j] = v16_load(B + k * CK_PANEL + half + 16 * j);                                                         \
-                _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++) {                                            \
-                    v16 a = v16_splat(A[i * row_stride + k * k_stride]);                                                       \
-                    _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++) c[i][j] += a * b[j];        \
-                }                                                                                                              \
+        /* Few rows take the whole panel, or the multipliers would wait for each other's results. */                           \
+        enum { VECTORS = (ROWS <= 2 ? CK_PANEL : TILE_COLUMNS) / 16 };                                                         \
+        for (int half = 0; half < columns; half += 16 * VECTORS) {                                                             \
+            v16 c[ROWS][VECTORS];                                                                                              \
+            UNROLLED for (int i = 0; i < ROWS; i++) UNROLLED for (int j = 0; j < VECTORS; j++) {                               \
+                c[i][j] = (v16){0};                                                                                            \
+                __builtin_prefetch((addend ? addend + i * ld_addend : C + i * ldc) + half + 16 * j, 0);                        \
             }                                                                                                                  \
-            _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++)                                                  \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++) {                               \
-                    float *out = C + i * ldc + half + 16 * j;                                                                  \
-                    v16_store(out, addend ? v16_load(addend + i * ld_addend + half + 16 * j) + c[i][j] : c[i][j]);             \
+            if (step && half == 0) {                                                                                           \
+                for (long k = 0; k < K; k++) {                                                                                 \
+                    __builtin_prefetch(ahead + k * step, 0, 2);                                                                \
+                    __builtin_prefetch(ahead + k * step + step / 2, 0, 2);                                                     \
+                    TILE_STEP(ROWS)                                                                                            \
                 }                                                                                                              \
+            } else {                                                                                                           \
+                _Pragma("clang loop unroll_count(4)") for (long k = 0; k < K; k++) { TILE_STEP(ROWS) }                         \
+            }                                                                                                                  \
+            UNROLLED for (int i = 0; i < ROWS; i++) UNROLLED for (int j = 0; j < VECTORS; j++) {                               \
+                float *out = C + i * ldc + half + 16 * j;                                                                      \
+                v16_store(out, addend ? v16_load(addend + i * ld_addend + half + 16 * j) + c[i][j] : c[i][j]);                 \
+            }                                                                                                                  \
         }                                                                                                                      \
     }
 typedef void (*tile)(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc, const float *addend,
@@ -90,9 +96,6 @@ INLINE void product(long M, long N, long K, const float *A, long row_stride, lon
     }
 }
 
-// Sums over all tokens of a shard (transposed A) are cut so that a strip of A stays in cache.
-enum { STRIP = 256 };
-
 static void kernel_gemm(long M, long N, long K, const float *A, long lda, int transposed, const float *packed, float *C, long ldc,
                         const float *addend) {
     if (K == 0)
@@ -100,7 +103,7 @@ static void kernel_gemm(long M, long N, long K, const float *A, long lda, int tr
             if (!addend) memset(C + i * ldc, 0, (size_t)N * sizeof(float));
             else if (addend != C) memcpy(C + i * ldc, addend + i * ldc, (size_t)N * sizeof(float));
         }
-    long strip = transposed ? STRIP : K;
+    long strip = transposed ? CK_STRIP : K;
     for (long k0 = 0; k0 < K; k0 += strip) {
         long k = K - k0 < strip ? K - k0 : strip;
         product(M, N, k, A + k0 * (transposed ? lda : 1), transposed ? 1 : lda, transposed ? lda : 1, packed + k0 * CK_PANEL, K, C, ldc,

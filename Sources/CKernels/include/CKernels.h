@@ -15,6 +15,9 @@ extern "C" {
 // Columns in one panel of a packed matrix.
 #define CK_PANEL 32
 
+// A product with A transposed sums over so many k at a time, so that this strip of A stays in cache.
+#define CK_STRIP 256
+
 // Floats that a packed K×N matrix takes.
 long ck_packed_size(long K, long N);
 
