@@ -10,6 +10,8 @@ public final class Tape {
     private let parameterGradients: ParameterGradients?
     /// The cores that share each operation; nil where the tape's thread does them alone.
     let workers: WorkerGroup?
+    /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
+    var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
 
     /// A tape that adds the gradients of one set of parameters to `gradients`; nil where none are wanted.

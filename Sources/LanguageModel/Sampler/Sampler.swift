@@ -252,7 +252,7 @@ struct SamplingShard {
         let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) { job.requests[prompts[$0].request].prompt.count }
         for group in groups where !Cancellation.isCancelled {
             let read = group.map { (job.requests[prompts[$0].request].prompt, prompts[$0].slots) }
-            let logits = passes.read(read, workers: workers).logitsOfNext()
+            let logits = passes.logits(after: read, workers: workers)
             guard !Cancellation.isCancelled else { return }
             let first = active.count, own = rows.filter { group.contains($0.prompt) }
             active += own.map(\.row)
@@ -346,10 +346,24 @@ struct SlottedPasses {
     /// Each prompt passes through the model once, on all workers if there are any; its keys and values go to all of its slots.
     func read(_ prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup? = nil) -> PromptReading {
         let packed = PackedSequences(lengths: prompts.map(\.tokens.count))
-        let tape = Tape(pool: pool, workers: workers)
+        let tape = Tape(pool: pool, workers: workers), hidden = hiddenStates(tape, of: prompts, packed, rows: nil)
+        return PromptReading(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
+    }
+
+    /// The same where only the logits [n, V] of what follows each prompt are wanted, which spares most of the last block.
+    func logits(after prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup?) -> Tensor {
+        let packed = PackedSequences(lengths: prompts.map(\.tokens.count)), tape = Tape(pool: pool, workers: workers)
+        let hidden = hiddenStates(tape, of: prompts, packed, rows: packed.ranges.map { $0.upperBound - 1 })
+        // A pass that was cancelled has not dropped its other rows.
+        return transformer.logits(tape, tape.rows(Array(prompts.indices), of: hidden), adapter: adapter)
+    }
+
+    private func hiddenStates(_ tape: Tape, of prompts: [(tokens: [Int32], slots: [Int])], _ packed: PackedSequences, rows: [Int]?)
+        -> Tensor
+    {
         let headWidth = transformer.architecture.headWidth
-        let hidden = transformer.hiddenStates(
-            tape, tokens: prompts.flatMap(\.tokens), positions: packed.positions, adapter: adapter
+        return transformer.hiddenStates(
+            tape, tokens: prompts.flatMap(\.tokens), positions: packed.positions, adapter: adapter, rows: rows
         ) { layer, queries, keys, values in
             for (prompt, rows) in zip(prompts, packed.ranges) {
                 for slot in prompt.slots { cache.store(keys: keys, values: values, rows: rows, layer: layer, slot: slot, start: 0) }
@@ -358,7 +372,6 @@ struct SlottedPasses {
                 q: queries.allColumns, k: keys.allColumns, v: values, headWidth: headWidth, sequences: packed,
                 window: transformer.architecture.attention(ofBlock: layer).window)
         }
-        return PromptReading(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
     }
 
     /// Takes one token for each of some slots, at its position there; returns the logits [n, V] of what follows.

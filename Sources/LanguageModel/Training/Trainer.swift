@@ -81,7 +81,10 @@ public final class Trainer: Sendable {
             rows += (0..<sequence.targets.count).map { range.lowerBound + sequence.context.count - 1 + $0 }
             targets += sequence.targets
         }
-        let hidden = transformer.hiddenStates(tape, tokens: tokens, sequences: packed, adapter: adapter)
+        // Of a prompt the last block needs only keys and values. An adapter's gradient would be summed in another order without the rest.
+        let dropsPrompts = adapter == nil && !rows.isEmpty && rows.count < tokens.count
+        let hidden = transformer.hiddenStates(tape, tokens: tokens, sequences: packed, adapter: adapter, rows: dropsPrompts ? rows : nil)
+        if dropsPrompts { rows = Array(rows.indices) }
         return tape.selectedLogprobs(hidden, head: transformer.head, update: adapter?.head, rows: rows, targets: targets)
     }
 }

@@ -93,7 +93,7 @@ public final class Transformer: Sendable {
 
     /// The normed hidden states [T, C] of tokens at positions, from which the head reads logits, with the updates of an adapter.
     ///
-    /// - Parameter rows: The rows to return, at least one and none twice; all where nil. The others stop after the last block's attention.
+    /// - Parameter rows: The rows to return, rising and at least one; all where nil. The others stop after the last block's attention.
     func hiddenStates(
         _ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, rows: [Int]? = nil, attend: Attend
     ) -> Tensor {
@@ -107,7 +107,7 @@ public final class Transformer: Sendable {
             let keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
             let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
             var attended = attend(layer, queries, keys, values)
-            if let rows, layer == blocks.count - 1 { (attended, x_TC) = (tape.rows(rows, of: attended), tape.rows(rows, of: x_TC)) }
+            if let rows, layer == blocks.count - 1 { (attended, x_TC) = tape.keeping(rows, of: attended, x_TC) }
             x_TC = added(tape, attended, block.attentionOutput, update?.attentionOutput, block.norms.afterAttention, to: x_TC)
             let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
             let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp))
@@ -169,8 +169,10 @@ public final class Transformer: Sendable {
     }
 
     /// The hidden states of whole sequences laid end to end.
-    func hiddenStates(_ tape: Tape, tokens: [Int32], sequences: PackedSequences, adapter: LowRankAdapter? = nil) -> Tensor {
-        hiddenStates(tape, tokens: tokens, positions: sequences.positions, adapter: adapter) { layer, queries, keys, values in
+    func hiddenStates(
+        _ tape: Tape, tokens: [Int32], sequences: PackedSequences, adapter: LowRankAdapter? = nil, rows: [Int]? = nil
+    ) -> Tensor {
+        hiddenStates(tape, tokens: tokens, positions: sequences.positions, adapter: adapter, rows: rows) { layer, queries, keys, values in
             tape.attention(
                 q: queries.allColumns, k: keys.allColumns, v: values, headWidth: architecture.headWidth, sequences: sequences,
                 window: architecture.attention(ofBlock: layer).window)

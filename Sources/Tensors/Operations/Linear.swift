@@ -12,7 +12,7 @@ extension Tape {
             x.shape.dropLast() + [N], requiresGradient: x.requiresGradient || weight.requiresGradient || residual?.requiresGradient == true)
         unsafe multiply(
             M: T, N: N, K: K, x.base, stride: K, transposedLeft: false, weight, .transposed, into: y.base, addend: residual?.base)
-        unsafe record(y) { [self] dy in
+        unsafe record(y) { [self, strips] dy in
             if wantsGradient(x) {
                 let slot = gradient(of: x)
                 unsafe multiply(
@@ -20,12 +20,28 @@ extension Tape {
             }
             if wantsGradient(weight) {
                 // dW = dyᵀ · x
-                let slot = gradient(of: weight)
-                unsafe multiply(M: N, N: K, K: T, dy, stride: N, x.base, stride: K, into: slot.base, addend: slot.addend)
+                precondition(strips?.last?.upperBound ?? T == T, "\(T) rows are not those that were kept")
+                for rows in strips ?? [0..<T] {
+                    let (slot, first) = (gradient(of: weight), rows.lowerBound)
+                    unsafe multiply(
+                        M: N, N: K, K: rows.count, dy + first * N, stride: N, x.base + first * K, stride: K, into: slot.base,
+                        addend: slot.addend)
+                }
             }
             if let residual { passGradient(of: y, to: residual) }
         }
         return y
+    }
+
+    /// Goes on with some rows of two matrices [T, …], since no result depends on the others.
+    ///
+    /// The gradients of dropped rows would be zero. `linear` sums the others in the strips in which they stood, so that a weight's
+    /// gradient has the same bits as with all rows; from now on it takes these rows alone.
+    /// - Parameter kept: Rising, at least one.
+    package func keeping(_ kept: [Int], of x: Tensor, _ y: Tensor) -> (Tensor, Tensor) {
+        let starts = kept.indices.filter { $0 == 0 || kept[$0] / Int(CK_STRIP) != kept[$0 - 1] / Int(CK_STRIP) }
+        strips = zip(starts, starts.dropFirst() + [kept.count]).map { $0..<$1 }
+        return (rows(kept, of: x), rows(kept, of: y))
     }
 
     /// x · y.
