@@ -83,7 +83,8 @@ struct RunOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Tasks that must not be forgotten, such as arithmetic or countdown:1; the same as --set retention.tasks=…",
+            "Tasks that must not be forgotten, such as arithmetic or countdown:1; the same as --set retention.tasks=… "
+                + "(default: refusals, if the model has them)",
             valueName: "task[:level]"))
     var retain: [String] = []
 
