@@ -20,17 +20,12 @@ public struct MCTSDPO: Recipe {
         "Only equal steps are merged; the paper drops near ones by the similarity of embeddings.",
     ]
 
-    /// What the pairs of a tree are.
     public enum Pairs: String, Sendable, Hashable, Codable, CaseIterable { case steps, answers }
-
-    /// Who searches.
     public enum Searcher: String, Sendable, Hashable, Codable, CaseIterable { case newest, base }
 
     public struct Settings: FineTuningSettings {
         @Setting("problems that are searched in a generation", 1...CountLimits.items) public var problems = 300
-        @Setting(
-            "simulations of a tree, each a new node or a return to a known end (released code: 64 and more a step)",
-            1...CountLimits.repetitions)
+        @Setting("simulations of a tree: new nodes and returns to known ends (released code: 64+ a step)", 1...CountLimits.repetitions)
         public var simulations = 16
         @Setting("most different next steps after each beginning (released code: 2)", 2...CountLimits.samples) public var breadth = 4
         @Setting("most steps from the question (released code: 3)", 1...CountLimits.samples) public var depth = 10
@@ -60,13 +55,8 @@ public struct MCTSDPO: Recipe {
     /// How often a next step that was tried before is drawn anew.
     private static let resamples = 2
 
-    /// As if every tree grew as it may, and always drew steps that it knows first; the root is continued to an end, too.
     public var budget: GenerationBudget {
-        let steps = settings.problems * settings.simulations
-        let nodes = settings.problems + steps
-        return GenerationBudget(
-            problems: settings.problems, episodes: nodes, searchedEpisodes: nodes, continuations: steps * (1 + Self.resamples) + nodes,
-            probeSequences: settings.selfEvaluation == 0 ? 0 : nodes * LabelProbe.labelsOfTwo)
+        .search(trees: settings.problems, rounds: settings.simulations, resamples: Self.resamples, isJudged: settings.selfEvaluation > 0)
             + .pairs(settings.problems * settings.pairsPerProblem, by: settings.plan)
     }
 
@@ -77,7 +67,7 @@ public struct MCTSDPO: Recipe {
         let growth = TreeSearch<TextState>(
             selection: selection,                                                                 // Q(s,a) + c p(a|s) √N(s) / (1 + N(s,a))
             width: .fixed(settings.breadth),
-            merge: SiblingMerge(minimumDistance: 1, resamples: Self.resamples) { $0.steps.last?.text == $1.steps.last?.text ? 0 : 1 },
+            merge: .equal(resamples: Self.resamples) { $0.steps.last?.text },
             backup: .childrenByVisits,                                                            // V(s) = Σ_a N Q / Σ_a N
             weights: CriticWeights(value: settings.selfEvaluation, outcome: 1),                   // g(s) = C(s) + O(s)
             budget: SearchBudget(rounds: settings.simulations, depth: settings.depth))
@@ -114,21 +104,13 @@ extension MCTSDPO: Studied {
                 .exceeds("the newest policy must search", "mcts-dpo", over: "first model's trees", on: "mean@8", weight: .required),
             ]
         ) { track in
-            func arm(
-                _ name: String, _ summary: String?, budget: StudyArm.Budget = .equal, _ change: (inout Settings) -> Void = { _ in }
-            ) throws -> StudyArm {
-                var settings = Settings()
-                (settings.problems, settings.pairsPerProblem, settings.selfEvaluation) = (track.scale.pick(300, quick: 6), 2, 0)
-                change(&settings)
-                return try track.arm(name, summary, MCTSDPO.self, settings, budget: budget)
-            }
-            return [
-                track.base, try arm("answers", "the same trees, whole answers compared") { $0.pairs = .answers },
-                try arm(
-                    "first model's trees", "steps, but the first model searches in every generation",
-                    budget: .own(because: "the first model repeats itself less, so that its trees have more nodes")
-                ) { $0.searcher = .base },
-                try arm("mcts-dpo", nil),
+            let own = Settings().with { ($0.problems, $0.pairsPerProblem, $0.selfEvaluation) = (track.scale.pick(300, quick: 6), 2, 0) }
+            return try [
+                track.base, track.arm("answers", "the same trees, whole answers compared", Self.self, own.with { $0.pairs = .answers }),
+                track.arm(
+                    "first model's trees", "steps, but the first model always searches", Self.self, own.with { $0.searcher = .base },
+                    budget: .own(because: "the first model repeats itself less, so that its trees have more nodes")),
+                track.arm("mcts-dpo", nil, Self.self, own),
             ]
         }
     }

@@ -112,7 +112,7 @@ extension ReSTMCTS {
         TreeSearch(
             selection: .uct(exploration: settings.exploration * 2.0.squareRoot()),                // arg max V + c √(2 ln N(parent) / N)
             width: .fixed(settings.children, childrenPerVisit: settings.children),
-            merge: SiblingMerge(minimumDistance: 1, resamples: 0) { $0.response == $1.response ? 0 : 1 },
+            merge: .equal { $0.response },
             backup: .childrenByVisits,                                                            // V ← Σ V(child) N(child) / Σ N(child)
             weights: CriticWeights(value: 1 - settings.rolloutWeight, outcome: settings.rolloutWeight),   // (1 − α) V + α V(rollout)
             budget: SearchBudget(rounds: settings.rounds, tokens: settings.treeTokens == 0 ? nil : settings.treeTokens))

@@ -20,7 +20,7 @@ extension Workshop {
         }
         let search = TreeSearch<InteractionState>(
             selection: selection, width: .fixed(children, childrenPerVisit: children),
-            merge: SiblingMerge(minimumDistance: 1, resamples: 0) { $0.actions.last == $1.actions.last ? 0 : 1 },
+            merge: .equal { $0.actions.last },
             weights: CriticWeights(value: 0, outcome: 1, reward: 0), budget: budget)
         let weightsHash = standing.weightsHash
         let step = tally.steps - standing.steps

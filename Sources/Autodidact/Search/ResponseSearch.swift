@@ -87,3 +87,14 @@ extension TextState {
             response: response, stopReason: stopReason ?? .length, verdict: verdict, origin: origin)
     }
 }
+
+extension GenerationBudget {
+    /// What `searchResponses` takes if every tree grows as it may, and always draws steps that it knows first.
+    package static func search(trees: Int, rounds: Int, resamples: Int, isJudged: Bool) -> GenerationBudget {
+        // The root is continued to an end, too.
+        let steps = trees * rounds, nodes = trees + steps
+        return GenerationBudget(
+            problems: trees, episodes: nodes, searchedEpisodes: nodes, continuations: steps * (1 + resamples) + nodes,
+            probeSequences: isJudged ? nodes * LabelProbe.labelsOfTwo : 0)
+    }
+}

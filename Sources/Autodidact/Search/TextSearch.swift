@@ -336,6 +336,11 @@ public struct SiblingMerge<State: Sendable>: Sendable {
         self.distance = distance
     }
 
+    /// Merges only options that are equal in something, such as their last step.
+    package static func equal<Key: Equatable & Sendable>(resamples: Int = 0, in key: @escaping @Sendable (State) -> Key) -> SiblingMerge {
+        SiblingMerge(minimumDistance: 1, resamples: resamples) { key($0) == key($1) ? 0 : 1 }
+    }
+
     /// How far an option is from the nearest of several siblings; infinity where there are none.
     func distance(from option: SearchOption<State>, to siblings: [State]) -> Double {
         siblings.reduce(.infinity) { min($0, distance(option.state, $1)) }
