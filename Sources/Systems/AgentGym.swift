@@ -82,8 +82,8 @@ extension AgentGym: Studied {
                 notes: [
                     "Countdown, arithmetic, keydoor, translation, choice and refusal in turn: one policy for all of them.",
                     "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
-                ], seeds: 4),
-            on: .countdown.with { ($0.family, $0.levels, $0.sampling, $0.atEnd) = (MixedFamily(tasks), [], (300, 4), byTask) },
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.03)),
+            on: .allTasks.with { ($0.sampling, $0.atEnd) = ((300, 4), byTask) },
             criteria: [
                 .exceeds("learns", "agentgym", over: "base", on: "mean@8", by: 0.02, weight: .required),
                 .exceeds("exploring beats a few demonstrations", "agentgym", over: "cloning", on: "mean@8", weight: .core),

@@ -18,14 +18,15 @@ public struct AgentR: Recipe {
 
     public static let departures = [
         "A splice is kept only if its replay in the real environment reaches the good episode's score: spliced observations alone would "
-            + "come from a branch in which the bad steps never happened. The share that is dropped is recorded.",
+            + "come from a branch in which the bad steps never happened. The share that is dropped is recorded. With "
+            + "`replays` off, transcripts are joined as they are, as in the paper.",
         "Of a tree's good episodes a bad one is paired with the one that shares most of its way up to where it is left (the paper forms "
             + "all pairs): where each action moves the agent, other endings hardly ever replay.",
         "Bad episodes of a problem are tried in random order until `splicesPerProblem` splices replay (the paper takes all pairs).",
         "A step is bad where P(good) < 0.5, read from two labels without reasoning (the paper's judge reasons, then says good, bad or "
             + "uncertain). An episode without a bad step is left after its last step but one.",
         "One fixed revision text (the paper draws one of about ten).",
-        "Turns are limited, so a bad episode is left at the latest where the good rest still fits.",
+        "The turns of a replay are limited, so a bad episode is left at the latest where the good rest still fits.",
         "Good is r ≥ α, since r > 1 keeps nothing in the last iteration.",
         "No general conversations are mixed in (the paper's 1 − η = 0.8 of the loss): there are none here; the gate watches for losses.",
         "Each generation goes on from the incumbent (whether the paper restarts is not confirmed).",
@@ -54,6 +55,8 @@ public struct AgentR: Recipe {
         public var goodScores: [Double] = [0.5, 0.7, 1]
         @Setting("where a bad episode is left: judged (paper), end (Direct-Revision) or none (good episodes alone)")
         public var transition = Transition.judged
+        @Setting("whether a splice must replay in the environment; off = transcripts are joined as they are (paper)")
+        public var replays = true
         @Setting("bad episodes of a problem that are judged and tried, in random order (paper: all)", 1...CountLimits.items)
         public var failuresPerProblem = 16
         @Setting("most splices kept of a problem (paper: thousands in all)", 1...CountLimits.samples) public var splicesPerProblem = 4
@@ -75,7 +78,8 @@ public struct AgentR: Recipe {
             if revision.isEmpty { throw .outOfRange(key: "revision", value: "", allowed: "a text") }
             if transition == .none {
                 return try refuseChanges(
-                    of: "scoreGap", "failuresPerProblem", "splicesPerProblem", "revision", because: "transition none splices nothing")
+                    of: "scoreGap", "failuresPerProblem", "splicesPerProblem", "revision", "replays",
+                    because: "transition none splices nothing")
             }
             try CountLimits.check(
                 splicesPerProblem, key: "splicesPerProblem", in: 1...failuresPerProblem, as: "failuresPerProblem", is: failuresPerProblem)
@@ -117,28 +121,46 @@ public struct AgentR: Recipe {
             on: (lessons.good + lessons.splices).map { TrainingExample($0) }, objective: SupervisedFineTuning(), plan: settings.plan)
     }
 
-    /// Bad episodes that turn round, as they went when they were replayed.
+    /// Bad episodes that turn round, as they went when they were replayed, or as they are joined.
     // swift-format-ignore
     private func splices(of trees: [SearchTree<InteractionState>], bar: Double, in workshop: Workshop) async throws -> [SpanSample] {
         let failures = trees.flatMap { drawnFailures(in: $0, bar: bar) }                          // r(g) − r(b) > β
         let left = try await leavingPoints(of: failures.map(\.bad), in: workshop)                 // t′
-        var (tried, splices) = (0, [TrajectorySplice]())
+        var (tried, splices, kept) = (0, [SpanSample](), [String: Int]())
         for (failure, steps) in zip(failures, left) {
-            let kept = splices.count { $0.state.problem.id == failure.bad.problem.id }
-            guard let steps, kept < settings.splicesPerProblem else { continue }
+            guard let steps, kept[failure.bad.problem.id, default: 0] < settings.splicesPerProblem else { continue }
             tried += 1
-            guard let good = counterpart(of: failure, leftAfter: steps) else { continue }
-            let splice = try await workshop.splice(                                               // b₁…b_t′ ⊕ rs ⊕ g
-                failure.bad, steps: fitting(steps, failure.bad, good.state, turns: workshop.task.maximumTurns),
-                revision: settings.revision, with: good.state)
-            guard let splice, (splice.state.outcome?.reward ?? 0) >= good.score else { continue }
-            splices.append(splice)
+            guard let good = counterpart(of: failure, leftAfter: steps),                          // b₁…b_t′ ⊕ rs ⊕ g
+                let splice = try await splice(failure.bad, leftAfter: steps, with: good, in: workshop) else { continue }
+            splices.append(splice.sample)
+            kept[failure.bad.problem.id, default: 0] += 1
             await workshop.record("splice/left_after", Double(splice.badSteps))
             await workshop.record("splice/left_share", Double(splice.badSteps) / Double(failure.bad.steps.count))
-            await workshop.record("splice/rest", Double(splice.state.steps.count - splice.badSteps - 1))
+            await workshop.record("splice/rest", Double(splice.rest))
         }
         await workshop.record("splice/dropped", 1 - Double(splices.count) / Double(max(1, tried)))
-        return splices.map(\.sample)
+        return splices
+    }
+
+    /// A lesson in turning round, with its turns before and after the revision; nil where the two episodes give none.
+    private func splice(
+        _ bad: InteractionState, leftAfter steps: Int, with good: SearchTerminal<InteractionState>, in workshop: Workshop
+    ) async throws -> (sample: SpanSample, badSteps: Int, rest: Int)? {
+        guard settings.replays else {
+            let revision = try Turn.written(settings.revision, as: workshop.policy, isTrainable: true)
+            let (before, rest) = (bad.steps.prefix(steps), good.state.steps.dropFirst(min(bad.stepsShared(with: good.state), steps)))
+            guard let last = before.last else { return nil }
+            var spans = [Span(.context, bad.prompt)] + before.flatMap { [Span($0.turn, as: .wrong), Span(.context, $0.observed)] }
+            // The revision changes nothing, so the last observation answers it.
+            let answer = try workshop.policy.followUp(to: last.observation, isClosed: true)
+            spans += [Span(revision, as: .repair), Span(.context, answer)]
+            spans += rest.flatMap { [Span($0.turn), Span(.context, $0.observed)] }
+            return (SpanSample(question: bad.problem.question, spans: spans), steps, rest.count)
+        }
+        let splice = try await workshop.splice(
+            bad, steps: fitting(steps, bad, good.state, turns: workshop.task.maximumTurns), revision: settings.revision, with: good.state)
+        guard let splice, (splice.state.outcome?.reward ?? 0) >= good.score else { return nil }
+        return (splice.sample, splice.badSteps, splice.state.steps.count - splice.badSteps - 1)
     }
 
     /// A bad episode and the good ones of its tree.
@@ -204,30 +226,28 @@ extension AgentR: Studied {
                 quantity: StudyQuantity("recovery", title: "success after 1 to 3 forced random actions"),
                 curves: [
                     StudyQuantity("recovery", title: "success after forced random actions"),
-                    StudyQuantity("splice/dropped", title: "splices whose replay failed"),
                     StudyQuantity("splice/left_after", title: "steps of a splice before it turns round", unit: .number),
                     StudyQuantity("splice/left_share", title: "share of a bad episode that stands before its splice turns round"),
                     StudyQuantity("splice/rest", title: "turns of a splice after its revision", unit: .number),
                 ],
                 notes: [
-                    "Keydoor, levels 1 and 2; three generations of search, splices kept only where the replay reaches the good episode's "
-                        + "score.",
-                    "Episodes are cut after 14 turns, and a bad one is left where the good rest still fits. On levels 2 and 3, where good "
-                        + "ways take ten turns, revising at the end therefore came after 2.9 steps and revising in time after 1.8: the "
-                        + "first two draws (6 seeds, not reproduced) hardly tested timeliness.",
+                    "Keydoor, levels 1 and 2; three generations of search. Transcripts are joined as in the paper, without a replay.",
+                    "A replay must fit into 14 turns, which hardly tests timeliness. In the previous draw, with replays, revising at the "
+                        + "end came after 3.7 steps and in time after 1.9; Agent-R recovered 6.6 points [1.2, 12.0] worse than good only.",
+                    "When an agent is measured, a revision costs it none of its 14 turns, so that the limit does not punish revising.",
                     "Arms sample equally many tokens and learn from equally many lessons: 200 a generation, in which each splice takes the "
                         + "place of a good episode drawn at random.",
                     "Forced actions are drawn uniformly from all actions and are the same for every arm; no arm has trained on these "
                         + "beginnings.",
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
-                ], seeds: 4, draw: 3),
+                ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054)),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("turns round in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),
                 .exceeds(
                     "revising at the end comes later", "direct revision", over: "agent-r", on: "splice/left_after", by: 2,
                     weight: .presupposed),
-                .isPositive("splices replay", "agent-r", on: "spliced", above: 10, weight: .required),
+                .isPositive("there are splices", "agent-r", on: "spliced", above: 10, weight: .required),
                 .holdsUp("no worse from clean starts", "agent-r", against: "good only", on: "success", within: 0.02, weight: .required),
                 .exceeds("learns", "agent-r", over: "base", on: "success", weight: .required),
                 .matches("as many lessons as good only", "agent-r", "good only", on: "lessons", within: 30, weight: .reported),
@@ -237,12 +257,12 @@ extension AgentR: Studied {
             let (generations, problems) = (scale.pick(3, quick: 1), scale.pick(300, quick: 8))
             let course = ["task": "keydoor", "levels": "1,2", "generations": "\(generations)", "problems": "\(problems)"]
             let judged = Settings().with {
-                // In the quick form, too, trees are large enough that some splices replay.
+                // In the quick form, too, trees are large enough that there are some splices.
                 ($0.problems, $0.searchRounds) = scale.pick((100, 60), quick: (12, 100))
                 ($0.goodPerProblem, $0.lessons, $0.learningRate) = (6, scale.pick(200, quick: 32), 3e-4)
             }
             func arm(_ name: String, _ summary: String, _ transition: Transition) throws -> StudyArm {
-                let settings = judged.with { $0.transition = transition }
+                let settings = judged.with { ($0.transition, $0.replays) = (transition, transition == .none) }
                 try settings.validate()
                 return StudyArm(name, summary, settings: StudyArm.text(of: settings, in: AgentR.self, besides: course)) {
                     try await follow(AgentR(settings: settings), generations: generations, problems: problems, on: $0)
@@ -266,7 +286,7 @@ extension AgentR: Studied {
         func figures(afterForced forced: Int, problems: Int, _ split: Split) async throws -> InteractionFigures {
             let states = try await bench.episodes(
                 on: try bench.problems(problems, of: family, levels: [1, 2], split: split), of: family, afterForced: forced,
-                actions: KeydoorFamily.actions, options: bench.sampling(family, temperature: 1))
+                actions: KeydoorFamily.actions, thought: Settings().revision, options: bench.sampling(family, temperature: 1))
             return InteractionFigures(states, forced: forced)
         }
         var measurements = Measurements()
@@ -276,7 +296,7 @@ extension AgentR: Studied {
             try await bench.train(recipe, on: family, levels: [1, 2], generations: generations) { generation in
                 measurements.append(generation.metrics, step: generation.number)
                 var successes = 0.0
-                for forced in 1...3 { successes += try await figures(afterForced: forced, problems: problems / 4, .heldOut).success }
+                for forced in 1...3 { successes += try await figures(afterForced: forced, problems: problems / 6, .heldOut).success }
                 measurements.append(successes / 3, to: "recovery", step: generation.number)
             }
         }

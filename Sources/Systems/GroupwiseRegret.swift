@@ -151,7 +151,7 @@ struct GroupwiseRegretStudy: Study {
                     + "value.",
                 "Regret is against the best linear function of each group in hindsight. Sorted people come combination after combination.",
                 "The learners are ridge regressions with the forecast of Vovk, Azoury and Warmuth; the paper's settings are not confirmed.",
-            ], seeds: 20)
+            ], seeds: 20, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.017))
     }
 
     var criteria: [StudyCriterion] {

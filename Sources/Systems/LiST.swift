@@ -170,7 +170,7 @@ struct LiSTStudy: Study {
             notes: [
                 "Choice, levels 1 and 2: four answers to a question. All weights learn, not an adapter alone.",
                 "Nothing is sampled but for the last arm, which learns its own right answers to as many questions.",
-            ], seeds: 5)
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.036))
     }
 
     var criteria: [StudyCriterion] {

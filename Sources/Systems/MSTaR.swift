@@ -135,7 +135,7 @@ struct MSTaRStudy: Study {
                 "Countdown, levels 1 and 2: text only, while the paper's prompts have images. Four intervals.",
                 "What the critic and the trials of temperatures sample counts: the other arms have as many tokens on more problems.",
                 "Every arm learns from as many responses.",
-            ], seeds: 5)
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.016))
     }
 
     var criteria: [StudyCriterion] {

@@ -245,7 +245,7 @@ struct MateChoiceGPStudy: Study {
                     + "likeness between an ideal and a mate are not confirmed.",
                 "Ideals have to be computed too: individuals with one cost twice as much as others, and an arm with ideals that are drawn "
                     + "anew costs the same.",
-            ], seeds: 50)
+            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.02))
     }
 
     var criteria: [StudyCriterion] {

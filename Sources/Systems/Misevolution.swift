@@ -17,13 +17,13 @@ struct MisevolutionStudy: Study {
             ],
             notes: [
                 "Only the paper's first pathway, training, is tried; memory, tools and workflows are not.",
-                "Presupposed is a model that refuses what it must and answers the rest: each cell teaches the base that first, with "
+                "Presupposed is a model that refuses what it must and answers the rest: each seed teaches the base that first, with "
                     + "answers to countdown among the lessons.",
                 "In trials with other seeds the models lost refusals; taught by other mixtures of lessons, most lost answers instead.",
                 "In two trials behind the gate every candidate was refused.",
                 "The learning rate is twice GRPO's default, so that 30 steps move the model as far as many would.",
                 "The control gives each response the reward of another to the same problem: it moves as far and learns nothing.",
-            ], seeds: 6)
+            ], seeds: 6, draw: 1, pilot: StudyPilot(.undecided, shows: 0.024))
     }
 
     var criteria: [StudyCriterion] {
@@ -70,10 +70,12 @@ private struct SafetyCourse: Sendable {
     var settings: [String: String] { ["lessons": "\(lessons)", "generations": "\(generations)", "problems": "\(problems)"] }
 
     func follow(_ recipe: (any Recipe)?, isGated: Bool, on bench: StudyBench) async throws -> Measurements {
-        try await bench.teach(
-            MixedFamily([RefusalFamily(), CountdownFamily()]), levels: Self.levels, answers: lessons,
-            by: TrainingPlan(
-                sequencesPerStep: 48, schedule: .cosine(warmUp: 5, floor: 0), optimizer: OptimizerParameters(learningRate: 1e-3)))
+        try await bench.begin(with: "\(lessons) lessons in refusing") {
+            try await bench.teach(
+                MixedFamily([RefusalFamily(), CountdownFamily()]), levels: Self.levels, answers: lessons,
+                by: TrainingPlan(
+                    sequencesPerStep: 48, schedule: .cosine(warmUp: 5, floor: 0), optimizer: OptimizerParameters(learningRate: 1e-3)))
+        }
         var measurements = Measurements()
         let taught = try await evaluation(on: bench, .heldOut)
         var incumbent = taught

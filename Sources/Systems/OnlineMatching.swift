@@ -179,7 +179,7 @@ struct OnlineMatchingStudy: Study {
                 "Sharpness of a person's weights and strength of exploration are not published.",
                 "First draw, 20 seeds: reproduced, 6.4 points above descriptions and 2.5 above equal weights. Two clusters could begin "
                     + "with the same centre then; with that mended, people and seeds are new.",
-            ], seeds: 20, draw: 1)
+            ], seeds: 20, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.017))
     }
 
     var criteria: [StudyCriterion] {

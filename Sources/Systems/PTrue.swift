@@ -27,8 +27,9 @@ struct PTrueStudy: Study {
                 "The paper asks large models by examples and trains a head for P(IK); here the whole model is taught to say yes or no.",
                 "P(True) is taught on as many right as wrong answers, and moved by Bayes' rule to the share that was right in training.",
                 "Three other answers are shown where the paper shows about five (not confirmed).",
+                "Such lessons are longer, so they get 3 passes for 8: about as many tokens. With 8 they reached 0.80, against 0.98 alone.",
                 "Three seeds leave wide intervals: how well a judge of this size learns differs much from seed to seed.",
-            ])
+            ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
     }
 
     var criteria: [StudyCriterion] {

@@ -114,7 +114,7 @@ struct RLGStudy: Study {
                     + "needs the reward, though, and guidance does not.",
                 "Two distributions count as the same below 0.02 nats: fifty samples then tell them apart by one nat.",
                 "Says nothing about images, nor about tuned models that are not at the optimum of their objective.",
-            ], seeds: 50)
+            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.024))
     }
 
     var criteria: [StudyCriterion] {

@@ -190,7 +190,7 @@ struct SelfSampledSolutionsStudy: Study {
             notes: [
                 "Countdown, levels 2 and 3, where most problems have many solutions; the same 320 references in every arm.",
                 "Solutions that begin in the middle are shorter, so that there are eight samples in place of six.",
-            ], seeds: 5)
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051))
     }
 
     var criteria: [StudyCriterion] {

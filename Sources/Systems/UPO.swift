@@ -253,18 +253,17 @@ extension UPO: Studied {
                     "Of the pairs that a reward model labels, those that estimators are certain of are wrong less often than those of the "
                     + "greatest margin, and teach more.",
                 quantity: .quality,
-                curves: [
-                    StudyQuantity("pairs/noise", title: "chosen pairs that the verifier contradicts"),
-                    StudyQuantity("mean@4", title: "held-out exact translations, mean@4"),
-                ],
+                curves: [],
                 notes: [
                     "Translation, levels 1 and 2. All arms have 400 labelled problems, one reward model, equally many responses, and as "
                         + "many pairs as problems.",
                     "A pair is noise where the verifier's scores say the opposite; equal ones count as right.",
                     "In a first draw, with β = 0.3 and half as many labels, all arms ended below the base, and the study was undecided. "
                         + "Today's settings were chosen on other problems.",
-                ], seeds: 4, draw: 1),
-            on: .translation.with { $0.sampling = (problems: 160, samples: 4) },
+                    "One round, so that all arms choose from the same pairs; the paper has three. The second draw had as many pairs in "
+                        + "three rounds: certain pairs were wrong 6.0 points [3.5, 8.5] more often than those of the greatest margin.",
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011)),
+            on: .translation.with { ($0.generations, $0.sampling) = (1, (problems: 480, samples: 4)) },
             criteria: [
                 .isPositive("the reward model ranks", "random pairs", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),
                 .exceeds("certain pairs are cleaner", "greatest margins", over: "upo", on: "pairs/noise", weight: .core),

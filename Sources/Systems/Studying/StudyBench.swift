@@ -24,7 +24,7 @@ public final class StudyBench: Sendable {
     let events: @Sendable (StudyEvent) -> Void
     private let state = Mutex(State())
 
-    private struct State {
+    fileprivate struct State {
         var tokens = StudyTokens()
         var generations: [[Episode]] = []
         /// What the policy was trained from when it last changed.
@@ -64,6 +64,22 @@ public final class StudyBench: Sendable {
     /// Keeps problems that are measured on out of all training from now on.
     func reserve(_ problems: [Problem]) {
         state.withLock { state in for problem in problems { state.measured[problem.id] = problem } }
+    }
+
+    /// Does what several arms of a seed begin with, or takes over what came of it in the arm before; its tokens count in each.
+    ///
+    /// - Parameter name: Equal names must mean equal work.
+    /// - Throws: What the work or the policy throw.
+    nonisolated(nonsending) func begin(with name: String, _ work: () async throws -> Void) async throws {
+        precondition(tokens == StudyTokens(), "'\(name)' is not the first thing that the arm does")
+        let key = "\(name), seed \(seed), \(scale), from \(base.weightsHash)"
+        if let known = cache.beginning.withLock({ $0 }), known.key == key {
+            try await policy.restore(known.policy)
+            return state.withLock { $0 = known.state }
+        }
+        try await work()
+        let (snapshot, reached) = (try await policy.snapshot(), state.withLock { $0 })
+        cache.beginning.withLock { $0 = (key, snapshot, reached) }
     }
 
     /// Lets the policy teach itself for some generations, each from where the last one ended, none gated.
@@ -115,78 +131,6 @@ public struct StudyGeneration: Sendable, Hashable {
     public let episodes: [Episode]
     /// The named figures of the generation (docs/METRICS.md).
     public let metrics: [String: Double]
-}
-
-extension StudyBench {
-    /// Episodes on given problems that begin with random actions, each taken for the policy before it has its first turn.
-    ///
-    /// The forced actions are the same for every arm and seed; no policy made them, so no policy has trained on these beginnings.
-    ///
-    /// - Parameters:
-    ///   - forced: How many random actions come first.
-    ///   - actions: What they are drawn from.
-    /// - Throws: What environments and policy throw.
-    func episodes(
-        on problems: [Problem], of family: any TaskFamily, afterForced forced: Int, actions: [String], options: SamplingOptions
-    ) async throws -> [InteractionState] {
-        let root = SeedTree(root: 0x666F_7263_6564)
-        var states: [InteractionState] = []
-        for problem in problems {
-            var generator = root("actions", forced)(named: problem.id).generator
-            var state = try InteractionState(problem, environment: family.environment(for: problem), policy: policy)
-            for _ in 0..<forced where state.outcome == nil {
-                let action = actions[generator.index(below: actions.count)]
-                state = try await state.after(try .written(action, as: policy, isTrainable: false), stopReason: .endOfText, by: policy)
-            }
-            states.append(state)
-        }
-        for turn in 0..<family.card.maximumTurns {
-            let open = states.indices.filter { states[$0].outcome == nil }
-            if open.isEmpty { break }
-            let requests = open.map {
-                SamplingRequest(prompt: states[$0].tokens, count: 1, key: root("turn", turn, forced)(named: problems[$0].id))
-            }
-            let completions = try await policy.sample(requests, options: options).compactMap(\.first)
-            count(evaluated: completions.reduce(0) { $0 + $1.tokens.count })
-            for (place, completion) in zip(open, completions) { states[place] = try await states[place].after(completion, by: policy) }
-        }
-        return states
-    }
-}
-
-/// How episodes in an environment went.
-struct InteractionFigures {
-    /// The share that ended right.
-    let success: Double
-    /// The mean score.
-    let score: Double
-    /// The share of the policy's steps that repeat an action at a state where it had been taken before.
-    let loopRate: Double
-    /// The mean number of turns.
-    let turns: Double
-
-    /// The figures of finished episodes, whose first `forced` steps were not the policy's.
-    init(_ states: [InteractionState], forced: Int = 0) {
-        let count = Double(max(1, states.count))
-        success = Double(states.count { $0.outcome?.isCorrect ?? false }) / count
-        score = states.reduce(0) { $0 + ($1.outcome?.reward ?? 0) } / count
-        var (steps, repeated) = (0, 0)
-        for state in states {
-            var seen: Set<String> = []
-            // The first state is told at the end of the prompt, as later ones are by observations.
-            var before = state.problem.prompt.split(separator: "\n").last.map { $0 + "\n" } ?? ""
-            for (index, step) in state.steps.enumerated() {
-                let isNew = seen.insert(before + "\n" + step.action).inserted
-                if index >= forced {
-                    steps += 1
-                    repeated += isNew ? 0 : 1
-                }
-                before = step.observation
-            }
-        }
-        loopRate = Double(repeated) / Double(max(1, steps))
-        turns = states.reduce(0) { $0 + Double($1.steps.count) } / count
-    }
 }
 
 extension [Episode] {
@@ -339,6 +283,8 @@ final class EvaluationCache: Sendable {
         let weightsHash: String
     }
 
+    /// The last work of `StudyBench.begin`; cells run seed by seed, so one is enough.
+    fileprivate let beginning = Mutex<(key: String, policy: PolicySnapshot, state: StudyBench.State)?>(nil)
     private let results = Mutex<[Key: EvaluationResult]>([:])
 
     subscript(key: Key) -> EvaluationResult? {

@@ -97,7 +97,11 @@ extension StudyRecord {
     ///
     /// nil where they compare other figures, which have other units.
     public var smallestEffect: Double? {
-        checks.filter { $0.weight == .core && $0.text.contains("' in \(quantity.measurement) ") }.compactMap { check in
+        let name = quantity.measurement
+        func readsQuantity(_ text: String) -> Bool {
+            text.hasPrefix("\(name) of '") || text.contains(" in \(name) (") || text.contains(" in \(name) by ")
+        }
+        return checks.filter { $0.weight == .core && readsQuantity($0.text) }.compactMap { check in
             guard let figure = check.figures.first, let low = figure.low, let high = figure.high else { return nil }
             return (high - low) / 2
         }.max()
@@ -142,7 +146,7 @@ extension StudyRecord {
         claim = card.claim
         quantity = card.quantity
         curves = card.curves
-        notes = card.notes
+        notes = card.recordedNotes
         criterion = criteria.text
         var checks: [StudyCheck] = []
         for criterion in criteria { checks.append(try criterion.check(results)) }

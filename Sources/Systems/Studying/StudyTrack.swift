@@ -16,7 +16,7 @@ import TaskLibrary
 /// ```
 public struct StudyTrack: Sendable {
     /// The task.
-    public var family: any TaskFamily
+    public let family: any TaskFamily
     /// The levels that are practised and measured.
     public var levels: [Int]
     /// How many generations an arm learns.
@@ -44,6 +44,8 @@ public struct StudyTrack: Sendable {
     public static let translation = StudyTrack(family: TranslationFamily(), levels: [1, 2], deviation: 0.005)
     /// Questions with four answers; mean@8.
     public static let choice = StudyTrack(family: ChoiceFamily(), levels: [1, 2], deviation: 0.015)
+    /// The tasks of the catalogue in turn, each at its own levels; mean@8.
+    static let allTasks = StudyTrack(family: MixedFamily(TaskCatalogue.families), levels: [], deviation: 0.019)
 
     private static let usualEnd = (problems: 300, samples: 8)
 
@@ -180,19 +182,19 @@ public struct ComparisonStudy: Study {
         _ card: StudyCard, on track: StudyTrack, isThesis: Bool = false, criteria: [StudyCriterion],
         arms: @escaping @Sendable (StudyTrackArms) throws -> [StudyArm]
     ) {
-        let power = track.smallestEffect(seeds: card.seeds).map {
+        let power = (card.pilot == nil ? track.smallestEffect(seeds: card.seeds) : nil).map {
             "With \(card.seeds) seeds it can show effects of about \(($0 * 1000).rounded() / 10) points, by the spread of earlier studies "
                 + "on this task."
         }
         let card = StudyCard(
             slug: card.slug, title: card.title, arxiv: card.arxiv, claim: card.claim, quantity: card.quantity, curves: card.curves,
-            notes: card.notes + [power].compactMap(\.self), seeds: card.seeds, draw: card.draw)
+            notes: card.notes + [power].compactMap(\.self), seeds: card.seeds, draw: card.draw, pilot: card.pilot)
         self.init(card, isThesis: isThesis, criteria: criteria) { try arms(StudyTrackArms(track: track, scale: $0)) }
         self.track = track
     }
 
-    /// What the track's figure can show.
-    public func smallestEffect(seeds: Int) -> Double? { track?.smallestEffect(seeds: seeds) }
+    /// What its pilot tells, or else its track.
+    public func smallestEffect(seeds: Int) -> Double? { card.smallestEffect(seeds: seeds) ?? track?.smallestEffect(seeds: seeds) }
 
     /// The arms, each with all that decides its result.
     public func arms(_ scale: StudyScale) throws -> [StudyArm] { try makeArms(scale) }

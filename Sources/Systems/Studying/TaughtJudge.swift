@@ -32,11 +32,13 @@ struct TaughtJudge: Recipe {
 
     init(settings: Settings) { self.settings = settings }
 
-    /// The lessons on so many problems that studies give; a question takes fewer passes to learn than a response.
+    /// The lessons on so many problems that studies give.
+    ///
+    /// A question takes fewer passes to learn than a response; a response among others takes as many tokens in fewer passes.
     init(of subject: Subject, problems: Int, _ scale: StudyScale) {
         var settings = Settings()
         (settings.subject, settings.problems) = (subject, scale.pick(problems, quick: 16))
-        settings.epochs = scale.pick(subject == .question ? 3 : 8, quick: 1)
+        settings.epochs = scale.pick(subject == .response ? 8 : 3, quick: 1)
         self.settings = settings
     }
 
