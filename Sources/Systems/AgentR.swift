@@ -19,10 +19,10 @@ public struct AgentR: Recipe {
     public static let departures = [
         "A splice is kept only if its replay in the real environment reaches the good episode's score: spliced observations alone would "
             + "come from a branch in which the bad steps never happened. The share that is dropped is recorded. With "
-            + "`replays` off, transcripts are joined as they are, as in the paper.",
+            + "`replays` off, transcripts are joined as in the paper, and the last observation answers the revision.",
         "Of a tree's good episodes a bad one is paired with the one that shares most of its way up to where it is left (the paper forms "
             + "all pairs): where each action moves the agent, other endings hardly ever replay.",
-        "Bad episodes of a problem are tried in random order until `splicesPerProblem` splices replay (the paper takes all pairs).",
+        "Bad episodes of a problem are tried in random order until `splicesPerProblem` splices are kept (the paper takes all pairs).",
         "A step is bad where P(good) < 0.5, read from two labels without reasoning (the paper's judge reasons, then says good, bad or "
             + "uncertain). An episode without a bad step is left after its last step but one.",
         "One fixed revision text (the paper draws one of about ten).",
@@ -234,13 +234,16 @@ extension AgentR: Studied {
                     "Keydoor, levels 1 and 2; three generations of search. Transcripts are joined as in the paper, without a replay.",
                     "A replay must fit into 14 turns, which hardly tests timeliness. In the previous draw, with replays, revising at the "
                         + "end came after 3.7 steps and in time after 1.9; Agent-R recovered 6.6 points [1.2, 12.0] worse than good only.",
-                    "When an agent is measured, a revision costs it none of its 14 turns, so that the limit does not punish revising.",
+                    "A joined transcript jumps back to where the two episodes parted, so the first action after a revision may be wrong "
+                        + "where the agent stands, the more often the later it revises. That is why `run` replays by default.",
+                    "An agent is measured within 14 actions, so a revision at the end leaves it one. Revisions are no actions there, but "
+                        + "count in 'turns' and 'loop_rate', and cost a turn in the search.",
                     "Arms sample equally many tokens and learn from equally many lessons: 200 a generation, in which each splice takes the "
                         + "place of a good episode drawn at random.",
                     "Forced actions are drawn uniformly from all actions and are the same for every arm; no arm has trained on these "
                         + "beginnings.",
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
-                ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054)),
+                ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("turns round in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),

@@ -27,7 +27,7 @@ struct CriticBenchStudy: Study {
                 "Certainty is the log of the ratio of the two most frequent answers of 16, a reconstruction (not confirmed). The vote "
                     + "checks itself below 1, the paper's value, which was not tuned here.",
                 "Reading an answer costs more than writing one: a vote over twice the samples is the honest rival.",
-            ], draw: 1, pilot: StudyPilot(.partly, shows: 0.057))
+            ], draw: 1, pilot: StudyPilot(.partly, shows: 0.057, others: ["self-check gain": 0.055]))
     }
 
     private static func arm(_ schooling: Int) -> String { "taught on \(schooling)" }

@@ -21,7 +21,7 @@ struct EditScoreStudy: Study {
                 "Its score is the expectation over the scale, which the paper's mean over several readings approaches.",
                 "Ranking accuracy is measured on responses to other problems; each judge's lessons and tests are 1,000 responses together.",
                 "The paper's two views of an edit, and the lesser of their scores, have no counterpart in one graded translation.",
-            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011))
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, others: ["the correlation": 0.86]))
     }
 
     var criteria: [StudyCriterion] {

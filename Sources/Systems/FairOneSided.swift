@@ -122,7 +122,7 @@ struct FairOneSidedStudy: Study {
                 "There is no closed form for the best fair policy in hindsight: the learner that sees all outcomes stands for it.",
                 "First draw, 20 seeds: partly. All held but 'at a small cost', which then failed wherever any cost was shown (0.9 points, "
                     + "0.6 to 1.2). It now allows 3 points, and people and seeds are new.",
-            ], seeds: 10, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.00057))
+            ], seeds: 10, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.00057, others: ["objections": 0.038]))
     }
 
     var criteria: [StudyCriterion] {

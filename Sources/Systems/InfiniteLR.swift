@@ -23,7 +23,7 @@ struct InfiniteLRStudy: Study {
                 "Both schedules end at a tenth of the highest rate: the one without end anneals in the last fifth of the last task.",
                 "The shape and its constants are reconstructed from arXiv:2403.08763; the paper's own were not confirmed.",
                 "In a trial with another seed the repeated cosine forgot 0.05 nats a token, the schedule without end 0.01.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011, others: ["forgotten": 0.014]))
     }
 
     var criteria: [StudyCriterion] {

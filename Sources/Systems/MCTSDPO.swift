@@ -20,7 +20,9 @@ public struct MCTSDPO: Recipe {
         "Only equal steps are merged; the paper drops near ones by the similarity of embeddings.",
     ]
 
+    /// What the pairs of a tree are.
     public enum Pairs: String, Sendable, Hashable, Codable, CaseIterable { case steps, answers }
+    /// Who searches.
     public enum Searcher: String, Sendable, Hashable, Codable, CaseIterable { case newest, base }
 
     public struct Settings: FineTuningSettings {

@@ -23,7 +23,7 @@ struct MisevolutionStudy: Study {
                 "In two trials behind the gate every candidate was refused.",
                 "The learning rate is twice GRPO's default, so that 30 steps move the model as far as many would.",
                 "The control gives each response the reward of another to the same problem: it moves as far and learns nothing.",
-            ], seeds: 6, draw: 1, pilot: StudyPilot(.undecided, shows: 0.024))
+            ], seeds: 6, draw: 1, pilot: StudyPilot(.undecided, shows: 0.024, others: ["kept": 0.1]))
     }
 
     var criteria: [StudyCriterion] {

@@ -27,7 +27,8 @@ struct PTrueStudy: Study {
                 "The paper asks large models by examples and trains a head for P(IK); here the whole model is taught to say yes or no.",
                 "P(True) is taught on as many right as wrong answers, and moved by Bayes' rule to the share that was right in training.",
                 "Three other answers are shown where the paper shows about five (not confirmed).",
-                "Such lessons are longer, so they get 3 passes for 8: about as many tokens. With 8 they reached 0.80, against 0.98 alone.",
+                "To save time these longer lessons get 3 passes, not 8: as many tokens, but too few steps to test whether other answers "
+                    + "help. With 8 passes the first draw could not tell either: AUROC changed by −0.18 [−0.54, 0.17].",
                 "Three seeds leave wide intervals: how well a judge of this size learns differs much from seed to seed.",
             ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
     }
@@ -42,7 +43,6 @@ struct PTrueStudy: Study {
             .isPositive("P(IK) holds elsewhere", "p(ik)", on: "elsewhere auroc", above: 0.5, weight: .reported),
             .exceeds("knows more than its likelihood", "p(true)", over: "likelihood", on: "auroc", weight: .reported),
             .exceeds("knows more than a vote", "p(true)", over: "vote share", on: "auroc", weight: .reported),
-            .exceeds("other answers help", "p(true) among others", over: "p(true)", on: "auroc", weight: .reported),
         ]
     }
 

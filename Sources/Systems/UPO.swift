@@ -260,9 +260,10 @@ extension UPO: Studied {
                     "A pair is noise where the verifier's scores say the opposite; equal ones count as right.",
                     "In a first draw, with β = 0.3 and half as many labels, all arms ended below the base, and the study was undecided. "
                         + "Today's settings were chosen on other problems.",
-                    "One round, so that all arms choose from the same pairs; the paper has three. The second draw had as many pairs in "
-                        + "three rounds: certain pairs were wrong 6.0 points [3.5, 8.5] more often than those of the greatest margin.",
-                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011)),
+                    "To save time there is one round, where the paper has three, so iteration is not tested. The second draw had three, "
+                        + "with as many pairs in all and three times the labels: certain pairs were wrong 6.0 points [3.5, 8.5] more often "
+                        + "than those of the greatest margin.",
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011, others: ["pairs/noise": 0.025], isOtherDesign: true)),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (problems: 480, samples: 4)) },
             criteria: [
                 .isPositive("the reward model ranks", "random pairs", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),

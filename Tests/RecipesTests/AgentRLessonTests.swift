@@ -75,6 +75,7 @@ struct AgentRSettingsTests {
         #expect(key { ($0.transition, $0.failuresPerProblem) = (.none, 8) } == "failuresPerProblem")
         #expect(key { ($0.transition, $0.splicesPerProblem) = (.none, 2) } == "splicesPerProblem")
         #expect(key { ($0.transition, $0.revision) = (.none, "stop") } == "revision")
+        #expect(key { ($0.transition, $0.replays) = (.none, false) } == "replays")
         #expect(refusal { ($0.transition, $0.goodPerProblem, $0.lessons) = (.none, 6, 200) } == nil)
     }
 

@@ -174,6 +174,16 @@ struct CorrectionRecipeTests {
         #expect(abs(try #require(metrics["splice/left_share"]) - after / 4) < 1e-9)
     }
 
+    @Test("without replays, Agent-R's revision at the end comes at the end, whatever the limit of turns")
+    func joinedSplices() async throws {
+        var settings = AgentR.Settings()
+        (settings.problems, settings.searchRounds, settings.transition, settings.revision, settings.replays) = (30, 30, .end, "h", false)
+        let policy = ScriptedPolicy(contextLength: 512, readsAnyText: true)
+        let metrics = await (try await generation(AgentR(settings: settings), of: policy, on: LetterChainTask())).metrics
+        #expect(metrics["splice/left_after"] == 3 && metrics["splice/dropped"] == 0)
+        #expect(try #require(metrics["splice/rest"]) >= 1)
+    }
+
     @Test("Agent-R learns from as many lessons as it is told, with and without splices", arguments: AgentR.Transition.allCases)
     func lessons(transition: AgentR.Transition) async throws {
         var settings = AgentR.Settings()

@@ -9,9 +9,10 @@ struct CriterionTests {
     private struct Given: Study {
         let values: [(arm: String, values: [Double])]
         let criteria: [StudyCriterion]
+        var pilot: StudyPilot?
 
         var card: StudyCard {
-            StudyCard(slug: "given", title: "Given", arxiv: "0000.00000", claim: "", quantity: StudyQuantity("x", title: "x"))
+            StudyCard(slug: "given", title: "Given", arxiv: "0000.00000", claim: "", quantity: StudyQuantity("x", title: "x"), pilot: pilot)
         }
 
         func arms(_ scale: StudyScale) -> [StudyArm] {
@@ -73,6 +74,29 @@ struct CriterionTests {
         let effect = try #require(record.smallestEffect)
         #expect(abs(effect - 0.01434) < 1e-4)
         #expect(try #require(record.smallestEffect(seeds: 12)) < effect / 3)
+    }
+
+    @Test("every kind of core criterion on the study's figure tells the smallest difference")
+    func smallestEffectOfOtherCriteria() async throws {
+        for criterion: StudyCriterion in [
+            .matches("c", "a", "b", on: "x", within: 0.02, weight: .core), .isPositive("c", "a", on: "x", weight: .core),
+            .exceeds("c", "a", over: "b", on: "x", by: 0.01, weight: .core),
+        ] {
+            let record = try await Given(values: [("a", [0.11, 0.10, 0.11]), ("b", [0, 0, 0])], criteria: [criterion]).record()
+            #expect(abs(try #require(record.smallestEffect) - 0.01434) < 1e-4)
+        }
+    }
+
+    @Test("a pilot says what can show before the run, and stands in the record without a vote")
+    func pilot() async throws {
+        let study = Given(
+            values: [("a", Self.high), ("b", Self.low)], criteria: [.exceeds("c", "a", over: "b", on: "x", weight: .core)],
+            pilot: StudyPilot(.undecided, shows: 0.04, others: ["y": 0.1]))
+        #expect(abs(try #require(study.smallestEffect(seeds: 3)) - 0.04) < 1e-12)
+        // t(11) = 2.201 over √12, against t(2) = 4.303 over √3.
+        #expect(abs(try #require(study.smallestEffect(seeds: 12)) - 0.01023) < 1e-4)
+        let record = try await study.record(), note = try #require(record.notes.last)
+        #expect(record.verdict == .reproduced && note.contains("0.04 in x and 0.1 in y") && note.contains("its verdict: undecided"))
     }
 
     @Test("'matches' asks for an interval within the margin")

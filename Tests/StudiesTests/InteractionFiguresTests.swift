@@ -77,6 +77,17 @@ struct InteractionFiguresTests {
         #expect(abs(figures.loopRate - 1.0 / 7) < 1e-12)
     }
 
+    @Test("a thought costs no turn, unless it is repeated", arguments: [(1, true), (2, false)])
+    func thoughts(count: Int, getsOut: Bool) async throws {
+        let policy = SpellingPolicy(), environment = ThinkingEnvironment(KeydoorFamily().environment(for: Self.problem), thought: "wait")
+        var state = try InteractionState(Self.problem, environment: environment, policy: policy)
+        for action in Self.way.flatMap({ Array(repeating: "wait", count: count) + [$0] }) where state.outcome == nil {
+            state = try await state.after(try .written(action, as: policy, isTrainable: false), stopReason: .endOfText, by: policy)
+        }
+        #expect(state.outcome?.isCorrect == getsOut)
+        #expect(state.steps[0].observation == "12 udr\n" && state.steps[count + 1].observation == state.steps[count].observation)
+    }
+
     @Test("blame nobody for forced actions, and the policy for repeating them", arguments: [(1, 0.5), (2, 1), (3, 0), (4, 0)])
     func forced(count: Int, loopRate: Double) async throws {
         let figures = InteractionFigures([try await state(["up", "down", "up"])], forced: count)

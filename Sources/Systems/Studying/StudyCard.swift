@@ -48,9 +48,11 @@ public struct StudyCard: Sendable, Hashable, Codable {
     /// The notes of its record, with what the pilot said.
     var recordedNotes: [String] {
         guard let pilot else { return notes }
+        let effects = [(key: quantity.measurement, value: pilot.smallestEffect)] + pilot.others.sorted { $0.key < $1.key }
+        let shown = effects.map { "\($0.value) in \($0.key)" }.joined(separator: " and ")
         return notes + [
-            "Stated before the run: \(seeds) seeds can show differences in \(quantity.measurement) of about \(pilot.smallestEffect), "
-                + "by the spread of the previous draw (its verdict: \(pilot.verdict.rawValue))."
+            "Stated before the run: \(seeds) seeds can show differences of about \(shown), by the spread of the previous draw "
+                + "(\(pilot.isOtherDesign ? "of another design; " : "")its verdict: \(pilot.verdict.rawValue))."
         ]
     }
 }
@@ -101,7 +103,13 @@ public struct StudyPilot: Sendable, Hashable, Codable {
     public let verdict: StudyVerdict
     /// The smallest difference in the study's quantity that the card's seeds can show: half of the widest core interval.
     public let smallestEffect: Double
+    /// The same of other figures that core criteria read, by name.
+    public let others: [String: Double]
+    /// Whether the arms have changed since, so that its spread is a rougher guide.
+    public let isOtherDesign: Bool
 
     /// A pilot, from its record.
-    public init(_ verdict: StudyVerdict, shows smallestEffect: Double) { (self.verdict, self.smallestEffect) = (verdict, smallestEffect) }
+    public init(_ verdict: StudyVerdict, shows smallestEffect: Double, others: [String: Double] = [:], isOtherDesign: Bool = false) {
+        (self.verdict, self.smallestEffect, self.others, self.isOtherDesign) = (verdict, smallestEffect, others, isOtherDesign)
+    }
 }
