@@ -78,11 +78,11 @@ public enum AtlasCard {
 
             **\(record.outcome)** · \(AtlasPage.seeds(record)) · \(AtlasPage.model(record))\(AtlasPage.scale(record)). Mean over \
             seeds\(record.isJudged ? " with the 95 % Student-t interval" : ""); n problems, the same for every seed; tokens sampled for \
-            training with one seed. Criterion, plots and what was tried: [Atlas](\(page)#\(record.slug)).
+            training with one seed. Criterion and plots: [Atlas](\(page)#\(record.slug)).
 
             \(([head] + rows).joined(separator: "\n"))
 
-            \(AtlasPage.checks(record))
+            \(AtlasPage.checks(record))\(record.notes.isEmpty ? "" : "\n\n**Notes.** " + record.notes.joined(separator: " "))
             """
     }
 
@@ -214,7 +214,7 @@ public enum AtlasPage {
     private static func power(_ record: StudyRecord) -> String {
         guard record.isJudged, let effect = record.smallestEffect else { return "" }
         return " By the spread between seeds, differences in \(record.quantity.measurement) below about "
-            + "\(Figures.plain(effect, digits: 2)) could not show."
+            + "\(Figures.plain(effect, digits: 2)) may have been missed."
     }
 
     /// What the verdict rests on.
