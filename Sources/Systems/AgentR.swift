@@ -126,14 +126,14 @@ public struct AgentR: Recipe {
     private func splices(of trees: [SearchTree<InteractionState>], bar: Double, in workshop: Workshop) async throws -> [SpanSample] {
         let failures = trees.flatMap { drawnFailures(in: $0, bar: bar) }                          // r(g) − r(b) > β
         let left = try await leavingPoints(of: failures.map(\.bad), in: workshop)                 // t′
-        var (tried, splices, kept) = (0, [SpanSample](), [String: Int]())
+        var (tried, splices) = (0, [SpanSample]())
         for (failure, steps) in zip(failures, left) {
-            guard let steps, kept[failure.bad.problem.id, default: 0] < settings.splicesPerProblem else { continue }
+            let kept = splices.count { $0.question.id == failure.bad.problem.id }
+            guard let steps, kept < settings.splicesPerProblem else { continue }
             tried += 1
             guard let good = counterpart(of: failure, leftAfter: steps),                          // b₁…b_t′ ⊕ rs ⊕ g
                 let splice = try await splice(failure.bad, leftAfter: steps, with: good, in: workshop) else { continue }
             splices.append(splice.sample)
-            kept[failure.bad.problem.id, default: 0] += 1
             await workshop.record("splice/left_after", Double(splice.badSteps))
             await workshop.record("splice/left_share", Double(splice.badSteps) / Double(failure.bad.steps.count))
             await workshop.record("splice/rest", Double(splice.rest))

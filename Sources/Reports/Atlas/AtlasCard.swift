@@ -82,7 +82,7 @@ public enum AtlasCard {
 
             \(([head] + rows).joined(separator: "\n"))
 
-            \(AtlasPage.checks(record))\(record.notes.isEmpty ? "" : "\n\n**Notes.** " + record.notes.joined(separator: " "))
+            \(([AtlasPage.checks(record)] + AtlasPage.notes(record)).joined(separator: "\n\n"))
             """
     }
 
@@ -191,7 +191,7 @@ public enum AtlasPage {
             armTable(record),
         ]
         parts += plots(record).map { "![\($0.name)](\(plotFolder)/\($0.name))" }
-        if !record.notes.isEmpty { parts.append("**Notes.** " + record.notes.joined(separator: " ")) }
+        parts += notes(record)
         parts.append("Again: `\(record.command)`")
         return parts.joined(separator: "\n\n")
     }
@@ -209,6 +209,11 @@ public enum AtlasPage {
     }
 
     static func scale(_ record: StudyRecord) -> String { record.isJudged ? "" : ", quick form: shows only that every part works" }
+
+    /// The paragraph of a record's notes; none where it has none.
+    static func notes(_ record: StudyRecord) -> [String] {
+        record.notes.isEmpty ? [] : ["**Notes.** " + record.notes.joined(separator: " ")]
+    }
 
     /// What could have been missed.
     private static func power(_ record: StudyRecord) -> String {

@@ -42,7 +42,7 @@ public struct StudyCard: Sendable, Hashable, Codable {
 
     /// What so many seeds can show, by the pilot; nil without one.
     func smallestEffect(seeds other: Int) -> Double? {
-        pilot.map { $0.smallestEffect * StudentT.halfWidth(seeds: other) / StudentT.halfWidth(seeds: seeds) }
+        pilot.map { StudentT.halfWidth($0.smallestEffect, fromSeeds: seeds, to: other) }
     }
 
     /// The notes of its record, with what the pilot said.

@@ -109,7 +109,7 @@ extension StudyRecord {
 
     /// The same for another number of seeds, as far as these tell the spread.
     public func smallestEffect(seeds other: Int) -> Double? {
-        smallestEffect.map { $0 * StudentT.halfWidth(seeds: other) / StudentT.halfWidth(seeds: seeds) }
+        smallestEffect.map { StudentT.halfWidth($0, fromSeeds: seeds, to: other) }
     }
 
     /// The recipe that is studied.

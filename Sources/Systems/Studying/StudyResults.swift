@@ -219,6 +219,11 @@ public enum StudentT {
     /// Half the width of the 95 % interval of a mean over seeds that deviate by 1.
     static func halfWidth(seeds: Int) -> Double { bound(within: 0.95, degrees: seeds - 1) / Double(seeds).squareRoot() }
 
+    /// What half the width of an interval over some seeds becomes with another number of them, at the same spread.
+    static func halfWidth(_ known: Double, fromSeeds seeds: Int, to other: Int) -> Double {
+        known * halfWidth(seeds: other) / halfWidth(seeds: seeds)
+    }
+
     /// The probability that a draw lies in −|t|…|t|.
     ///
     /// - Parameter degrees: From 1 up.
