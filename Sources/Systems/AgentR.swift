@@ -234,6 +234,8 @@ extension AgentR: Studied {
                     "Keydoor, levels 1 and 2; three generations of search. Transcripts are joined as in the paper, without a replay.",
                     "A replay must fit into 14 turns, which hardly tests timeliness. In the previous draw, with replays, revising at the "
                         + "end came after 3.7 steps and in time after 1.9; Agent-R recovered 6.6 points [1.2, 12.0] worse than good only.",
+                    "The first two draws (levels 2 and 3, with replays, 6 seeds) were not reproduced; "
+                        + "revisions came after 2.9 and 1.8 steps.",
                     "A joined transcript jumps back to where the two episodes parted, so the first action after a revision may be wrong "
                         + "where the agent stands, the more often the later it revises. That is why `run` replays by default.",
                     "An agent is measured within 14 actions, so a revision at the end leaves it one. Revisions are no actions there, but "
