@@ -17,10 +17,13 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public let model: String
     /// The files that it was, where they are from a hub; nil for a model that is a folder, or computes elsewhere.
     public let modelSource: ModelSource?
+    /// The run whose incumbent this run took as its base; nil if it began with the model itself.
+    public var parentRun: String?
+
     /// The run's seed.
     public let seed: UInt64
     /// The resolved settings tree, as JSON with sorted keys; reloads to itself.
-    public let settings: String
+    public internal(set) var settings: String
     /// Versions that decide results: engine, gate, verifier, toolchain.
     public internal(set) var versions: [String: String]
     /// When the run was created; a label, never read by the loop.
@@ -75,6 +78,7 @@ public struct RunManifest: Sendable, Hashable, Codable {
             createdAt: try container.decode(Double.self, forKey: .createdAt),
             isGated: try container.decodeIfPresent(Bool.self, forKey: .isGated) ?? true,
             confinement: try container.decodeIfPresent(Confinement.self, forKey: .confinement))
+        parentRun = try container.decodeIfPresent(String.self, forKey: .parentRun)
     }
 
     /// What names the very model that the run began with, also where its name means a newer one by now.

@@ -12,6 +12,12 @@ public struct RunSettings: Sendable, Hashable, Codable {
     public var adapter: AdapterSettings
     /// How prompts are laid out: the name of a conversation format, or `auto` for the model's own.
     public var conversation: String
+    /// The system message of every conversation; empty for the conversation format's default.
+    public var instruction = ""
+
+    /// How the embedded engine computes gradients.
+    public var training = TrainingSettings()
+
     /// How policies are evaluated.
     public var evaluation: EvaluationSettings
     /// When a candidate replaces the incumbent.
@@ -46,6 +52,23 @@ public struct RunSettings: Sendable, Hashable, Codable {
         self.audit = audit
     }
 
+    /// Decodes settings of this or an earlier release; keys that were added since keep their defaults.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        self.init(
+            generations: try container.decode(Int.self, forKey: .generations), seed: try container.decode(UInt64.self, forKey: .seed),
+            levels: try container.decode([Int].self, forKey: .levels), maximumTokens: try container.decode(Int.self, forKey: .maximumTokens),
+            conversation: try container.decode(String.self, forKey: .conversation),
+            adapter: try container.decode(AdapterSettings.self, forKey: .adapter),
+            evaluation: try container.decode(EvaluationSettings.self, forKey: .evaluation),
+            gate: try container.decode(GateSettings.self, forKey: .gate), store: try container.decode(StoreSettings.self, forKey: .store),
+            retention: try container.decode(RetentionSettings.self, forKey: .retention),
+            safety: try container.decode(SafetySettings.self, forKey: .safety),
+            audit: try container.decode(AuditSettings.self, forKey: .audit))
+        instruction = try container.decodeIfPresent(String.self, forKey: .instruction) ?? instruction
+        training = try container.decodeIfPresent(TrainingSettings.self, forKey: .training) ?? training
+    }
+
     /// Refuses values outside their range, and an evaluation too small for its gate ever to promote.
     public func validate() throws(SettingsError) {
         try CountLimits.check(generations, key: "generations", from: 1, upTo: CountLimits.generations)
@@ -56,6 +79,9 @@ public struct RunSettings: Sendable, Hashable, Codable {
         try CountLimits.check(maximumTokens, key: "maximumTokens", from: 0, upTo: CountLimits.repetitions)
         try adapter.validate()
         try evaluation.validate()
+        if evaluation.stopsEarly && generations > 1 {
+            throw .conflict(key: "generations", value: "\(generations)", allowed: "1", other: "evaluation.stopsEarly", otherValue: "true")
+        }
         try gate.validate()
         try store.validate()
         try Self.validate(retention, in: "retention.")
@@ -83,10 +109,11 @@ public struct RunSettings: Sendable, Hashable, Codable {
             "levels": "levels of the task to mix evenly, such as 1,2; empty = the task's default",
             "maximumTokens": "most tokens of a response to a task from a file, in training and evaluation; 0 = 256",
             "conversation": "how the model is prompted: auto (by its chat template, else plain) or a format's name, such as chatml",
+            "instruction": "the system message of every conversation; empty = the conversation format's default",
         ]
         let groups = [
             ("adapter.", AdapterSettings.help), ("evaluation.", EvaluationSettings.help), ("gate.", GateSettings.help),
-            ("store.", StoreSettings.help),
+            ("store.", StoreSettings.help), ("training.", TrainingSettings.help),
             ("retention.", RetentionSettings.help), ("safety.", SafetySettings.help), ("audit.", AuditSettings.help),
         ]
         return groups.reduce(own) { all, group in
@@ -104,7 +131,12 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
     /// The temperature of those samples; the greedy response is drawn apart.
     public var temperature: Float
     /// Sealed problems, read once at the end, by base and final incumbent.
+    ///
+    /// With 0 the sealed split stays unread for a later test, and the run's summary compares the two on the held-out problems.
     public var sealedProblems: Int
+
+    /// Whether the gate stops reading held-out problems once its decision is certain; for runs of one generation.
+    public var stopsEarly = false
 
     /// 1,000 problems with 8 samples at temperature 1, and 500 sealed problems, unless told otherwise.
     public init(problems: Int = 1000, samplesPerProblem: Int = 8, temperature: Float = 1, sealedProblems: Int = 500) {
@@ -114,11 +146,21 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
         self.sealedProblems = sealedProblems
     }
 
+    /// Decodes settings of this or an earlier release; keys that were added since keep their defaults.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        self.init(
+            problems: try container.decode(Int.self, forKey: .problems),
+            samplesPerProblem: try container.decode(Int.self, forKey: .samplesPerProblem),
+            temperature: try container.decode(Float.self, forKey: .temperature),
+            sealedProblems: try container.decode(Int.self, forKey: .sealedProblems))
+        stopsEarly = try container.decodeIfPresent(Bool.self, forKey: .stopsEarly) ?? stopsEarly
+    }
+
     /// Refuses values outside their range; `prefix` names the group in messages.
     public func validate(prefix: String = "evaluation.") throws(SettingsError) {
-        for (key, value) in [("problems", problems), ("sealedProblems", sealedProblems)] {
-            try CountLimits.check(value, key: prefix + key, from: 1, upTo: CountLimits.items)
-        }
+        try CountLimits.check(problems, key: prefix + "problems", from: 1, upTo: CountLimits.items)
+        try CountLimits.check(sealedProblems, key: prefix + "sealedProblems", from: 0, upTo: CountLimits.items)
         try CountLimits.check(samplesPerProblem, key: prefix + "samplesPerProblem", from: 1, upTo: CountLimits.samples)
         guard temperature > 0 && temperature <= 10 else {
             throw .outOfRange(key: prefix + "temperature", value: "\(temperature)", allowed: "above 0, at most 10")
@@ -131,9 +173,22 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
             "problems": "held-out problems that the gate reads every generation",
             "samplesPerProblem": "samples of each held-out and sealed problem: the k of mean@k",
             "temperature": "sampling temperature of evaluation; greedy responses are drawn apart",
-            "sealedProblems": "sealed problems, read once at the end",
+            "sealedProblems": "sealed problems, read once at the end; 0 = none, and the result is that of the held-out problems",
+            "stopsEarly": "stop reading held-out problems once the gate's decision is certain (needs generations=1)",
         ]
     }
+}
+
+/// How the embedded engine computes gradients.
+public struct TrainingSettings: SettingsGroup {
+    /// Whether a prefix that sequences of a batch share is computed once.
+    ///
+    /// The gradient is the same up to rounding. It is a setting because the rounding changes the weights that a run ends with.
+    @Setting("compute a prefix that sequences of a batch share once, such as template and instruction; changes the last bits")
+    public var sharesPrefixes = false
+
+    /// Every sequence is computed whole.
+    public init() {}
 }
 
 /// Whether a run trains a low-rank adapter over weights that stay as they are (LoRA, arXiv:2106.09685), instead of all weights.
