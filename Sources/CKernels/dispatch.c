@@ -123,8 +123,8 @@ void ck_store_keys(long rows, long width, const float *x, long x_stride, float *
 
 long ck_attend_backward_scratch(long n, long width) { return chosen->attend_backward_scratch(n, width); }
 
-void ck_attend_backward(long n, long group, long width, const float *q, const float *k, const float *v, const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
-    chosen->attend_backward(n, group, width, q, k, v, out, dout, q_stride, k_stride, v_stride, out_stride, scale, logsumexps, logsumexp_stride, add_q, add_k, add_v, dq, dk, dv, dq_stride, dk_stride, dv_stride, scratch);
+void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
+    chosen->attend_backward(n, start, group, width, q, k, v, out, dout, q_stride, k_stride, v_stride, out_stride, scale, logsumexps, logsumexp_stride, add_q, add_k, add_v, dq, dk, dv, dq_stride, dk_stride, dv_stride, scratch);
 }
 
 float ck_logsumexp(const float *x, long n, float inverse_temperature) {

@@ -24,7 +24,7 @@ typedef struct {
     void (*attend)(long, long, long, long, const float *, long, const float *, const float *, long, float, float *, long, float *, float *);
     void (*attend_cached)(long, long, long, long, const float *, const float *, const float *, long, float *, float *, const long *, long, const int32_t *, float, float *, float *);
     void (*store_keys)(long, long, const float *, long, float *, long);
-    void (*attend_backward)(long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, int, int, int, float *, float *, float *, long, long, long, float *);
+    void (*attend_backward)(long, long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, int, int, int, float *, float *, float *, long, long, long, float *);
     long (*attend_scratch)(long);
     long (*attend_backward_scratch)(long, long);
     float (*logsumexp)(const float *, long, float);

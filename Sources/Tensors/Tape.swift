@@ -30,6 +30,14 @@ public final class Tape {
         self.workers = workers
     }
 
+    /// A recording tape whose operations are shared among workers, forward and backward.
+    package init(pool: BufferPool, gradients: ParameterGradients, workers: WorkerGroup) {
+        isRecording = true
+        self.pool = pool
+        parameterGradients = gradients
+        self.workers = workers
+    }
+
     /// Runs the recorded operations backward from `tensor`, whose gradient is `seed` (ones where nil), and forgets them.
     ///
     /// Each operation's memory is given back as soon as it has been played. Where the computation is cancelled, the rest is not played.

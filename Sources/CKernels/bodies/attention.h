@@ -205,7 +205,7 @@ static void kernel_store_keys(long rows, long width, const float *x, long x_stri
 INLINE long backward_block(long n) { return n <= 96 ? 12 : n <= 256 ? 24 : 48; }
 
 // For row i: P_j again, dP_j = dout·v_j, dS_j = P_j (dP_j − dout·out), dq = Σ dS_j k_j, dk_j += dS_j q, dv_j += P_j dout.
-static void kernel_attend_backward(long n, long group, long width, const float *q, const float *k, const float *v,
+static void kernel_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v,
                                    const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride,
                                    float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq,
                                    float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
@@ -218,16 +218,17 @@ static void kernel_attend_backward(long n, long group, long width, const float *
     kernel_pack(k, k_stride, n, width, 0, keys);
     for (long g = 0; g < group; g++)
         // The last rows come first: they reach all keys, so that dk and dv need not be cleared before.
-        for (long i0 = (n - 1) / block * block; i0 >= 0; i0 -= block) {
+        for (long i0 = start + (n - start - 1) / block * block; i0 >= start; i0 -= block) {
             long rows = n - i0 < block ? n - i0 : block, last = i0 + rows, reach = (last + CK_PANEL - 1) & ~(CK_PANEL - 1l);
-            const float *q0 = q + i0 * q_stride + g * width, *do0 = dout + i0 * out_stride + g * width;
+            long row = i0 - start;
+            const float *q0 = q + row * q_stride + g * width, *do0 = dout + row * out_stride + g * width;
             product(rows, reach, width, q0, q_stride, 1, keys_t, width, p, stride, 0, 0);
             product(rows, reach, width, do0, out_stride, 1, values_t, width, ds, stride, 0, 0);
             for (long r = 0; r < rows; r++) {
                 float *pr = p + r * stride, *dsr = ds + r * stride;
                 long own = i0 + r + 1, whole = own & ~15l;
-                float total = logsumexps[g * logsumexp_stride + i0 + r];
-                float delta = dot(do0 + r * out_stride, out + (i0 + r) * out_stride + g * width, width);
+                float total = logsumexps[g * logsumexp_stride + row + r];
+                float delta = dot(do0 + r * out_stride, out + (row + r) * out_stride + g * width, width);
                 for (long j = 0; j < whole; j += 16) {
                     v16 weight = v16_exp(v16_load(pr + j) * scale - total);
                     v16_store(pr + j, weight);
@@ -243,7 +244,7 @@ static void kernel_attend_backward(long n, long group, long width, const float *
                     v16_store(dsr + j, (v16){0});
                 }
             }
-            float *dq0 = dq + i0 * dq_stride + g * width;
+            float *dq0 = dq + row * dq_stride + g * width;
             product(rows, width, last, ds, stride, 1, keys, n, dq0, dq_stride, add_q ? dq0 : 0, dq_stride);
             kernel_pack(q0, q_stride, rows, width, 0, q_rows);
             kernel_pack(do0, out_stride, rows, width, 0, dout_rows);

@@ -148,7 +148,8 @@ long ck_attend_backward_scratch(long n, long width);
 // Backward of causal attention of one sequence and one key head with `group` query heads.
 // q, out, dout, dq are group·width wide, k, v, dk, dv width wide, each with its own row stride (dout shares out's). logsumexps:
 // [group] rows of n, from ck_attend. dq, dk, dv are set, or added to where add_q, add_k, add_v say so.
-void ck_attend_backward(long n, long group, long width, const float *q, const float *k, const float *v, const float *out,
+// Only the positions from `start` on have queries: q, out, dout, dq and logsumexps begin there; k, v, dk and dv have all n rows.
+void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out,
                         const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale,
                         const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv,
                         long dq_stride, long dk_stride, long dv_stride, float *scratch);

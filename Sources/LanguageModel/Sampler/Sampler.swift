@@ -43,6 +43,20 @@ public final class Sampler: Sendable {
         _ requests: [ContinuationRequest], rule: DrawRule, maximumTokens: Int, stopTokens: Set<Int32>,
         stopTest: (@Sendable ([Int32]) -> Bool)? = nil
     ) -> [[SampledSequence]] {
+        sample(
+            requests, rule: rule, maximumTokens: maximumTokens, stopTokens: stopTokens, stopTest: stopTest, allowed: [], lastIsGreedy: false
+        )
+    }
+
+    /// The same with constrained decoding, or with a greedy continuation beside the samples.
+    ///
+    /// - Parameters:
+    ///   - allowed: The only continuations that may be drawn; empty allows all. Each token is drawn among those that continue one.
+    ///   - lastIsGreedy: Whether the last continuation of each request is the greedy one, which then shares the prefill of the others.
+    package func sample(
+        _ requests: [ContinuationRequest], rule: DrawRule, maximumTokens: Int, stopTokens: Set<Int32>,
+        stopTest: (@Sendable ([Int32]) -> Bool)?, allowed: [[Int32]], lastIsGreedy: Bool
+    ) -> [[SampledSequence]] {
         for request in requests {
             precondition(
                 !request.prompt.isEmpty && request.prompt.count < transformer.architecture.contextLength,
@@ -54,6 +68,8 @@ public final class Sampler: Sendable {
         let job = SamplingJob(
             transformer: transformer, adapter: adapter, requests: requests, rule: rule, maximumTokens: maximumTokens,
             capacity: min(transformer.architecture.contextLength, longest + maximumTokens), stopTokens: stopTokens, stopTest: stopTest,
+            nextTokens: Self.nextTokens(of: allowed), lastIsGreedy: lastIsGreedy,
+            prefix: transformer.canSharePrefixes(longest: longest) ? Self.commonPrefix(of: requests) : nil,
             work: WorkBoard.current?.underWay)
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
@@ -79,6 +95,22 @@ public final class Sampler: Sendable {
             }
         }
         return results.withLock { $0 }
+    }
+
+    /// For each proper prefix of the allowed continuations, the tokens that may follow it, in rising order.
+    private static func nextTokens(of allowed: [[Int32]]) -> [[Int32]: [Int32]] {
+        var next: [[Int32]: Set<Int32>] = [:]
+        for tokens in allowed {
+            for (place, token) in tokens.enumerated() { next[Array(tokens[..<place]), default: []].insert(token) }
+        }
+        return next.mapValues { $0.sorted() }
+    }
+
+    /// The tokens that all prompts begin with, leaving each at least one of its own.
+    private static func commonPrefix(of requests: [ContinuationRequest]) -> [Int32] {
+        guard requests.count > 1 else { return [] }
+        let first = requests[0].prompt
+        return Array(first.prefix(requests.map { zip(first, $0.prompt.dropLast()).prefix { $0 == $1 }.count }.min() ?? 0))
     }
 
     /// The queue of each shard.
@@ -141,6 +173,11 @@ struct SamplingJob: Sendable {
     let capacity: Int
     let stopTokens: Set<Int32>
     let stopTest: (@Sendable ([Int32]) -> Bool)?
+    /// The tokens that may follow each prefix of a continuation; empty if decoding is not constrained.
+    let nextTokens: [[Int32]: [Int32]]
+    let lastIsGreedy: Bool
+    /// The tokens that all prompts begin with, which a shard reads once; nil if the model cannot share prefixes.
+    let prefix: [Int32]?
     /// Counts each continuation as a unit, by its tokens; nil where nobody watches.
     let work: LongWork?
 
@@ -163,6 +200,8 @@ struct SamplingShard {
     private let workers: WorkerGroup?
     private var freeSlots: [Int]
     private var active: [Row] = []
+    /// The keys and values of the job's prefix in each block, from the first prefill on.
+    private var past: [Transformer.KeysAndValues] = []
 
     /// A continuation under way.
     private struct Row {
@@ -182,6 +221,8 @@ struct SamplingShard {
             if job.stopTokens.contains(drawn.token) {
                 sequence.end = .stopToken
             } else if let stopTest = job.stopTest, stopTest(sequence.tokens) {
+                sequence.end = .stopTest
+            } else if !job.nextTokens.isEmpty && job.nextTokens[sequence.tokens] == nil {
                 sequence.end = .stopTest
             } else if length >= job.maximumTokens
                 || job.requests[entry.request].prompt.count + length >= job.transformer.architecture.contextLength
@@ -249,10 +290,15 @@ struct SamplingShard {
             rows.append((prompts.count - 1, Row(entry: entry, slot: slot)))
         }
         // Those that are read together are so few that what a pass holds of them stays small.
-        let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) { job.requests[prompts[$0].request].prompt.count }
+        let skipped = job.prefix?.count ?? 0
+        let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) {
+            job.requests[prompts[$0].request].prompt.count - skipped
+        }
+        if let prefix = job.prefix, !prefix.isEmpty, past.isEmpty { past = passes.keysAndValues(of: prefix, workers: workers) }
         for group in groups where !Cancellation.isCancelled {
-            let read = group.map { (job.requests[prompts[$0].request].prompt, prompts[$0].slots) }
-            let logits = passes.logits(after: read, workers: workers)
+            let read = group.map { (Array(job.requests[prompts[$0].request].prompt[skipped...]), prompts[$0].slots) }
+            let logits =
+                job.prefix == nil ? passes.logits(after: read, workers: workers) : passes.logits(after: read, past: past, workers: workers)
             guard !Cancellation.isCancelled else { return }
             let first = active.count, own = rows.filter { group.contains($0.prompt) }
             active += own.map(\.row)
@@ -287,10 +333,11 @@ struct SamplingShard {
     /// Draws the next tokens of some active rows, each from a row of logits.
     private mutating func draw(_ members: [Int], from logits: Tensor, at rows: [Int]) {
         let draws = zip(members, rows).map { member, row in
-            let entry = active[member].entry
+            let (entry, tokens) = (active[member].entry, active[member].sequence.tokens), keys = job.requests[entry.request].keys
+            let isGreedy = job.lastIsGreedy && entry.member == keys.count - 1
             return TokenDraw(
-                row: row, rule: job.rule, key: job.requests[entry.request].keys[entry.member], counter: active[member].sequence.tokens.count
-            )
+                row: row, rule: isGreedy ? DrawRule(temperature: 0, topK: 0, topP: 1) : job.rule, key: keys[entry.member],
+                counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
         }
         for (member, token) in zip(members, logits.draw(draws, pool: pool, workers: workers)) { active[member].take(token, job) }
     }
@@ -321,96 +368,4 @@ final class ContinuationQueue: Sendable {
             return next
         }
     }
-}
-
-/// The passes through a model that fill the slots of a cache with prompts, and that continue them by a token each.
-struct SlottedPasses {
-    private let transformer: Transformer
-    private let adapter: LowRankAdapter?
-    private let pool: BufferPool
-    private let cache: AttentionCache
-
-    /// Passes over a cache of its own: so many sequences of at most `capacity` positions.
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, slots: Int, capacity: Int, pool: BufferPool) {
-        self.transformer = transformer
-        self.adapter = adapter
-        self.pool = pool
-        let a = transformer.architecture
-        cache = AttentionCache(
-            slots: slots, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity, pool: pool)
-    }
-
-    /// How many sequences the cache holds.
-    var slots: Int { cache.slots }
-
-    /// Each prompt passes through the model once, on all workers if there are any; its keys and values go to all of its slots.
-    func read(_ prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup? = nil) -> PromptReading {
-        let packed = PackedSequences(lengths: prompts.map(\.tokens.count))
-        let tape = Tape(pool: pool, workers: workers), hidden = hiddenStates(tape, of: prompts, packed, rows: nil)
-        return PromptReading(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
-    }
-
-    /// The same where only the logits [n, V] of what follows each prompt are wanted, which spares most of the last block.
-    func logits(after prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup?) -> Tensor {
-        let packed = PackedSequences(lengths: prompts.map(\.tokens.count)), tape = Tape(pool: pool, workers: workers)
-        let hidden = hiddenStates(tape, of: prompts, packed, rows: packed.ranges.map { $0.upperBound - 1 })
-        // A pass that was cancelled has not dropped its other rows.
-        return transformer.logits(tape, tape.rows(Array(prompts.indices), of: hidden), adapter: adapter)
-    }
-
-    private func hiddenStates(_ tape: Tape, of prompts: [(tokens: [Int32], slots: [Int])], _ packed: PackedSequences, rows: [Int]?)
-        -> Tensor
-    {
-        let headWidth = transformer.architecture.headWidth
-        return transformer.hiddenStates(
-            tape, tokens: prompts.flatMap(\.tokens), positions: packed.positions, adapter: adapter, rows: rows
-        ) { layer, queries, keys, values in
-            for (prompt, rows) in zip(prompts, packed.ranges) {
-                for slot in prompt.slots { cache.store(keys: keys, values: values, rows: rows, layer: layer, slot: slot, start: 0) }
-            }
-            return tape.attention(
-                q: queries.allColumns, k: keys.allColumns, v: values, headWidth: headWidth, sequences: packed,
-                window: transformer.architecture.attention(ofBlock: layer).window)
-        }
-    }
-
-    /// Takes one token for each of some slots, at its position there; returns the logits [n, V] of what follows.
-    ///
-    /// - Parameter copies: Further slots that hold the same sequence as a row's, and get its key and value too.
-    func advance(
-        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], workers: WorkerGroup? = nil
-    ) -> Tensor {
-        let tape = Tape(pool: pool, workers: workers)
-        let headWidth = transformer.architecture.headWidth
-        let hidden = transformer.hiddenStates(
-            tape, tokens: tokens, positions: positions, adapter: adapter
-        ) { layer, queries, keys, values in
-            for (row, slot) in copies {
-                cache.store(keys: keys, values: values, rows: row..<row + 1, layer: layer, slot: slot, start: Int(positions[row]))
-            }
-            return tape.cachedAttention(
-                q: queries, k: keys, v: values, headWidth: headWidth, cache: cache, layer: layer, slots: slots, positions: positions,
-                window: transformer.architecture.attention(ofBlock: layer).window)
-        }
-        return transformer.logits(tape, hidden, adapter: adapter)
-    }
-}
-
-/// What came of prompts that passed through a model.
-struct PromptReading {
-    fileprivate let transformer: Transformer
-    fileprivate let adapter: LowRankAdapter?
-    fileprivate let tape: Tape
-    /// [T, C], all prompts end to end.
-    fileprivate let hidden: Tensor
-    /// The rows of each prompt.
-    fileprivate let ranges: [Range<Int>]
-
-    /// The logits [n, V] of what follows each of the prompts.
-    func logitsOfNext() -> Tensor { logits(ranges.map { $0.upperBound - 1 }) }
-
-    /// The logits [n, V] at some positions of one prompt.
-    func logits(ofPrompt prompt: Int, at positions: Range<Int>) -> Tensor { logits(positions.map { ranges[prompt].lowerBound + $0 }) }
-
-    private func logits(_ rows: [Int]) -> Tensor { transformer.logits(tape, tape.rows(rows, of: hidden), adapter: adapter) }
 }

@@ -127,7 +127,7 @@ extension Trainer {
     private func passesLimit(_ sequences: [ScoringSequence]) -> Bool { sequences.reduce(0) { $0 + $1.count } > tokenLimit }
 
     /// Places of sequences that go through the model together, their activations within the limit.
-    private func parts(of sequences: [ScoringSequence]) -> [[Int]] {
+    func parts(of sequences: [ScoringSequence]) -> [[Int]] {
         Self.groups(Array(sequences.indices), tokens: tokenLimit, count: { sequences[$0].count })
     }
 
@@ -202,7 +202,7 @@ extension Trainer {
         for lane in lanes.dropFirst() { lane.clear() }
     }
 
-    private static func checked(_ slopes: [[Float]], against sequences: [ScoringSequence]) -> [[Float]] {
+    static func checked(_ slopes: [[Float]], against sequences: [ScoringSequence]) -> [[Float]] {
         precondition(
             slopes.count == sequences.count && zip(slopes, sequences).allSatisfy { $0.count == $1.targets.count },
             "the objective returned slopes of another shape than the targets")

@@ -86,7 +86,7 @@ extension Tape {
                         continue
                     }
                     unsafe ck_attend_backward(
-                        rows.count, group, D, q.base + first * q.stride + heads, k.base + first * k.stride + head * D,
+                        rows.count, 0, group, D, q.base + first * q.stride + heads, k.base + first * k.stride + head * D,
                         v.base + first * v.stride + head * D, y.base + first * q.width + heads, dy + first * q.width + heads, q.stride,
                         k.stride, v.stride, q.width, scale, logsumexps.base + head * group * T + first, T, dQ.isFresh ? 0 : 1,
                         dK.isFresh ? 0 : 1, dV.isFresh ? 0 : 1, dq + first * q.stride + heads, dk + first * k.stride + head * D,

@@ -79,14 +79,9 @@ extension Tape {
                 share($0, unit: Int(CK_PANEL), $1)
             }
         } else if let packing = matrix.packing, MatrixProduct.usesKernels {
-            let packed = packing.packed(side)
-            nonisolated(unsafe) let (a, c, addend) = unsafe (a, c, addend)
-            share(N, unit: Int(CK_PANEL)) { columns in
-                let first = columns.lowerBound
-                unsafe ck_gemm(
-                    M, columns.count, K, a, stride, transposedLeft ? 1 : 0, packed.base + first * K, c + first, N,
-                    addend.map { unsafe $0 + first })
-            }
+            unsafe shareProduct(
+                M: M, N: N, K: K, a, stride: stride, transposedLeft: transposedLeft, packing.packed(side), into: c, stride: N,
+                addend: addend)
         } else {
             unsafe MatrixProduct.compute(
                 M: M, N: N, K: K, a, stride: stride, transposed: transposedLeft, matrix.base, stride: matrix.width,
@@ -99,9 +94,32 @@ extension Tape {
         M: Int, N: Int, K: Int, _ a: UnsafePointer<Float>, stride aStride: Int, _ b: UnsafePointer<Float>, stride bStride: Int,
         into c: UnsafeMutablePointer<Float>, addend: UnsafePointer<Float>?
     ) {
-        unsafe MatrixProduct.compute(
-            M: M, N: N, K: K, a, stride: aStride, transposed: true, b, stride: bStride, transposed: false, into: c, addend: addend,
-            pool: pool)
+        guard workers != nil, MatrixProduct.usesKernels else {
+            return unsafe MatrixProduct.compute(
+                M: M, N: N, K: K, a, stride: aStride, transposed: true, b, stride: bStride, transposed: false, into: c, addend: addend,
+                pool: pool)
+        }
+        let packed = pool.storage(ck_packed_size(K, N))
+        nonisolated(unsafe) let b = unsafe b
+        share(N, unit: Int(CK_PANEL)) { unsafe ck_pack(b + $0.lowerBound, bStride, K, $0.count, 0, packed.base + $0.lowerBound * K) }
+        unsafe shareProduct(M: M, N: N, K: K, a, stride: aStride, transposedLeft: true, packed, into: c, stride: N, addend: addend)
+    }
+
+    /// C = A · B (+ addend) with B packed, shared among the workers: by columns, or by rows if B is as narrow as an adapter's factor.
+    private func shareProduct(
+        M: Int, N: Int, K: Int, _ a: UnsafePointer<Float>, stride: Int, transposedLeft: Bool, _ packed: Storage,
+        into c: UnsafeMutablePointer<Float>, stride cStride: Int, addend: UnsafePointer<Float>?
+    ) {
+        nonisolated(unsafe) let (a, c, addend) = unsafe (a, c, addend)
+        let isNarrow = N <= 2 * Int(CK_PANEL)
+        // Twelve rows are a whole number of tiles with every instruction set.
+        share(isNarrow ? M : N, unit: isNarrow ? 12 : Int(CK_PANEL)) { part in
+            let (rows, columns) = isNarrow ? (part, 0..<N) : (0..<M, part)
+            let place = rows.lowerBound * cStride + columns.lowerBound
+            unsafe ck_gemm(
+                rows.count, columns.count, K, a + rows.lowerBound * (transposedLeft ? 1 : stride), stride, transposedLeft ? 1 : 0,
+                packed.base + columns.lowerBound * K, c + place, cStride, addend.map { unsafe $0 + place })
+        }
     }
 
     /// Adds dLoss/doutput to dLoss/dtensor, as the last thing that is done with it: the memory itself is handed on where it can be.
@@ -243,12 +261,8 @@ extension Tape {
         into c: UnsafeMutablePointer<Float>, stride cStride: Int
     ) {
         if MatrixProduct.usesKernels, let packing = matrix.packing {
-            let packed = packing.packed(side)
-            nonisolated(unsafe) let (a, c) = unsafe (a, c)
-            share(N, unit: Int(CK_PANEL)) { columns in
-                let place = unsafe c + columns.lowerBound
-                unsafe ck_gemm(M, columns.count, K, a, stride, 0, packed.base + columns.lowerBound * K, place, cStride, place)
-            }
+            unsafe shareProduct(
+                M: M, N: N, K: K, a, stride: stride, transposedLeft: false, packing.packed(side), into: c, stride: cStride, addend: c)
         } else {
             let product = pool.storage(M * N)
             unsafe multiply(M: M, N: N, K: K, a, stride: stride, transposedLeft: false, matrix, side, into: product.base, addend: nil)

@@ -91,7 +91,11 @@ extension Tape {
         unsafe record(y) { [self] dy in
             guard wantsGradient(x) else { return }
             let slot = gradient(of: x)
-            unsafe ck_swiglu_backward(T, F, x.base, dy, slot.base, slot.isFresh ? 0 : 1)
+            nonisolated(unsafe) let (input, dy, dx) = unsafe (x.base, dy, slot.base)
+            share(T) { [isFresh = slot.isFresh] rows in
+                let first = rows.lowerBound * F
+                unsafe ck_swiglu_backward(rows.count, F, input + 2 * first, dy + first, dx + 2 * first, isFresh ? 0 : 1)
+            }
             withExtendedLifetime(slot) {}
         }
         return y

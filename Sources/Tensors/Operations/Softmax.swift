@@ -79,7 +79,9 @@ extension Tape {
         precondition(rows.allSatisfy { $0 >= 0 && $0 < x.rows }, "a row is outside 0..<\(x.rows)")
         precondition(targets.allSatisfy { $0 >= 0 && $0 < V }, "a token is outside 0..<\(V)")
         let y = make([n], requiresGradient: x.requiresGradient || head.requiresGradient || update.map(learns) ?? false)
-        let chunk = max(1, min(n, max(Self.rowsAtLeast, Self.logitsAtOnce / V)))
+        // If workers share one tape, there is memory to keep the logits for the backward pass, which spares one of three products.
+        let keepsLogits = isRecording && workers != nil && update == nil && n * V <= Self.logitsKept
+        let chunk = max(1, keepsLogits ? n : min(n, max(Self.rowsAtLeast, Self.logitsAtOnce / V)))
         let gathered = pool.storage(n * C)
         unsafe Self.gather(rows, of: x.base, width: C, into: gathered.base)
         let logsumexps = pool.storage(max(n, 1))
@@ -90,24 +92,32 @@ extension Tape {
                 M: m, N: V, K: C, gathered.base + start * C, stride: C, transposedLeft: false, head, .transposed, into: logits.base,
                 addend: nil)
             if let update { _ = unsafe addUpdate(update, rows: m, of: gathered.base + start * C, to: logits.base, width: V) }
-            unsafe targets.withUnsafeBufferPointer { targets in
-                guard let first = targets.baseAddress else { return }
-                unsafe ck_selected_logprobs(m, V, logits.base, first + start, y.base + start, logsumexps.base + start)
+            share(m) { rows in
+                let first = start + rows.lowerBound
+                unsafe ck_selected_logprobs(
+                    rows.count, V, logits.base + rows.lowerBound * V, Array(targets[first..<first + rows.count]), y.base + first,
+                    logsumexps.base + first)
             }
         }
         withExtendedLifetime(logits) {}
+        let kept = keepsLogits ? logits : nil
         unsafe record(y) { [self] dy in
-            let logits = pool.storage(chunk * V)
+            nonisolated(unsafe) let dy = unsafe dy
+            let logits = kept ?? pool.storage(chunk * V)
             let dGathered = pool.storage(n * C)
             for start in stride(from: 0, to: n, by: chunk) {
                 let m = min(chunk, n - start)
-                unsafe multiply(
-                    M: m, N: V, K: C, gathered.base + start * C, stride: C, transposedLeft: false, head, .transposed, into: logits.base,
-                    addend: nil)
+                if kept == nil {
+                    unsafe multiply(
+                        M: m, N: V, K: C, gathered.base + start * C, stride: C, transposedLeft: false, head, .transposed, into: logits.base,
+                        addend: nil)
+                }
                 let h = update.map { unsafe addUpdate($0, rows: m, of: gathered.base + start * C, to: logits.base, width: V) }
-                unsafe targets.withUnsafeBufferPointer { targets in
-                    guard let first = targets.baseAddress else { return }
-                    unsafe ck_selected_logprobs_backward(m, V, logits.base, first + start, logsumexps.base + start, dy + start)
+                share(m) { rows in
+                    let first = start + rows.lowerBound
+                    unsafe ck_selected_logprobs_backward(
+                        rows.count, V, logits.base + rows.lowerBound * V, Array(targets[first..<first + rows.count]),
+                        logsumexps.base + first, dy + first)
                 }
                 unsafe multiply(
                     M: m, N: C, K: V, logits.base, stride: V, transposedLeft: false, head, .plain, into: dGathered.base + start * C,
@@ -136,6 +146,8 @@ extension Tape {
 
     /// Floats of logits held at once: small enough for the second-level cache beside the head.
     private static let logitsAtOnce = 1 << 17
+    /// The most floats of logits that are kept for a backward pass: 256 MiB.
+    private static let logitsKept = 1 << 26
     /// Rows for which a large head is worth reading.
     private static let rowsAtLeast = 128
 }

@@ -27,9 +27,12 @@ package struct TokenDraw: Sendable {
     let key: UInt64
     let counter: Int
 
+    /// The only tokens that may be drawn; nil allows all.
+    let allowed: [Int32]?
+
     /// A draw from a row.
-    package init(row: Int, rule: DrawRule, key: UInt64, counter: Int) {
-        (self.row, self.rule, self.key, self.counter) = (row, rule, key, counter)
+    package init(row: Int, rule: DrawRule, key: UInt64, counter: Int, allowed: [Int32]? = nil) {
+        (self.row, self.rule, self.key, self.counter, self.allowed) = (row, rule, key, counter, allowed)
     }
 }
 
@@ -70,7 +73,14 @@ extension Tensor {
     /// Makes some draws, on all workers if there are any.
     package func draw(_ draws: [TokenDraw], pool: BufferPool, workers: WorkerGroup?) -> [DrawnToken] {
         @Sendable func drawn(_ draw: TokenDraw) -> DrawnToken {
-            self.draw(row: draw.row, rule: draw.rule, key: draw.key, counter: draw.counter, pool: pool)
+            guard let allowed = draw.allowed else {
+                return self.draw(row: draw.row, rule: draw.rule, key: draw.key, counter: draw.counter, pool: pool)
+            }
+            let logits = unsafe base + draw.row * width
+            let few = Tensor(allowed.map { unsafe logits[Int($0)] }, shape: [1, allowed.count])
+            let chosen = few.draw(row: 0, rule: draw.rule, key: draw.key, counter: draw.counter, pool: pool)
+            let token = allowed[Int(chosen.token)]
+            return DrawnToken(token: token, logprob: logprob(row: draw.row, of: token), drawnLogprob: chosen.drawnLogprob)
         }
         guard let workers else { return draws.map(drawn) }
         let tokens = Mutex([DrawnToken?](repeating: nil, count: draws.count))

@@ -112,7 +112,8 @@ enum AttentionChecks {
         var dq = [Float](repeating: start, count: n * wide), dk = [Float](repeating: start, count: n * width), dv = dk
         scratch = scratch.map { _ in .nan }
         unsafe ck_attend_backward(
-            n, group, width, q, k, v, out, dout, wide, width, width, wide, scale, logsumexps, n, adds ? 1 : 0, adds ? 1 : 0, adds ? 1 : 0,
+            n, 0, group, width, q, k, v, out, dout, wide, width, width, wide, scale, logsumexps, n, adds ? 1 : 0, adds ? 1 : 0,
+            adds ? 1 : 0,
             &dq,
             &dk, &dv, wide, width, width, &scratch)
         let initial = adds ? 0.5 : 0.0

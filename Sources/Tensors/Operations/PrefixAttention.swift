@@ -1,0 +1,123 @@
+import CKernels
+
+/// Token sequences packed so that each prefix they share takes its rows once: a prefix tree, laid out branch after branch.
+package struct PackedPrefixes: Sendable {
+    /// The rows that a sequence adds to the tree, with the rows of the positions before them.
+    struct Branch: Sendable {
+        let rows: Range<Int>
+        /// The rows of all positions of the sequence, in order; they end with `rows`.
+        let path: [Int]
+    }
+
+    /// The token of each row.
+    package private(set) var tokens: [Int32] = []
+    /// The position of each row within its sequences.
+    package private(set) var positions: [Int32] = []
+    /// For each sequence, in the order given, the row of each of its positions.
+    package private(set) var paths: [[Int]]
+    private(set) var branches: [Branch] = []
+
+    /// Packs sequences whose first token has the position `start`.
+    package init(_ sequences: [[Int32]], start: Int = 0) {
+        paths = sequences.map { _ in [] }
+        // In lexicographic order a sequence shares its longest prefix with its predecessor.
+        let order = sequences.indices.sorted { sequences[$0].lexicographicallyPrecedes(sequences[$1]) }
+        var previous: Int?
+        for index in order {
+            let sequence = sequences[index]
+            let shared = previous.map { zip(sequences[$0], sequence).prefix { $0 == $1 }.count } ?? 0
+            let rows = tokens.count..<tokens.count + sequence.count - shared
+            paths[index] = (previous.map { paths[$0].prefix(shared) } ?? []) + Array(rows)
+            tokens += sequence[shared...]
+            positions += Int32(start + shared)..<Int32(start + sequence.count)
+            if !rows.isEmpty { branches.append(Branch(rows: rows, path: paths[index])) }
+            previous = index
+        }
+    }
+}
+
+extension Tape {
+    /// Causal grouped-query attention over a prefix tree: each row attends over its own path.
+    ///
+    /// A row has the same bits as under `attention` on whole sequences. `q`: [T, H·D]; `k`, `v`: K·D wide; returns [T, H·D].
+    ///
+    /// - Parameter past: Keys and values of the positions before the tree's first; only for tapes that do not record.
+    package func attention(
+        q: Tensor, k: Columns, v: Columns, headWidth D: Int, tree: PackedPrefixes, past: (keys: Columns, values: Columns)? = nil
+    ) -> Tensor {
+        let T = q.rows, W = k.width, keyHeads = W / D, group = q.width / W, scale = 1 / Float(D).squareRoot()
+        precondition(q.width % W == 0 && W % D == 0 && v.width == W, "heads do not divide")
+        precondition(tree.tokens.count == T && k.tensor.rows == T && v.tensor.rows == T, "\(tree.tokens.count) packed rows for \(T)")
+        precondition(past == nil || !isRecording, "past keys and values have no backward pass")
+        let y = make([T, q.width], requiresGradient: q.requiresGradient || k.tensor.requiresGradient || v.tensor.requiresGradient)
+        let pool = pool, branches = tree.branches, logsumexps = pool.storage(keyHeads * group * T)
+        share(branches.count * keyHeads) { items in
+            for item in items {
+                let (branch, head) = (branches[item / keyHeads], item % keyHeads), first = branch.rows.lowerBound
+                let keys = Self.gathered(branch.path, of: k, after: past?.keys, head: head, width: D, pool: pool)
+                let values = Self.gathered(branch.path, of: v, after: past?.values, head: head, width: D, pool: pool)
+                let n = branch.path.count + (past?.keys.tensor.rows ?? 0)
+                let panels = pool.storage(ck_packed_size(D, n)), scratch = pool.storage(ck_attend_scratch(n))
+                unsafe ck_pack(keys.base, D, D, n, 1, panels.base)
+                for member in head * group..<(head + 1) * group {
+                    let place = first * q.width + member * D
+                    unsafe ck_attend(
+                        branch.rows.count, 1, n - branch.rows.count + 1, D, q.base + place, q.width, panels.base, values.base, D, scale,
+                        y.base + place, q.width, logsumexps.base + member * T + first, scratch.base)
+                }
+                withExtendedLifetime((keys, values, panels, scratch)) {}
+            }
+        }
+        unsafe record(y) { [self] dy in
+            // Reading these here computes forgotten tensors again, before several workers ask for them.
+            let held = (q.storage, k.tensor.storage, v.tensor.storage)
+            let dQ = pool.storage(q.count)
+            // Branches share rows, so each gets gradients of its own for its path; they are added in a fixed order.
+            let parts = (0..<branches.count * keyHeads).map { pool.storage(2 * branches[$0 / keyHeads].path.count * D) }
+            nonisolated(unsafe) let dy = unsafe dy
+            share(parts.count) { items in
+                for item in items {
+                    let (branch, head) = (branches[item / keyHeads], item % keyHeads), n = branch.path.count
+                    let keys = Self.gathered(branch.path, of: k, after: nil, head: head, width: D, pool: pool)
+                    let values = Self.gathered(branch.path, of: v, after: nil, head: head, width: D, pool: pool)
+                    let scratch = pool.storage(ck_attend_backward_scratch(n, D))
+                    let first = branch.rows.lowerBound, place = first * q.width + head * group * D
+                    unsafe ck_attend_backward(
+                        n, n - branch.rows.count, group, D, q.base + place, keys.base, values.base, y.base + place, dy + place, q.width, D,
+                        D, q.width, scale, logsumexps.base + head * group * T + first, T, 0, 0, 0, dQ.base + place, parts[item].base,
+                        parts[item].base + n * D, q.width, D, D, scratch.base)
+                    withExtendedLifetime((keys, values, scratch)) {}
+                }
+            }
+            if wantsGradient(q) { unsafe add(dQ.base, count: q.count, to: gradient(of: q)) }
+            for (half, columns) in [k, v].enumerated() where wantsGradient(columns.tensor) {
+                let target = unsafe zeroedGradient(of: columns.tensor) + columns.start
+                for (item, part) in parts.enumerated() {
+                    let (path, head) = (branches[item / keyHeads].path, item % keyHeads)
+                    for (position, row) in path.enumerated() {
+                        unsafe ck_add(D, part.base + (half * path.count + position) * D, target + row * columns.stride + head * D)
+                    }
+                }
+            }
+            withExtendedLifetime((held, dQ, parts, logsumexps)) {}
+        }
+        withExtendedLifetime(logsumexps) {}
+        return y
+    }
+
+    /// One head of all rows of `past` and then of some rows of `columns`, contiguous: [n, width].
+    private static func gathered(_ rows: [Int], of columns: Columns, after past: Columns?, head: Int, width: Int, pool: BufferPool)
+        -> Storage
+    {
+        let before = past?.tensor.rows ?? 0, copy = pool.storage((before + rows.count) * width)
+        if let past {
+            let source = unsafe past.base + head * width, stride = past.stride
+            for row in 0..<before { unsafe (copy.base + row * width).update(from: source + row * stride, count: width) }
+        }
+        let source = unsafe columns.base + head * width, stride = columns.stride
+        for (place, row) in rows.enumerated() {
+            unsafe (copy.base + (before + place) * width).update(from: source + row * stride, count: width)
+        }
+        return copy
+    }
+}
