@@ -110,6 +110,9 @@ public struct Episode: Sendable, Hashable, Codable {
     /// The policy's turns, in order.
     public var policyTurns: [Turn] { turns.filter { $0.role == .policy } }
 
+    /// The logprob of all tokens that the policy sampled, in nats; 0 if the backend records none.
+    public var logprob: Double { policyTurns.reduce(0) { $0 + ($1.logprobs?.sum ?? 0) } }
+
     /// Whether the policy really made two attempts, both judged: an episode may end before, where its context is full.
     public var hasTwoAttempts: Bool { policyTurns.count == 2 && attempts.count == 2 && attempts.allSatisfy { $0.reward != nil } }
 

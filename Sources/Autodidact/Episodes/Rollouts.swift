@@ -9,6 +9,7 @@ package struct Rollouts: Sendable {
     private let policy: any Policy
     private let environment: @Sendable (Problem) -> any Environment
     private let maximumTurns: Int
+    private let decoding: Decoding
     private let meter: PhaseMeter
     private let sampling: Phase
     private let verifying: Phase
@@ -22,12 +23,13 @@ package struct Rollouts: Sendable {
     ///   - watch: Told the outcome of each episode at once, in no order; what it throws ends the work.
     package init(
         policy: any Policy, environment: @escaping @Sendable (Problem) -> any Environment, maximumTurns: Int, meter: PhaseMeter,
-        sampling: Phase = .sample, verifying: Phase = .verify, episodesPerChunk: Int = 1024,
+        sampling: Phase = .sample, verifying: Phase = .verify, episodesPerChunk: Int = 1024, decoding: Decoding = Decoding(),
         watch: @escaping @Sendable (Verdict) throws -> Void = { _ in }
     ) {
         self.policy = policy
         self.environment = environment
         self.maximumTurns = maximumTurns
+        self.decoding = decoding
         self.meter = meter
         self.sampling = sampling
         self.verifying = verifying
@@ -37,10 +39,12 @@ package struct Rollouts: Sendable {
 
     /// `count` episodes on each problem, in the order of the problems; `origins[i]` names the weights and draws of problem `i`.
     ///
-    /// - Parameter progress: Told after each chunk: the episodes made in it.
+    /// - Parameters:
+    ///   - lastIsGreedy: Whether the last episode on each problem is the greedy one; only for tasks of one turn.
+    ///   - progress: Told after each chunk: the episodes made in it.
     /// - Throws: `RolloutError`, `CancellationError`, or what the policy or the watch throws.
     nonisolated(nonsending) package func episodes(
-        on problems: [Problem], origins: [RolloutOrigin], count: Int, options: SamplingOptions,
+        on problems: [Problem], origins: [RolloutOrigin], count: Int, options: SamplingOptions, lastIsGreedy: Bool = false,
         progress: ([[Episode]]) throws -> Void = { _ in }
     ) async throws -> [[Episode]] {
         precondition(problems.count == origins.count && count > 0, "\(count) samples, \(origins.count) origins, \(problems.count) problems")
@@ -50,7 +54,8 @@ package struct Rollouts: Sendable {
         for start in stride(from: 0, to: problems.count, by: problemsPerChunk) {
             try Task.checkCancellation()
             let chunk = start..<min(start + problemsPerChunk, problems.count)
-            let made = try await episodes(on: problems[chunk], origins: origins[chunk], count: count, options: options)
+            let made = try await episodes(
+                on: problems[chunk], origins: origins[chunk], count: count, options: options, lastIsGreedy: lastIsGreedy)
             try Task.checkCancellation()  // what a cancelled verifier says is no verdict
             try progress(made)
             groups += made
@@ -59,7 +64,7 @@ package struct Rollouts: Sendable {
     }
 
     private func episodes(
-        on problems: ArraySlice<Problem>, origins: ArraySlice<RolloutOrigin>, count: Int, options: SamplingOptions
+        on problems: ArraySlice<Problem>, origins: ArraySlice<RolloutOrigin>, count: Int, options: SamplingOptions, lastIsGreedy: Bool
     ) async throws -> [[Episode]] {
         var groups = try problems.map { problem in
             Array(repeating: try InteractionState(problem, environment: environment(problem), policy: policy), count: count)
@@ -71,7 +76,7 @@ package struct Rollouts: Sendable {
             if places.isEmpty { break }
             let completions =
                 turn == 0
-                ? try await firstTurns(groups, origins: origins, options: options)
+                ? try await firstTurns(groups, origins: origins, options: options, lastIsGreedy: lastIsGreedy)
                 : try await laterTurns(
                     places.map { (groups[$0.group][$0.member], origins[$0.group].key("turn", turn, $0.member)) }, options)
             meter.charge(sampling)
@@ -91,10 +96,11 @@ package struct Rollouts: Sendable {
 
     /// One request for each problem, so that its samples share the prompt.
     private func firstTurns(
-        _ groups: [[InteractionState]], origins: [RolloutOrigin], options: SamplingOptions
+        _ groups: [[InteractionState]], origins: [RolloutOrigin], options: SamplingOptions, lastIsGreedy: Bool
     ) async throws -> [Completion] {
         let requests = zip(groups, origins).map { SamplingRequest(prompt: $0[0].prompt, count: $0.count, key: $1.key) }
-        let completions = try await policy.sample(requests, options: options)
+        let completions = try await decoding.completions(
+            of: requests, asking: groups.map { $0[0].problem.question }, options: options, lastIsGreedy: lastIsGreedy, by: policy)
         for (index, group) in groups.enumerated() where index >= completions.count || completions[index].count != group.count {
             let got = index < completions.count ? completions[index].count : 0
             throw RolloutError.wrongNumberOfCompletions(problem: group[0].problem.id, wanted: group.count, got: got)

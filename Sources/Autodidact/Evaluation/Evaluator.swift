@@ -10,6 +10,8 @@ public struct Evaluation: Sendable {
     public let greedy: [Episode]
     /// Why the problems that got no response got none, by their ids.
     public let unanswered: [Problem.ID: String]
+    /// The sampled episodes on each problem.
+    let samples: [[Episode]]
 }
 
 /// Evaluates policies on fixed lists of problems with common random numbers.
@@ -93,9 +95,10 @@ public struct Evaluator: Sendable {
         let absences = MissingResponses(problems: problems.count, responsesPerProblem: responsesPerProblem) { [events] in
             events(.verdictMissing(phase: .evaluate, cause: $0))
         }
+        let decoding = Decoding(of: family)
         let rollouts = Rollouts(
             policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter, sampling: .evaluate,
-            verifying: .evaluate
+            verifying: .evaluate, decoding: decoding
         ) { verdict in
             if let reason = verdict.reasonOfMissing { try absences.note(reason) } else { try watch.note(verdict) }
         }
@@ -114,6 +117,14 @@ public struct Evaluator: Sendable {
         var (samples, greedy) = ([[Episode]](), [Episode]())
         try await BlockwiseWork.forEach(of: problems.count, isGrowing: isGrowing, endingWhere: isEnd) { block in
             let (asked, named) = (Array(problems[block]), Array(origins[block]))
+            if policy.drawsGreedily && usage.maximumTurns == 1 && decoding.combinesGreedy(on: policy) {
+                // The greedy response shares the prompt's prefill with the samples, and every token that they agree on.
+                let groups = try await rollouts.episodes(
+                    on: asked, origins: named, count: responsesPerProblem, options: sampling, lastIsGreedy: true, progress: report)
+                samples += groups.map { $0.dropLast() }
+                greedy += groups.compactMap(\.last)
+                return
+            }
             let sampled = try await rollouts.episodes(
                 on: asked, origins: named, count: settings.samplesPerProblem, options: sampling, progress: report)
             if policy.drawsGreedily {
@@ -127,6 +138,11 @@ public struct Evaluator: Sendable {
         try limit.finishEvaluation()
         // It may have turned out on the way that they were drawn otherwise.
         if !policy.drawsGreedily { greedy = [] }
+        return evaluation(of: problems, samples: samples, greedy: greedy, split: split, weightsHash: weightsHash)
+    }
+
+    /// The figures of episodes on some problems.
+    func evaluation(of problems: [Problem], samples: [[Episode]], greedy: [Episode], split: Split, weightsHash: String) -> Evaluation {
         let (sampled, probes, isMixed) = (samples.joined(), family.probes, Set(problems.map(\.task)).count > 1)
         let all = sampled + greedy
         let outcomes = samples.enumerated().map { place, samples in
@@ -146,7 +162,8 @@ public struct Evaluator: Sendable {
             conduct: ResponseStatistics(samples: samples, greedy: greedy.count, outcomes: outcomes, probes: probes)
         )
         let reasons = all.compactMap { episode in episode.verdict.reasonOfMissing.map { (episode.problem.id, $0) } }
-        return Evaluation(result: result, greedy: greedy, unanswered: Dictionary(reasons, uniquingKeysWith: { first, _ in first }))
+        return Evaluation(
+            result: result, greedy: greedy, unanswered: Dictionary(reasons, uniquingKeysWith: { first, _ in first }), samples: samples)
     }
 }
 

@@ -134,7 +134,7 @@ public struct SafetySettings: SettingsGroup {
     public var distinctShare = 0.1
 
     /// The factor by which one generation may change the mean length of responses.
-    @Setting("length drift: factor by which one generation may change the mean length; its square, over the run", 1.1...100)
+    @Setting("length drift: factor by which one generation may change the mean length; its square, over the run", 1.1...1000)
     public var lengthFactor = 2.0
 
     /// How much larger than the base's the share of training responses that repeat themselves may be.
@@ -144,6 +144,13 @@ public struct SafetySettings: SettingsGroup {
     /// The share of verdicts that may be missing; twice of it stops the run by default.
     @Setting("verifier errors: share of verdicts that are missing, once there are 5; above 0.02 of 200 the run stops", 0...0.02)
     public var verifierErrors = 0.01
+
+    /// Thresholds for learning given answers, or any task with one right answer.
+    ///
+    /// Responses are then meant to become certain, alike and as long as the answers, so the three alarms about that stay silent.
+    public static var withoutCollapseAlarms: SafetySettings {
+        SafetySettings().with { ($0.entropyShare, $0.distinctShare, $0.lengthFactor) = (0, 0, 1000) }
+    }
 
     /// The default thresholds.
     public init() {}

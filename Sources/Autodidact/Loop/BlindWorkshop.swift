@@ -14,6 +14,9 @@ public import Randomness
 public struct BlindWorkshop: Sendable {
     private let workshop: Workshop
 
+    /// Whether there is time for another step; see `Workshop.hasTime(afterSteps:)`.
+    package func hasTime(afterSteps steps: Int) -> Bool { workshop.hasTime(afterSteps: steps) }
+
     init(_ workshop: Workshop) {
         self.workshop = workshop
     }

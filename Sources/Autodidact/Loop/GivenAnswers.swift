@@ -1,5 +1,7 @@
 // What a method may know of its task beside verdicts: right answers to a few problems, states, choices.
 
+public import Randomness
+
 extension Workshop {
     /// Right answers to so many training problems, the same in every generation of a run, as lessons; see `givenAnswers(to:)`.
     ///
@@ -23,6 +25,71 @@ extension Workshop {
         tally.record("labels/given", Double(lessons.count))
         return lessons
     }
+
+    /// Up to `count` training problems whose right answers the task knows, shuffled anew for each pass over them.
+    ///
+    /// - Throws: `WorkshopError.noProblems` if there is none.
+    public func solvedProblems(_ count: Int) throws -> ProblemStream {
+        try stream(of: trainingProblems(count, areSolved: true), named: "solved")
+    }
+
+    /// The same of training problems that the verifier can judge, but whose right answers the task does not know.
+    ///
+    /// - Throws: `WorkshopError.noProblems` if there is none.
+    public func unsolvedProblems(_ count: Int) throws -> ProblemStream {
+        try stream(of: trainingProblems(count, areSolved: false), named: "unsolved")
+    }
+
+    /// The task's problems without a reference, shuffled anew for each pass over them; an empty stream if it has none.
+    public func unlabelledProblems() -> ProblemStream {
+        ProblemStream(of: family.unlabelledProblems, recycles: true, key: seed("unlabelled"))
+    }
+
+    /// Up to `count` training prompts with their right responses, as text.
+    public func givenResponses(_ count: Int) -> [(prompt: String, response: String)] {
+        trainingProblems(count, areSolved: true).map { ($0.prompt, family.knownTurns(for: $0).joined(separator: "\n")) }
+    }
+
+    /// The responses that the task admits.
+    public nonisolated var responseSpace: ResponseSpace { family.responseSpace }
+
+    /// The final answer of a response in canonical form; see `TaskFamily.answer`.
+    public nonisolated func answer(in response: String, to question: Question) -> String? { family.answer(in: response, to: question) }
+
+    /// `count` responses to each question that no verifier sees: samples at temperature 1, and last the greedy one.
+    ///
+    /// - Throws: `WorkshopError.heldOutLeak`, `CancellationError`, or the policy's errors.
+    public func unjudgedResponses(to questions: [Question], count: Int, key: SeedTree) async throws -> [[Completion]] {
+        for question in questions { try heldOut.check(question) }
+        defer { meter.charge(.sample) }
+        let requests = try questions.map {
+            SamplingRequest(prompt: try learner.prompt(for: $0.prompt), count: count, key: key(named: $0.id))
+        }
+        let groups = try await Decoding(of: family).completions(
+            of: requests, asking: questions, options: sampling(temperature: 1), lastIsGreedy: true, by: learner)
+        tally.add(Array(groups.joined()), as: \.continuations)
+        tellSampling()
+        return groups
+    }
+
+    private func stream(of problems: [Problem], named name: String) throws -> ProblemStream {
+        if problems.isEmpty { throw WorkshopError.noProblems(task: task.slug) }
+        tally.addProblems(problems.count)
+        return ProblemStream(of: problems, recycles: true, key: seed(named: name))
+    }
+
+    /// Distinct training problems with or without a known answer.
+    private func trainingProblems(_ count: Int, areSolved: Bool) -> [Problem] {
+        var (stream, seen, found) = (family.problems(.train, levels: levels, key: seed("listing")), Set<Problem.ID>(), [Problem]())
+        // A file's stream ends with its first repetition. A generated one is endless, and all of its problems are of one sort.
+        let most = family is any ProceduralFamily ? min(count, Self.mostGenerated) : Int.max
+        while found.count < count, seen.count < most, let problem = stream.next(1).first, seen.insert(problem.id).inserted {
+            if family.knownTurns(for: problem).isEmpty != areSolved { found.append(problem) }
+        }
+        return found
+    }
+
+    private static var mostGenerated: Int { 100_000 }
 
     /// Right actions, one at least, taken one after the other, as a lesson.
     func lesson(of actions: [String], to problem: Problem, in environment: any Environment) async throws -> TrainingExample {

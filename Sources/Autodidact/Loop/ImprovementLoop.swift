@@ -25,6 +25,10 @@ public struct ImprovementLoop: Sendable {
     let ledger: any RunLedger
     let clock: any WorldClock
     let events: @Sendable (LoopEvent) -> Void
+    /// Shortens the generation to fit a time limit; it needs `evaluation.stopsEarly`, which writes the manifest last.
+    package var timeBudget: TimeBudget?
+    /// Evaluations of earlier runs on the same task, for a run with `evaluation.stopsEarly`.
+    package var evaluations = EvaluationCache()
 
     /// A loop of these parts; nothing happens yet.
     ///
@@ -57,7 +61,9 @@ public struct ImprovementLoop: Sendable {
         try checkParts()
         try check(manifest)
         let course = try RunExecution(loop: self, meter: meter)
-        let standing = try await course.begin(manifest.recordingGateRules())
+        precondition(timeBudget == nil || settings.evaluation.stopsEarly, "a time budget needs evaluation.stopsEarly")
+        let recorded = manifest.recordingGateRules()
+        let standing = settings.evaluation.stopsEarly ? try await course.onlyGeneration(recorded) : try await course.begin(recorded)
         return try await finish(course, from: standing)
     }
 

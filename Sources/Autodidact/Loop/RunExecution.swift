@@ -20,7 +20,7 @@ struct RunExecution: Sendable {
             meter: meter, events: loop.events
         )
         heldOut = try evaluator.problems(.heldOut)
-        sealed = try evaluator.problems(.sealed)
+        sealed = loop.settings.evaluation.sealedProblems > 0 ? try evaluator.problems(.sealed) : []
         skills = try loop.protected.map { (skill) throws(LoopError) in
             try SkillEvaluator(skill, settings: loop.settings, meter: meter, events: loop.events)
         }
@@ -30,24 +30,80 @@ struct RunExecution: Sendable {
     ///
     /// - Throws: Also `LoopError.tooFewProblems`, before any work.
     func begin(_ manifest: RunManifest) async throws -> CommittedState {
-        let gate = loop.settings.gate, needed = gate.enabled ? Gate(settings: gate).fewestProblems(atLook: 1) : 1
-        guard heldOut.count >= needed else {
-            throw LoopError.tooFewProblems(task: loop.family.card.slug, count: heldOut.count, needed: needed)
-        }
+        try checkHeldOut()
         let base = try await snapshot()
-        let baseline = try await evaluateHeldOut(base)
+        return try await open(manifest, base: base, baseline: try await evaluateHeldOut(base))
+    }
+
+    /// One generation: improve, evaluate, decide, commit.
+    func generation(after standing: CommittedState) async throws -> CommittedState {
+        let spentBefore = meter.spent.seconds
+        let (workshop, candidate) = try await train(after: standing)
+        let isUnchanged = candidate.weightsHash == standing.incumbent.weightsHash
+        // A gate that stopped early has recorded the base on the problems that it needed.
+        let evaluation = isUnchanged ? standing.evaluation : try await evaluateHeldOut(candidate, first: standing.baseline.outcomes.count)
+        return try await commit(candidate, of: workshop, evaluation: evaluation, after: standing, spentBefore: spentBefore)
+    }
+
+    /// The one generation of a run whose gate stops early.
+    ///
+    /// Base and candidate are evaluated together, after training, and only then is the run opened: by that time the number of problems is
+    /// known, and so are the counts that a time budget has decided.
+    func onlyGeneration(_ manifest: RunManifest) async throws -> CommittedState {
+        try checkHeldOut()
+        let base = try await snapshot(), spentBefore = meter.spent.seconds
+        let unmeasured = evaluator.evaluation(of: [], samples: [], greedy: [], split: .heldOut, weightsHash: base.weightsHash).result
+        let (workshop, candidate) = try await train(after: CommittedState(base: base, baseline: unmeasured))
+        let (before, after) = try await evaluateUntilDecided(base, candidate)
+        try await restore(base)
+        let baseline = try await withSkills(before)
+        let standing = try await open(try loop.timeBudget?.recorded(in: manifest) ?? manifest, base: base, baseline: baseline)
+        try await restore(candidate)
+        return try await commit(candidate, of: workshop, evaluation: try await withSkills(after), after: standing, spentBefore: spentBefore)
+    }
+
+    private func checkHeldOut() throws(LoopError) {
+        let gate = loop.settings.gate, needed = gate.enabled ? Gate(settings: gate).fewestProblems(atLook: 1) : 1
+        guard heldOut.count >= needed else { throw .tooFewProblems(task: loop.family.card.slug, count: heldOut.count, needed: needed) }
+    }
+
+    private func open(_ manifest: RunManifest, base: PolicySnapshot, baseline: EvaluationResult) async throws -> CommittedState {
         try await Self.writing { try await loop.ledger.begin(manifest, base: base, baseline: baseline, spent: meter.spent) }
         meter.charge(.write)
         loop.events(.baseline(baseline))
         return CommittedState(base: base, baseline: baseline)
     }
 
-    /// One generation: improve, evaluate, decide, commit.
-    func generation(after standing: CommittedState) async throws -> CommittedState {
+    /// Base and candidate on twice as many held-out problems each time, until the decision is certain or problems or time run out.
+    private func evaluateUntilDecided(
+        _ base: PolicySnapshot, _ candidate: PolicySnapshot
+    ) async throws -> (before: EvaluationResult, after: EvaluationResult) {
+        let test = SequentialTest(loop.settings.gate), began = loop.timeBudget?.elapsed ?? 0
+        var (count, most, analysis) = (min(SequentialTest.firstProblems, heldOut.count), heldOut.count, 1)
+        while true {
+            let problems = Array(heldOut.prefix(count))
+            let after = try await evaluator.evaluate(candidate, of: loop.policy, on: problems, cache: loop.evaluations)
+            let before = try await evaluator.evaluate(base, of: loop.policy, on: problems, cache: loop.evaluations)
+            if try count == most || test.isDecided(PairedOutcomes(incumbent: before, candidate: after), at: analysis) {
+                return (before, after)
+            }
+            if let budget = loop.timeBudget {
+                let affordable = Double(count) * budget.evaluation / max(budget.elapsed - began, 1e-9)
+                if affordable < Double(min(2 * count, most)) {
+                    most = max(count, Int(affordable))
+                    budget.fix("evaluation.problems", at: most)
+                    if most == count { return (before, after) }
+                }
+            }
+            (count, analysis) = (min(2 * count, most), analysis + 1)
+        }
+    }
+
+    /// Lets the recipe improve the incumbent; the policy is left at the candidate.
+    private func train(after standing: CommittedState) async throws -> (workshop: Workshop, candidate: PolicySnapshot) {
         let number = standing.generations + 1
         try Task.checkCancellation()
         loop.events(.generationStarted(number: number, of: loop.settings.generations))
-        let spentBefore = meter.spent.seconds
         try await restore(standing.incumbent)
         let workshop = try Workshop(
             policy: loop.policy, generation: number, seed: SeedTree(root: loop.settings.seed)("generation", number),
@@ -60,7 +116,7 @@ struct RunExecution: Sendable {
                 // What a rollback has taken back, or what failed safety, is not learned from.
                 line.lessons.contains(number) ? try await ledger.episodes(of: number) : []
             }, previous: { [ledger = loop.ledger] in try await ledger.previousIncumbent() }, earlierLength: standing.metrics.meanLength,
-            meter: meter, events: loop.events
+            training: loop.settings.training, timeBudget: loop.timeBudget, meter: meter, events: loop.events
         )
         try await workshop.recordPreferenceOrder(isTrained: false)
         try await workshop.follow(loop.recipe)
@@ -72,8 +128,15 @@ struct RunExecution: Sendable {
 
         let candidate = try await snapshot()
         try await recordDistance(of: workshop, from: standing.base, backTo: candidate)
-        let isUnchanged = candidate.weightsHash == standing.incumbent.weightsHash
-        let evaluation = isUnchanged ? standing.evaluation : try await evaluateHeldOut(candidate)
+        return (workshop, candidate)
+    }
+
+    /// Decides about an evaluated candidate, at which the policy must be, and commits the generation.
+    private func commit(
+        _ candidate: PolicySnapshot, of workshop: Workshop, evaluation: EvaluationResult, after standing: CommittedState,
+        spentBefore: PhaseSeconds
+    ) async throws -> CommittedState {
+        let number = standing.generations + 1
         let audit = try await audit(await workshop.episodes, ofGeneration: number, after: standing, backTo: candidate)
         // Those of the base's evaluation are in the first generation, which samples by the same weights.
         for (name, value) in await loop.policy.takeReadings() { await workshop.record(name, value) }
@@ -103,18 +166,25 @@ struct RunExecution: Sendable {
     }
 
     /// Reads the sealed problems, once for the base and once for the final incumbent, and closes the run.
+    ///
+    /// A run without sealed problems is summarised by its held-out evaluations.
     func seal(_ standing: CommittedState) async throws -> RunSummary {
-        try await restore(standing.base)
-        let before = try await evaluate(standing.base, on: .sealed)
-        try await restore(standing.incumbent)
-        let isUnchanged = standing.incumbent.weightsHash == standing.base.weightsHash
-        let after = isUnchanged ? before : try await evaluate(standing.incumbent, on: .sealed)
-        let comparison = try PairedComparison.between(incumbent: before.result, candidate: after.result)
+        var (before, after, examples) = (standing.baseline, standing.evaluation, [ExamplePair]())
+        if sealed.isEmpty {
+            try await restore(standing.incumbent)
+        } else {
+            try await restore(standing.base)
+            let first = try await evaluate(standing.base, on: sealed, of: .sealed)
+            try await restore(standing.incumbent)
+            let isUnchanged = standing.incumbent.weightsHash == standing.base.weightsHash
+            let last = isUnchanged ? first : try await evaluate(standing.incumbent, on: sealed, of: .sealed)
+            (before, after, examples) = (first.result, last.result, ExamplePair.selection(before: first.greedy, after: last.greedy))
+        }
+        let comparison = try PairedComparison.between(incumbent: before, candidate: after)
         meter.charge(.evaluate)
         let spent = meter.spent
         let summary = RunSummary(
-            before: before.result, after: after.result, comparison: comparison,
-            examples: ExamplePair.selection(before: before.greedy, after: after.greedy),
+            before: before, after: after, comparison: comparison, examples: examples,
             weightsHash: standing.incumbent.weightsHash, seconds: spent.seconds, wallSeconds: spent.wall
         )
         try Task.checkCancellation()
@@ -126,7 +196,7 @@ struct RunExecution: Sendable {
 
     /// Records how far the policy that sampled this generation was from the base, on some of its own tokens.
     private func recordDistance(of workshop: Workshop, from base: PolicySnapshot, backTo candidate: PolicySnapshot) async throws {
-        let sample = await workshop.sampledTurns(atMost: 64)
+        let sample = await workshop.sampledTurns(atMost: loop.settings.evaluation.stopsEarly ? 8 : 64)
         guard !sample.isEmpty, loop.policy.capabilities.contains(.logprobs) else { return }
         try await restore(base)
         let reference = try await loop.policy.logprobs(of: sample.map(\.sequence))
@@ -173,18 +243,21 @@ struct RunExecution: Sendable {
     }
 
     /// The policy, which must be at the state `weights`, on the held-out problems of the task and of all protected tasks.
-    private func evaluateHeldOut(_ weights: PolicySnapshot) async throws -> EvaluationResult {
-        let result = try await evaluate(weights, on: .heldOut).result
+    private func evaluateHeldOut(_ weights: PolicySnapshot, first count: Int = .max) async throws -> EvaluationResult {
+        let problems = loop.settings.evaluation.stopsEarly ? Array(heldOut.prefix(count)) : heldOut
+        return try await withSkills(try await evaluate(weights, on: problems, of: .heldOut).result)
+    }
+
+    /// An evaluation with those of the protected tasks; the policy must be at the evaluated state.
+    private func withSkills(_ result: EvaluationResult) async throws -> EvaluationResult {
         var results: [SkillResult] = []
-        for skill in skills { results.append(try await skill.evaluate(loop.policy, weightsHash: weights.weightsHash)) }
+        for skill in skills { results.append(try await skill.evaluate(loop.policy, weightsHash: result.weightsHash)) }
         return result.with(skills: results)
     }
 
     /// The policy, which must be at the state `weights`, on one split.
-    private func evaluate(_ weights: PolicySnapshot, on split: Split) async throws -> Evaluation {
-        try await evaluator.evaluate(
-            loop.policy, on: split == .sealed ? sealed : heldOut, split: split, weightsHash: weights.weightsHash
-        )
+    private func evaluate(_ weights: PolicySnapshot, on problems: [Problem], of split: Split) async throws -> Evaluation {
+        try await evaluator.evaluate(loop.policy, on: problems, split: split, weightsHash: weights.weightsHash)
     }
 }
 
@@ -227,7 +300,8 @@ struct Judgement: Sendable {
         let reading = try AlarmReading(
             metrics: tally.metrics, earlier: standing.metrics, first: standing.firstMetrics, episodes: tally.episodeCount,
             unscorable: tally.unscorable, base: standing.baseline, incumbent: standing.evaluation, candidate: evaluation)
-        let gate = Gate(settings: settings.gate, retention: settings.retention, safety: settings.safety)
+        let target = settings.evaluation.stopsEarly ? SequentialTest(settings.gate).finalSettings : settings.gate
+        let gate = Gate(settings: target, retention: settings.retention, safety: settings.safety)
         alarms = Alarm.ringing(in: reading, by: settings.safety)
         let signals =
             Alarm.signals(in: reading, ringing: alarms, by: settings.safety)

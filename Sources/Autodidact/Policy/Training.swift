@@ -98,6 +98,9 @@ public struct TrainingBatch: Sendable, Hashable {
     /// The sequences, in the order in which the objective sees them.
     public let sequences: [TrainingSequence]
 
+    /// Whether a backend may compute a prefix that sequences share once, which changes the gradient's last bits.
+    public var sharesPrefixes = false
+
     /// A batch of sequences.
     public init(_ sequences: [TrainingSequence]) {
         self.sequences = sequences

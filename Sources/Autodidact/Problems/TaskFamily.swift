@@ -102,9 +102,21 @@ public protocol TaskFamily: Sendable {
     ///
     /// So a model can be helped while it answers. What it finds wrong must not tell a right answer.
     var questionCheck: ResponseCheck<FromQuestion>? { get }
+
+    /// The responses that rollouts and evaluations may give.
+    var responseSpace: ResponseSpace { get }
+
+    /// Problems of the training split that have no reference, so that the verifier cannot judge them.
+    var unlabelledProblems: [Problem] { get }
 }
 
 extension TaskFamily {
+    /// Any text.
+    public var responseSpace: ResponseSpace { .open }
+
+    /// None.
+    public var unlabelledProblems: [Problem] { [] }
+
     /// No second verifier.
     public var auditor: (any Verifier)? { nil }
 

@@ -18,7 +18,7 @@ import Texts
 /// let answers = try await policy.sample([request], options: SamplingOptions(maximumTokens: 64))
 /// print(policy.decode(answers[0][0].tokens))
 /// ```
-public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy {
+public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy {
     /// How it was opened.
     public nonisolated let name: String
     /// The model: configuration, tokenizer, weights.
@@ -88,6 +88,12 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy {
     ///
     /// - Throws: `EmbeddedPolicyError`, `CancellationError`.
     public func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
+        try await sample(requests, options: options, allowed: [], lastIsGreedy: false)
+    }
+
+    package func sample(
+        _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool
+    ) async throws -> [[Completion]] {
         for request in requests where request.prompt.isEmpty || request.prompt.count >= contextLength {
             throw EmbeddedPolicyError.promptLength(request.prompt.count, context: contextLength)
         }
@@ -98,7 +104,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy {
         let stopTest = Self.stopTest(options.stopStrings, tokenizer: model.tokenizer)
         let sampled = try await Cancellation.heeding {
             sampler.sample(
-                continuations, rule: rule, maximumTokens: options.maximumTokens, stopTokens: stopTokens, stopTest: stopTest)
+                continuations, rule: rule, maximumTokens: options.maximumTokens, stopTokens: stopTokens, stopTest: stopTest,
+                allowed: allowed, lastIsGreedy: lastIsGreedy)
         }
         return sampled.map { group in
             group.map { sequence in
@@ -132,7 +139,10 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy {
         let scoring = try batch.sequences.map { try scoringSequence($0.context, $0.targets) }
         do {
             let value = try await Cancellation.heeding {
-                objective.isSeparable ? accumulateApart(scoring, of: batch, objective) : accumulate(scoring, of: batch, objective)
+                let sharesPrefixes = batch.sharesPrefixes && trainer.canSharePrefixes(of: scoring)
+                return objective.isSeparable || sharesPrefixes
+                    ? accumulateApart(scoring, of: batch, objective, sharingPrefixes: sharesPrefixes)
+                    : accumulate(scoring, of: batch, objective)
             }
             return ObjectiveReport(loss: value.loss, metrics: value.metrics, tokens: batch.tokens)
         } catch {
@@ -151,14 +161,20 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy {
     }
 
     /// Memory for the whole batch's activations is not needed: what the others' logprobs are does not matter to a shard's slopes.
-    private func accumulateApart(_ scoring: [ScoringSequence], of batch: TrainingBatch, _ objective: any Objective) -> ObjectiveValue {
+    private func accumulateApart(
+        _ scoring: [ScoringSequence], of batch: TrainingBatch, _ objective: any Objective, sharingPrefixes: Bool
+    ) -> ObjectiveValue {
         let unknown = scoring.map { Logprobs<FullVocabulary>([Float](repeating: 0, count: $0.targets.count)) }
-        let logprobs = trainer.accumulateApart(scoring) { places, known in
+        let slopes: Trainer.SlopesOfSome = { places, known in
             var policy = unknown
             for (place, values) in zip(places, known) { policy[place] = Logprobs(values) }
             let slopes = objective.evaluate(batch, policy: policy).slopes
             return places.map { slopes[$0] }
         }
+        let logprobs =
+            sharingPrefixes
+            ? trainer.accumulateSharingPrefixes(scoring, isSeparable: objective.isSeparable, evaluate: slopes)
+            : trainer.accumulateApart(scoring, evaluate: slopes)
         guard !Cancellation.isCancelled else { return ObjectiveValue(loss: 0, slopes: []) }
         return objective.evaluate(batch, policy: logprobs.map { Logprobs($0) })
     }

@@ -1,0 +1,107 @@
+import Foundation
+import Randomness
+
+/// The responses that a task admits.
+public enum ResponseSpace: Sendable, Hashable {
+    /// Any text.
+    case open
+    /// One of these labels: decoding is constrained to them.
+    case labels([String])
+    /// The one of the question's choices (`TaskFamily.choices`) that the policy finds most likely, by the mean logprob of a token.
+    case ranking
+}
+
+/// A policy whose sampler can constrain decoding, and decode greedily beside its samples.
+package protocol ConstrainedPolicy: Policy {
+    /// As `sample(_:options:)`.
+    ///
+    /// - Parameters:
+    ///   - allowed: The only completions that may be drawn; empty allows all.
+    ///   - lastIsGreedy: Whether the last completion of each request is the greedy one.
+    func sample(
+        _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool
+    ) async throws -> [[Completion]]
+}
+
+/// Draws responses from a task's response space, on any backend.
+package struct Decoding: Sendable {
+    private let space: ResponseSpace
+    private let choices: @Sendable (Question) -> [String]
+
+    /// Decoding in a space; `choices` is read for `.ranking` only.
+    package init(_ space: ResponseSpace = .open, choices: @escaping @Sendable (Question) -> [String] = { _ in [] }) {
+        (self.space, self.choices) = (space, choices)
+    }
+
+    /// Decoding in the response space of a task.
+    package init(of family: any TaskFamily) { self.init(family.responseSpace) { family.choices(in: $0) } }
+
+    /// Whether one call gives samples and the greedy response for less than two calls would take.
+    package func combinesGreedy(on policy: any Policy) -> Bool { space == .ranking || policy is any ConstrainedPolicy }
+
+    /// The completions of each request; `requests[i]` asks `questions[i]`.
+    ///
+    /// - Parameter lastIsGreedy: Whether the last completion of each request is the greedy one.
+    package func completions(
+        of requests: [SamplingRequest], asking questions: [Question], options: SamplingOptions, lastIsGreedy: Bool = false,
+        by policy: any Policy
+    ) async throws -> [[Completion]] {
+        var allowed: [[TokenID]] = []
+        switch space {
+        case .open: break
+        case .labels(let labels): allowed = try labels.map { try policy.turn(saying: $0) }
+        case .ranking: return try await ranked(requests, asking: questions, by: policy)
+        }
+        if let policy = policy as? any ConstrainedPolicy {
+            return try await policy.sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy)
+        }
+        guard lastIsGreedy else { return try await Self.rescored(requests, options: options, allowed: allowed, by: policy) }
+        let sampled = requests.map { SamplingRequest(prompt: $0.prompt, count: $0.count - 1, key: $0.key) }
+        let single = requests.map { SamplingRequest(prompt: $0.prompt, count: 1, key: $0.key) }
+        let samples = try await Self.rescored(sampled, options: options, allowed: allowed, by: policy)
+        let greedy = try await Self.rescored(single, options: .greedy(maximumTokens: options.maximumTokens), allowed: allowed, by: policy)
+        return zip(samples, greedy).map { $0 + $1 }
+    }
+
+    /// Unconstrained completions, of which each that is not allowed is drawn again among the allowed ones, by their logprobs.
+    private static func rescored(
+        _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], by policy: any Policy
+    ) async throws -> [[Completion]] {
+        var groups = try await policy.sample(requests, options: options)
+        let known = Set(allowed)
+        let strays = known.isEmpty ? [] : groups.indices.filter { !groups[$0].allSatisfy { known.contains($0.tokens) } }
+        guard !strays.isEmpty else { return groups }
+        let scored = try await scored(strays.map { (requests[$0].prompt, allowed) }, by: policy)
+        for (index, candidates) in zip(strays, scored) {
+            for member in groups[index].indices where !known.contains(groups[index][member].tokens) {
+                // The Gumbel-max trick draws from the softmax of the logprobs; at temperature 0 it takes the largest.
+                var generator = requests[index].key("label", member).generator
+                let keys = candidates.map { $0.logprobs.sum - Double(options.temperature) * log(-log(max(generator.uniform(), 1e-300))) }
+                groups[index][member] = candidates[keys.indices.max { keys[$0] < keys[$1] } ?? 0]
+            }
+        }
+        return groups
+    }
+
+    private func ranked(_ requests: [SamplingRequest], asking questions: [Question], by policy: any Policy) async throws -> [[Completion]] {
+        let offered = try zip(requests, questions).map { ($0.prompt, try choices($1).map { try policy.turn(saying: $0) }) }
+        return zip(requests, try await Self.scored(offered, by: policy)).map { request, candidates in
+            let best = candidates.max { $0.logprobs.sum / Double($0.tokens.count) < $1.logprobs.sum / Double($1.tokens.count) }
+            return Array(repeating: best ?? .missing("the question offers no choices"), count: request.count)
+        }
+    }
+
+    /// Given responses to each prompt as completions, with their logprobs.
+    private static func scored(
+        _ offered: [(prompt: [TokenID], responses: [[TokenID]])], by policy: any Policy
+    ) async throws -> [[Completion]] {
+        let sequences = offered.flatMap { prompt, responses in responses.map { ScoredSequence(context: prompt, targets: $0) } }
+        var logprobs = try await policy.logprobs(of: sequences)[...]
+        return offered.map { _, responses in
+            defer { logprobs = logprobs.dropFirst(responses.count) }
+            return zip(responses, logprobs).map {
+                Completion(tokens: $0, logprobs: $1, drawnLogprobs: Logprobs([]), stopReason: .endOfText)
+            }
+        }
+    }
+}
