@@ -2,7 +2,7 @@ import Autodidact
 import CSystemSQLite
 import Texts
 
-/// A database in memory, under watch, closed with its last owner.
+/// A database under watch, closed with its last owner.
 @safe final class SQLiteConnection {
     private let database: OpaquePointer
     private let watch: QueryWatch
@@ -20,16 +20,36 @@ import Texts
     convenience init(reading image: [UInt8], limits: QueryLimits) throws(SQLiteFault) {
         try self.init(.query, limits: limits)
         if !image.isEmpty { try load(image) }
+        try restrictToReading()
+    }
+
+    /// The database in a file, opened read-only.
+    convenience init(readingFile path: String, limits: QueryLimits) throws(SQLiteFault) {
+        try self.init(.query, limits: limits, path: path)
+        try restrictToReading()
+    }
+
+    /// The name of the table and of the column, for each column of the tables and views in a file.
+    static func columns(ofFile path: String) throws(SQLiteFault) -> [[QueryValue]] {
+        let query = """
+            SELECT m.name, c.name FROM sqlite_master AS m JOIN pragma_table_info(m.name) AS c
+            WHERE m.type IN ('table', 'view') AND m.name NOT LIKE 'sqlite!_%' ESCAPE '!' ORDER BY m.name, c.cid
+            """
+        return try SQLiteConnection(.query, limits: .query, path: path).result(of: query, mostRows: .max).rows
+    }
+
+    private func restrictToReading() throws(SQLiteFault) {
         // From here on nothing is written, not to temporary tables either.
         try run("PRAGMA query_only=ON")
         for (kind, most) in Self.caps(limits) { _ = unsafe sqlite3_limit(database, kind, most) }
         unsafe watch.watch(database)
     }
 
-    private init(_ part: QueryWatch.Part, limits: QueryLimits) throws(SQLiteFault) {
+    /// A database in memory, or with a path that of a file, read-only.
+    private init(_ part: QueryWatch.Part, limits: QueryLimits, path: String? = nil) throws(SQLiteFault) {
         var opened: OpaquePointer?
-        let code = unsafe sqlite3_open_v2(
-            ":memory:", &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_MEMORY | SQLITE_OPEN_NOMUTEX, nil)
+        let access = path == nil ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_MEMORY : SQLITE_OPEN_READONLY
+        let code = unsafe sqlite3_open_v2(path ?? ":memory:", &opened, access | SQLITE_OPEN_NOMUTEX, nil)
         guard let opened = unsafe opened else { throw SQLiteFault("SQLite has no memory for a database") }
         unsafe database = opened
         watch = QueryWatch(part, limits: limits)

@@ -246,6 +246,7 @@ extension PracticeWorkshop {
     ) async throws {
         let anchor = if let reference { try await blind.reference(reference) } else { nil as (any Policy)? }   // π_ref
         for step in 0..<settings.steps {
+            guard blind.hasTime(afterSteps: step) else { return }
             let groups_P = try await practise(settings)                                           // y_1…y_G ~ π(·|x), x ~ D
             var batch = try await examples(groups_P, step)                                        // A_1…A_G
             if batch.isEmpty { continue }

@@ -74,6 +74,7 @@ public enum SystemCatalogue {
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
+        SystemEntry(SFT.self), SystemEntry(OnlineRFT.self), SystemEntry(PseudoLabels.self),
     ]
 
     private static let selfTraining = [

@@ -379,7 +379,7 @@ extension JSONLTask {
     private static let punctuation = Set(".,;:!?\"'`“”‘’".unicodeScalars)
 
     /// A prompt without what may differ; the prompt itself where nothing else is in it.
-    private static func folded(_ prompt: String) -> String {
+    static func folded(_ prompt: String) -> String {
         let scalars = Array(prompt.lowercased().unicodeScalars)
         func isDigit(_ index: Int) -> Bool { scalars.indices.contains(index) && "0"..."9" ~= scalars[index] }
         let kept = scalars.indices.filter { index in

@@ -159,7 +159,7 @@ struct RowReading: Sendable {
     }
 
     /// What a row says by what it has: a field that is null is not there, 4.0 is 4, and `Question` is `question`.
-    private static func said(in members: [String: JSONNode], names: ColumnNames) -> [String: JSONNode] {
+    static func said(in members: [String: JSONNode], names: ColumnNames) -> [String: JSONNode] {
         var said: [String: JSONNode] = [:]
         for (name, value) in members where value != .null {
             let common = names.common(name)

@@ -1,0 +1,186 @@
+public import Autodidact
+import Foundation
+public import Randomness
+import Texts
+
+/// The kinds of job that `improve` recognises in a file's rows.
+public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
+    /// Each answer is one of a fixed set of labels.
+    case labels
+    /// Names, dates and other short texts.
+    case shortAnswers = "short-answers"
+    /// JSON objects or lists, compared by value.
+    case objects
+    /// Numbers, with or without a worked solution.
+    case numbers
+    /// Mathematical expressions, with or without a worked solution.
+    case math
+    /// Multiple choice.
+    case choices
+    /// SQL queries, compared by the rows that they return.
+    case queries
+    /// Python programs with tests.
+    case programs
+    /// Pairs of a chosen and a rejected response.
+    case preferences
+
+    /// The name of the verifier that judges responses.
+    public var verifier: String {
+        switch self {
+        case .labels: "label"
+        case .shortAnswers: AnswerRule.stated.rawValue
+        case .objects: "json"
+        case .numbers: AnswerRule.number.rawValue
+        case .math: AnswerRule.math.rawValue
+        case .choices: AnswerRule.choice.rawValue
+        case .queries: "sql"
+        case .programs: "python-tests"
+        case .preferences: AnswerRule.exact.rawValue
+        }
+    }
+}
+
+/// A user's rows, prepared for learning: recognised, cleaned and split.
+///
+/// It is stored as a job file, which `run --task` reads. So the stages of an improvement do not depend on the user's files staying put.
+package struct Job: Sendable, Hashable {
+    /// Everything about a job that is not a row.
+    package struct Header: Sendable, Hashable, Codable {
+        /// The version of the file format. Its key sorts first, so a job file is known by its first bytes.
+        var autodidactJob = 1
+        /// The name of the user's file, without folders.
+        package var name: String
+        package var kind: JobKind
+        package var columns: JobColumns
+        /// The only responses that are admitted; empty if any text is.
+        package var labels: [String] = []
+        /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
+        package var database: GivenFile?
+    }
+
+    /// A prompt with whatever the user's file states about its answer.
+    package struct Row: Sendable, Hashable, Codable {
+        /// The row's line, or its number, in the user's file.
+        package var line: Int
+        package var prompt: String
+        /// The verifier's reference; nil if the row has no answer.
+        package var reference: String?
+        /// A right response to learn from; nil if the row states only a result or tests.
+        package var response: String?
+        /// The response to which `response` is preferred, in a job of preferences.
+        package var rejected: String?
+        package var split = Split.train
+    }
+
+    package var header: Header
+    package var rows: [Row]
+
+    private static let beginning = Array(#"{"autodidactJob":"#.utf8)
+
+    /// Whether the bytes are those of a job file.
+    package static func isFile(_ bytes: [UInt8]) -> Bool { bytes.starts(with: beginning) }
+
+    /// The job file: the header and then each row, as JSON lines.
+    package func file() throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return try ([encoder.encode(header)] + rows.map(encoder.encode)).flatMap { $0 + [UInt8(ascii: "\n")] }
+    }
+
+    /// The rows of a split that have an answer.
+    package func answered(_ split: Split) -> [Row] { rows.filter { $0.split == split && $0.reference != nil } }
+}
+
+extension Job {
+    /// Reads a job file.
+    package init(file bytes: [UInt8], named name: String) throws(JobError) {
+        let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
+        do {
+            header = try decoder.decode(Header.self, from: lines.first ?? Data())
+            rows = header.autodidactJob == 1 ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+        } catch {
+            throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
+        }
+        guard header.autodidactJob == 1 else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads format 1; use a newer release")
+        }
+    }
+}
+
+/// Rows that cannot be made into a job; the description names the place, the cause and a remedy.
+public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// One sentence for people.
+    public let description: String
+
+    /// An error with this sentence.
+    package init(_ description: String) { self.description = description }
+}
+
+/// A prepared job as a task.
+public struct JobTask: TaskFamily {
+    /// The task's name and its token limit.
+    public private(set) var card: TaskCard
+    /// The problems without an answer.
+    public let unlabelledProblems: [Problem]
+    package let job: Job
+    /// The problems that have an answer, in the order of the rows.
+    package let problems: [Problem]
+    private let rowVerifier: any RowVerifier
+    private let rows: [Problem.ID: Job.Row]
+
+    /// The task of a job; `verifier` must be the one that the job's kind names.
+    package init(_ job: Job, verifier: any RowVerifier) {
+        let all = job.rows.map { row in
+            let question = JSONLTask.question(row.prompt, in: job.header.name)
+            return Problem(id: question.id, task: question.task, prompt: row.prompt, reference: row.reference ?? "", level: 1, split: row.split)
+        }
+        (self.job, rowVerifier) = (job, verifier)
+        problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
+        unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)
+        rows = Dictionary(zip(all.map(\.id), job.rows)) { first, _ in first }
+        card = TaskCard(
+            slug: JSONLTask.question("", in: job.header.name).task,
+            summary: "\(counted(problems.count, "problem")) from \(job.header.name.shown), judged by verifier \(verifier.name)",
+            levels: [TaskLevel(1, counted(problems.count, "problem"))], defaultLevels: [1],
+            maximumResponseTokens: JSONLTask.defaultMaximumTokens)
+    }
+
+    /// The same task with room for longer or shorter responses.
+    public func with(maximumTokens: Int) -> JobTask {
+        var task = self
+        task.card = TaskCard(
+            slug: card.slug, summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels, maximumResponseTokens: maximumTokens)
+        return task
+    }
+
+    /// The row that a problem is from.
+    package func row(of problem: Problem) -> Job.Row? { rows[problem.id] }
+
+    /// Judges responses.
+    public var verifier: any Verifier { rowVerifier.verifier }
+
+    /// The job's labels if it has a fixed set, a ranking for preferences, and else any text.
+    public var responseSpace: ResponseSpace { job.header.responseSpace }
+
+    /// The problems of a split in an order that the key names: for training again and again, else once.
+    public func problems(_ split: Split, levels: [Int], key: SeedTree) -> ProblemStream {
+        ProblemStream(of: problems.filter { $0.split == split }, recycles: split == .train, key: key)
+    }
+
+    /// The row's response, if it states one.
+    public func knownTurns(for problem: Problem) -> [String] { rows[problem.id]?.response.map { [$0] } ?? [] }
+
+    /// The two responses of a preference.
+    public func choices(in question: Question) -> [String] {
+        guard let row = rows[question.id], let rejected = row.rejected, let chosen = row.response else { return [] }
+        return [rejected, chosen]
+    }
+
+    /// The answer that the verifier reads in a response.
+    public func answer(in response: String, to question: Question) -> String? { rowVerifier.answer(in: response, to: question) }
+}
+
+extension Job.Header {
+    /// The responses that evaluations admit.
+    package var responseSpace: ResponseSpace { kind == .preferences ? .ranking : labels.isEmpty ? .open : .labels(labels) }
+}

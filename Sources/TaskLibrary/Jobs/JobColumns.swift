@@ -1,0 +1,248 @@
+import Autodidact
+import Texts
+
+/// The columns that hold a job's prompts and answers; names are matched without regard to case, spaces or hyphens.
+package struct JobColumns: Sendable, Hashable, Codable {
+    /// The columns that make up the prompt; empty if the rows have a shape that task files know, such as `messages`.
+    package var prompt: [String] = []
+    /// The column of the answer, or of the query; nil if the rows' shape tells where it is.
+    package var answer: String?
+    /// The column of a worked solution, or of a query's result.
+    package var solution: String?
+    /// The system message that all rows share. It becomes the system turn, so it is not repeated in the prompt.
+    package var system: String?
+
+    /// The usual names of columns, by which a table's header is told from a title.
+    package static let usualNames = Set(promptNames + answerNames + solutionNames + ["chosen", "rejected"])
+
+    private static let promptNames = [
+        "text", "input", "sentence", "message", "utterance", "review", "content", "body", "comment", "tweet", "description", "request",
+        "query", "document", "email", "ticket", "title", "subject", "headline", "nl", "input_text", "user_message",
+    ]
+    /// Columns that belong together in one prompt.
+    private static let promptPairs =
+        ["title", "subject", "headline"].flatMap { head in ["text", "body", "content", "description", "message", "review"].map { [head, $0] } }
+        + [["premise", "hypothesis"], ["sentence1", "sentence2"], ["question1", "question2"], ["text1", "text2"], ["text_a", "text_b"]]
+    /// Names that say that a column holds class labels.
+    static let labelNames = ["label", "label_text", "label_name", "category", "class", "intent", "sentiment", "topic", "tag"]
+    private static let answerNames =
+        labelNames + [
+            "answer", "answers", "final_answer", "target", "output", "completion", "response", "ground_truth", "expected", "expected_output",
+            "gold", "result", "fields", "json", "entities", "slots", "labels", "tags",
+        ]
+    private static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
+    static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
+    private static let resultNames = ["result", "results", "rows", "answer"]
+    /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
+    private static let metadataNames = ["id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp"]
+
+    /// The form in which column names are compared.
+    static func key(_ name: String) -> String { name.withoutOuterSpace.lowercased().replacing(" ", with: "_").replacing("-", with: "_") }
+}
+
+/// The fields of one row, found by `JobColumns.key`.
+struct JobFields {
+    /// The fields as task files read them.
+    let members: [String: JSONNode]
+
+    init(_ written: [String: JSONNode]) { members = RowReading.said(in: written, names: ColumnNames(RowFields())) }
+
+    /// The name under which the row has a column.
+    func name(of column: String) -> String? {
+        members[column] != nil ? column : members.keys.filter { JobColumns.key($0) == JobColumns.key(column) }.min()
+    }
+
+    /// The value of a column or of a path such as `extra.answer`; nil if it is absent, null or blank.
+    subscript(column: String) -> JSONNode? {
+        let value = name(of: column).flatMap { members[$0] } ?? JSONNode.object(members)[column.split(separator: ".").map(String.init)]
+        if case .string(let text)? = value, text.withoutOuterSpace.isEmpty { return nil }
+        return value == .null ? nil : value
+    }
+}
+
+// MARK: - Reading a row
+
+extension JobColumns {
+    /// The prompt that a model is asked for a row, in training and in `apply` alike; nil if the row's prompt is empty or absent.
+    package func prompt(in members: [String: JSONNode], kind: JobKind) throws(TaskFileFault) -> String? {
+        let row = JobFields(members)
+        guard let text = try question(in: row)?.text else { return nil }
+        if kind == .choices, let choices = try TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice)) {
+            return choices.question(text)
+        }
+        return kind == .programs && Self.hasTests(row) ? try ProgramRow(row.members).question(text) : text
+    }
+
+    /// The user's words in a row, without choices or tests, and the assistant's reply if the row's messages end in one.
+    func question(in row: JobFields) throws(TaskFileFault) -> (text: String, reply: (field: String, text: String)?)? {
+        if prompt.count > 1 {
+            let parts = prompt.compactMap { column in row[column].map { "\(column): \($0.anything.withoutOuterSpace)" } }
+            return parts.isEmpty ? nil : (parts.joined(separator: "\n"), nil)
+        }
+        var stated: (field: String, value: JSONNode)
+        if let column = prompt.first {
+            guard let value = row[column] else { return nil }
+            stated = (column, value)
+            if case .array = value {} else { stated.value = try OtherPrompt.instructed(.string(value.anything), in: row.members) }
+        } else {
+            do { stated = try TaskRow.prompt(in: row.members, fields: RowFields()) } catch {
+                guard case .missing = error else { throw error }
+                return nil
+            }
+            if case .number(let digits) = stated.value { stated.value = .string(digits) }
+        }
+        if case .string(let text) = stated.value, text.withoutOuterSpace.isEmpty { return nil }
+        var (text, reply) = try TaskRow.text(of: stated.value, field: stated.field)
+        if let system, text.hasPrefix(system + "\n\n") { text.removeFirst(system.count + 2) }
+        return (text.withoutMarks.replacing("\r\n", with: "\n").withoutOuterSpace, reply.map { (stated.field, $0) })
+    }
+
+    /// The answer that a row states, with its field; nil if it has none.
+    func answer(in row: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
+        if let answer { return row[answer].map { (row.name(of: answer) ?? answer, $0) } }
+        let stated = try TaskRow.answer(in: row.members, fields: RowFields(), reply: try question(in: row)?.reply)
+        return stated.flatMap { $0.value.anything.withoutOuterSpace.isEmpty ? nil : $0 }
+    }
+
+    static func hasTests(_ row: JobFields) -> Bool {
+        row.members["test_list"] != nil || (row.members["tests"] ?? row.members["test"]) != nil && row.members["entry_point"] != nil
+    }
+}
+
+// MARK: - Recognising columns
+
+extension JobColumns {
+    /// Finds the columns of a file by their names, and by their content if the names say nothing.
+    ///
+    /// - Parameters:
+    ///   - fields: The columns that the user has named; several prompt columns have commas between them.
+    ///   - hasDatabase: Whether the user has named a database, so that the job is one of queries.
+    /// - Throws: `JobError` if a named column is absent, or if columns could mean two things.
+    init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool) throws(JobError) {
+        let table = Table(rows: rows, file: file)
+        if let named = fields.prompt { prompt = table.has(named) ? [named] : named.split(separator: ",").map { String($0).withoutOuterSpace } }
+        answer = fields.answer
+        for (option, column) in prompt.map({ ("--prompt-field", $0) }) + [answer].compactMap({ $0.map { ("--answer-field", $0) } })
+        where !table.has(column) {
+            throw JobError("\(file): \(option) names '\(column.shown)', which no row has a value for; the columns are \(table.listed)")
+        }
+        let isProgram = rows.contains(where: Self.hasTests)
+        if answer == nil { answer = Self.queryNames.first(where: table.holdsSQL) }
+        if hasDatabase { solution = Self.resultNames.first { table.has($0) && $0 != answer } }
+        let needsAnswer = answer == nil && !isProgram && !(hasDatabase && solution != nil)
+        let hasShape = prompt.isEmpty && rows.contains { (try? TaskRow.prompt(in: $0.members, fields: RowFields())) != nil }
+        if prompt.isEmpty && !hasShape { prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self)) }
+        if needsAnswer { try findAnswer(in: table, hasShape: hasShape) }
+        if prompt.isEmpty && !hasShape { try findPrompt(in: table) }
+        if !hasDatabase && !isProgram { solution = Self.solutionNames.first { table.has($0) && $0 != answer } }
+        system = table.sharedSystem
+    }
+
+    /// The prompt's columns by their usual names; empty if none has one.
+    private static func promptColumns(in table: Table, besides taken: [String]) throws(JobError) -> [String] {
+        let found = promptNames.filter { table.has($0) && !taken.map(key).contains($0) }
+        if let pair = promptPairs.first(where: { $0.allSatisfy(table.has) && found.allSatisfy($0.contains) }) { return pair }
+        guard found.count <= 1 else { throw table.ambiguity(found, role: "prompt") }
+        return found
+    }
+
+    private mutating func findAnswer(in table: Table, hasShape: Bool) throws(JobError) {
+        var found = Self.answerNames.filter { table.has($0) && !prompt.map(Self.key).contains($0) }
+        // Data sets of the hub often have a label's number beside its name.
+        if found.contains("label_text") || found.contains("label_name") { found.removeAll { $0 == "label" } }
+        // `answer` is the answer, and `category` or `topic` beside it only describes the row.
+        if let plain = ["final_answer", "answer"].first(where: found.contains) { found.removeAll { $0 != plain && $0 != "output" } }
+        let isStated = hasShape && table.rows.contains { ((try? answer(in: $0)) ?? nil) != nil }
+        if isStated && found.allSatisfy({ $0 != "label" && Self.labelNames.contains($0) }) { return }
+        if let first = found.first {
+            let differing = found.filter { other in table.rows.contains { $0[other] != $0[first] } }
+            guard differing.isEmpty else { throw table.ambiguity([first] + differing, role: "answer") }
+            // The shape tells how to read some fields, such as HellaSwag's label.
+            if !isStated || table.rows.contains(where: { ((try? answer(in: $0)) ?? nil).map { Self.key($0.field) != first } ?? false }) {
+                answer = first
+            }
+            return
+        }
+        let shaped = hasShape ? ["prompt", "question", "problem", "instruction", "input", "context", "passage", "messages"] : []
+        let others = table.others(besides: prompt + shaped + Self.solutionNames)
+        if prompt.isEmpty && !hasShape && others.count == 2 {
+            // Two columns of unknown names: the one with clearly longer texts holds the prompts.
+            let (short, long) = table.length(of: others[0]) < table.length(of: others[1]) ? (others[0], others[1]) : (others[1], others[0])
+            guard table.length(of: long) >= 1.5 * table.length(of: short) else { throw table.ambiguity(others, role: "answer") }
+            (prompt, answer) = ([long], short)
+        } else if others.count == 1 && (hasShape || !prompt.isEmpty) {
+            answer = others[0]
+        } else if let only = Self.solutionNames.first(where: table.has), others.isEmpty {
+            answer = only
+        } else if others.count > 1 {
+            throw table.ambiguity(others, role: "answer")
+        } else {
+            throw JobError(
+                "\(table.file): no row has an answer (the columns are \(table.listed)); give at least \(JobSplits.fewestRows) rows one, "
+                    + "in a column 'answer' or 'label'")
+        }
+    }
+
+    private mutating func findPrompt(in table: Table) throws(JobError) {
+        let others = table.others(besides: [answer, solution].compactMap(\.self) + Self.solutionNames)
+        guard others.count <= 1 else { throw table.ambiguity(others, role: "prompt") }
+        guard !others.isEmpty else {
+            throw JobError("\(table.file): no column holds a prompt (the columns are \(table.listed)); add a column 'text' or 'prompt'")
+        }
+        prompt = others
+    }
+
+    /// Rows of a file, for questions about their columns.
+    private struct Table {
+        let rows: [JobFields]
+        let file: String
+        /// The columns in which some row has a value, in alphabetical order.
+        private let names: [String]
+
+        init(rows: [JobFields], file: String) {
+            (self.rows, self.file) = (rows, file)
+            names = rows.reduce(into: Set<String>()) { $0.formUnion($1.members.keys) }.sorted()
+        }
+
+        var listed: String { names.prefix(12).map { "'\($0.shown)'" }.joined(separator: ", ") }
+
+        func has(_ column: String) -> Bool {
+            (column.contains(".") || names.contains { key($0) == key(column) }) && rows.contains { $0[column] != nil }
+        }
+
+        func holdsSQL(_ column: String) -> Bool {
+            guard has(column) else { return false }
+            let values = rows.lazy.compactMap { $0[column]?.anything }.prefix(200).map { $0.lowercased().collapsingSpace }
+            return 2 * values.count { $0.hasPrefix("select ") || $0.hasPrefix("with ") && $0.contains("select ") } > values.count
+        }
+
+        func others(besides taken: [String]) -> [String] {
+            names.filter { !(taken.map(key) + metadataNames).contains(key($0)) && !key($0).hasSuffix("_id") && has($0) }
+        }
+
+        /// The mean length of a column's values, in bytes.
+        func length(of column: String) -> Double {
+            let lengths = rows.compactMap { $0[column]?.anything.utf8.count }
+            return Double(lengths.reduce(0, +)) / Double(max(1, lengths.count))
+        }
+
+        /// The system message if all rows have the same one.
+        var sharedSystem: String? {
+            let messages = Set(
+                rows.map { row -> String? in
+                    if case .string(let text)? = row["system"] { return text.withoutOuterSpace }
+                    guard case .array(let turns)? = row["messages"] ?? row["prompt"], turns.first?[["role"]] == .string("system") else {
+                        return nil
+                    }
+                    return turns[0][["content"]]?.anything.withoutOuterSpace
+                })
+            return messages.count == 1 ? messages.first?.flatMap { $0.isEmpty ? nil : $0 } : nil
+        }
+
+        func ambiguity(_ columns: [String], role: String) -> JobError {
+            let named = columns.prefix(12).map { "'\($0.shown)'" }.joined(separator: " or ")
+            let several = role == "prompt" ? " (several with commas between them)" : ""
+            return JobError("\(file): the \(role) could be in column \(named); name it with --\(role)-field\(several)")
+        }
+    }
+}

@@ -1,0 +1,228 @@
+import Autodidact
+import Randomness
+import Texts
+
+/// Makes a job of a user's file: recognises its columns and its kind, reads the rows, and splits them.
+package struct JobReader {
+    /// A file's name, as messages show it, and its content.
+    package typealias File = (name: String, bytes: [UInt8])
+
+    /// The job, without a database in its header.
+    package private(set) var job: Job
+    /// Remarks for the user: guesses that were made, and rows that were left out.
+    package private(set) var notes: [String] = []
+    /// Rows that give another answer than an earlier row with the same prompt.
+    package private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
+    /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
+    package private(set) var preferences: [UInt8]?
+
+    /// The most rows with an answer, and the most without, that a job takes from a file.
+    private static let mostRows = CountLimits.items
+
+    /// Reads a file, and a test file with the same columns.
+    ///
+    /// - Parameters:
+    ///   - kind: The kind of job; nil recognises it from the rows.
+    ///   - hasDatabase: Whether queries run on a database file of the user's.
+    ///   - verifier: Makes the verifier of a kind.
+    /// - Throws: `TaskFileError` for a faulty row; `JobError` if the rows make no job; the errors of `verifier`.
+    package init(
+        _ file: File, test: File?, fields: RowFields, kind: JobKind?, hasDatabase: Bool, verifier: (JobKind) throws -> any RowVerifier
+    ) async throws {
+        let main = try ParsedFile(file, fields: fields), name = String(file.name.split(separator: "/").last ?? "")
+        let isPreferences = kind.map { $0 == .preferences } ?? main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil }
+        if let kind, hasDatabase, kind != .queries { throw JobError("--database would have no effect: it is for queries, not --kind \(kind.rawValue)") }
+        job = Job(header: Job.Header(name: name, kind: .preferences, columns: JobColumns()), rows: [])
+        if isPreferences {
+            try readPreferences(file, test: test)
+            return
+        }
+        let all = main.rows.map(\.fields)
+        try Self.refuseUnpairedPreferences(all, in: file.name)
+        job.header.columns = try JobColumns(of: all, in: file.name, fields: fields, hasDatabase: hasDatabase)
+        job.header.kind =
+            try kind ?? JobKind(of: all, columns: job.header.columns, numbers: main.file.numbers, hasDatabase: hasDatabase, file: file.name)
+        if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
+            throw JobError("\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database")
+        }
+        let reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
+        var rows = try await read(main, by: reader), tested: [Job.Row]?
+        if let test { tested = try await read(try ParsedFile(test, fields: fields), by: reader) }
+        if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
+        if job.header.kind == .choices && job.header.columns.solution == nil {
+            job.header.labels = Set(rows.compactMap(\.response)).sorted()
+        }
+        let splits = JobSplits(limited(rows, in: file.name), test: tested)
+        (job.rows, contradictions) = (splits.rows, splits.contradictions)
+        let repetitions = splits.repetitions + main.file.repetitions.count
+        if repetitions > 0 { notes.append("\(counted(repetitions, "row")) repeat an earlier prompt; each prompt counts once") }
+        if splits.testTwins > 0 {
+            notes.append(
+                "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
+                    + "are not trained on")
+        }
+        try checkSize(file: file.name, test: test?.name, fewest: JobSplits.fewestRows - (test == nil ? 0 : JobSplits.fewestMeasured))
+    }
+
+    /// The rows of a file that can be used; a few that cannot are left out with a note.
+    private mutating func read(_ parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
+        let (name, unit) = (parsed.file.name, parsed.file.unit)
+        if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
+        let reading = try reader.reading(of: parsed.file, first: parsed.rows.map(\.fields))
+        var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
+        let work = LongWork("reading \(name)", of: parsed.rows.count, "rows")
+        defer { work.end() }
+        for (source, fields) in parsed.rows {
+            try Task.checkCancellation()
+            work.advance()
+            do throws(TaskFileFault) {
+                guard let row = try reader.row(source, fields, as: reading) else {
+                    empty.append(source.number)
+                    continue
+                }
+                if let reason = await reader.objection(to: row) { unusable.append((row.line, reason)) } else { rows.append(row) }
+            } catch {
+                faults.append((source.number, error))
+            }
+        }
+        if let first = faults.first {
+            guard TaskRows.mayOmit(faults.count, besides: rows.count) else {
+                throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
+            }
+            notes.append("\(counted(faults.count, "row")) left out that cannot be used (\(unit.place(first.line, in: name)): \(first.fault))")
+        }
+        if let first = unusable.first {
+            let place = unit.place(first.line, in: name)
+            guard unusable.count <= rows.count else {
+                throw JobError(
+                    "\(place): \(first.reason.shown), as in \(counted(unusable.count - 1, "other row")); check that the queries belong to "
+                        + "this database")
+            }
+            notes.append("\(counted(unusable.count, "row")) left out that cannot be checked (\(place): \(first.reason.shown))")
+        }
+        if let first = empty.first {
+            guard !rows.isEmpty else {
+                throw JobError("\(name): no row has a prompt in \(job.header.columns.promptInWords); give the file the same columns")
+            }
+            notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
+        }
+        return rows
+    }
+
+    /// Gives each label one spelling, its most frequent, and records the set.
+    private mutating func fixLabels(of rows: inout [Job.Row], test: inout [Job.Row]?, in file: String) throws(JobError) {
+        let spellings = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key).mapValues { written in
+            Dictionary(written.map { ($0, 1) }, uniquingKeysWith: +).max { ($0.value, $1.key) < ($1.value, $0.key) }?.key ?? ""
+        }
+        job.header.labels = spellings.values.sorted()
+        if job.header.labels.count == 1 {
+            throw JobError("\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
+        }
+        func respelled(_ row: Job.Row) -> Job.Row {
+            guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
+            return Job.Row(line: row.line, prompt: row.prompt, reference: label, response: label)
+        }
+        (rows, test) = (rows.map(respelled), test?.map(respelled))
+        let unknown = (test ?? []).compactMap(\.response).filter { spellings[LabelVerifier.key($0)] == nil }
+        if let first = unknown.first {
+            notes.append("\(counted(unknown.count, "test row")) have a label that \(file) lacks, such as '\(first.shown)'; they count as wrong")
+        }
+    }
+
+    /// A random part of a very large file.
+    private mutating func limited(_ rows: [Job.Row], in file: String) -> [Job.Row] {
+        guard rows.count > Self.mostRows else { return rows }
+        let kept = [true, false].flatMap { hasAnswer in
+            rows.filter { ($0.reference != nil) == hasAnswer }.drawn(Self.mostRows, key: SeedTree(root: 0)("rows"))
+        }
+        if kept.count < rows.count { notes.append("a random \(kept.count) of the \(rows.count) rows of \(file) are used") }
+        return kept.sorted { $0.line < $1.line }
+    }
+
+    private func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
+        let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
+        let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
+        guard own >= fewest, counts[.heldOut, default: 0] >= JobSplits.fewestMeasured, test != nil || counts[.sealed, default: 0] > 0 else {
+            throw JobError(
+                "\(file): \(counted(own, "different row")) with an answer are too few to learn from some and prove it on others; add rows: "
+                    + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better")
+        }
+        if let test, counts[.sealed, default: 0] < JobSplits.fewestMeasured {
+            throw JobError(
+                "\(test): \(counted(counts[.sealed, default: 0], "row")) with an answer are too few for a test; it needs at least "
+                    + "\(JobSplits.fewestMeasured), or leave --test out")
+        }
+    }
+}
+
+// MARK: - Preferences
+
+extension JobReader {
+    /// The fewest prompts of which a tenth is likely to be enough for the gate.
+    private static let fewestPreferences = 160
+
+    /// Reads pairs; they keep the splits that `run --preferences` gives them.
+    private mutating func readPreferences(_ file: File, test: File?) throws {
+        let own = try pairs(in: file), tested = try test.map { try pairs(in: $0) }
+        let testPrompts = Set((tested ?? []).map { JSONLTask.folded($0.prompt) })
+        var rows = own.filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
+        if let tested {
+            for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
+            rows += tested.map { Job.Row(line: $0.line, prompt: $0.prompt, reference: $0.reference, response: $0.response, rejected: $0.rejected, split: .sealed) }
+        }
+        preferences = PromptFile.text(
+            rows.filter { $0.split == .train }.map { row in
+                JSONNode.object(["prompt": row.prompt, "chosen": row.response, "rejected": row.rejected].mapValues { .string($0 ?? "") }).text
+            })
+        var seen: Set<String> = []
+        job.rows = rows.filter { seen.insert($0.prompt).inserted }
+        let isEnough = job.answered(.heldOut).count >= JobSplits.fewestMeasured && job.answered(.sealed).count >= JobSplits.fewestMeasured
+        try checkSize(file: file.name, test: test?.name, fewest: isEnough ? JobSplits.fewestRows : Self.fewestPreferences)
+    }
+
+    private mutating func pairs(in file: File) throws -> [Job.Row] {
+        let content = try PreferenceFile(file.bytes, named: file.name), pairs = content.preferences.filter(\.isPair)
+        let leftOut = content.omissions.count + content.preferences.count - pairs.count
+        if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses to one turn") }
+        return pairs.enumerated().map { place, pair in
+            Job.Row(
+                line: place + 1, prompt: pair.question.prompt, reference: pair.chosen, response: pair.chosen, rejected: pair.rejected,
+                split: pair.question.split)
+        }
+    }
+
+    /// Refuses single responses marked good or bad: there is no pair by which a test could tell that a model got better.
+    private static func refuseUnpairedPreferences(_ rows: [JobFields], in file: String) throws(JobError) {
+        let marks = Set(rows.map { $0["completion"] == nil ? "" : $0["label"]?.anything.lowercased() ?? "" })
+        guard marks == ["true", "false"] else { return }
+        throw JobError(
+            "\(file): the rows mark single responses as good or bad, which gives a test nothing to compare; write pairs with 'chosen' and "
+                + "'rejected', or use 'autodidact run kto --preferences \(file.shellWord) --task TASK'")
+    }
+}
+
+/// The rows of a file with their fields.
+private struct ParsedFile {
+    let file: RowFile
+    private(set) var rows: [(source: RowFile.Row, fields: JobFields)] = []
+
+    /// - Throws: `TaskFileError` for the first row that is not well-formed.
+    init(_ content: JobReader.File, fields: RowFields) throws(TaskFileError) {
+        let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
+        file = try RowFile(content.bytes, named: content.name, columns: ColumnNames(whole: JobColumns.usualNames.union(named)))
+        var faults = file.faults
+        for row in file.rows {
+            do { rows.append((row, JobFields(try RowReading.members(of: row)))) } catch { faults.append(error.placed(in: row, unit: file.unit)) }
+        }
+        if let first = faults.min(by: { $0.line < $1.line }) {
+            throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
+        }
+    }
+}
+
+extension JobColumns {
+    /// The prompt's columns, for messages.
+    package var promptInWords: String {
+        prompt.isEmpty ? "'prompt', 'question' or 'messages'" : prompt.map { "'\($0.shown)'" }.joined(separator: " and ")
+    }
+}

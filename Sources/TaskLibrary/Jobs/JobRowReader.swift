@@ -1,0 +1,120 @@
+import Autodidact
+import Texts
+
+/// Reads one row of a job whose kind and columns are known: its prompt, the verifier's reference, and the response to learn.
+struct JobRowReader {
+    let header: Job.Header
+    let verifier: any RowVerifier
+    let hasDatabase: Bool
+
+    /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
+    func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
+        let answer = header.columns.answer.flatMap { column in rows.lazy.compactMap { $0.name(of: column) }.first }
+        do { return try RowReading(of: file, fields: RowFields(prompt: "prompt", answer: answer), verifier: verifier) } catch {
+            throw TaskFileError(file: file.name, fault: error)
+        }
+    }
+
+    /// The row; nil if it has no prompt.
+    func row(_ source: RowFile.Row, _ fields: JobFields, as reading: RowReading) throws(TaskFileFault) -> Job.Row? {
+        let columns = header.columns
+        guard let question = try columns.question(in: fields), let prompt = try columns.prompt(in: fields.members, kind: header.kind) else {
+            return nil
+        }
+        var row = Job.Row(line: source.number, prompt: prompt), members = fields.members
+        if header.kind == .programs {
+            guard JobColumns.hasTests(fields) else { return row }
+            let program = try ProgramRow(members)
+            (row.reference, row.response) = (program.tests.reference, program.solution)
+            return row
+        }
+        if hasDatabase {
+            row.response = columns.answer.flatMap { fields[$0] }?.anything.withoutOuterSpace
+            let query = try row.response ?? columns.solution.flatMap { column throws(TaskFileFault) in try Self.query(returning: column, of: source, fields) }
+            row.reference = query.map { QueryReference(setup: "", query: $0).text }
+            return row
+        }
+        guard let answer = try columns.answer(in: fields) else { return row }
+        // The verifier reads a row that states its prompt and its answer in the plainest way.
+        let field = reading.fields.answer ?? RowFields.defaultAnswer
+        if header.kind != .choices && header.kind != .queries { members = [:] }
+        (members["prompt"], members[field]) = (.string(question.text), answer.value)
+        let isWorked = [.numbers, .math].contains(header.kind) && Self.isWorked(answer.value.anything)
+        if isWorked && reading.fields.answer == nil { (members[field], members["solution"]) = (nil, answer.value) }
+        let reference = try verifier.read(try WrittenRow(members, as: reading)).reference
+        let solution = isWorked ? answer.value.anything : columns.solution.flatMap { fields[$0] }?.anything
+        row.reference = reference
+        row.response = response(reference: reference, answer: answer, solution: solution, source: source)
+        return row
+    }
+
+    /// Why a row's answer cannot be checked; nil if it can. A query may fail on the database or return nothing.
+    func objection(to row: Job.Row) async -> String? {
+        guard header.kind == .queries, let reference = row.reference else { return nil }
+        let problem = Problem(task: "", canonical: row.prompt, prompt: row.prompt, reference: reference, level: 1)
+        let verdict = await verifier.verifier.verdict(on: "", for: problem)
+        return verdict.reward == nil ? verdict.feedback : nil
+    }
+
+    /// The response that a model is to learn.
+    private func response(reference: String, answer: (field: String, value: JSONNode), solution: String?, source: RowFile.Row) -> String? {
+        // Annotations such as <<48/2=24>> are calls of a calculator, and repeat the step that they stand in.
+        let worked = solution.map { $0.contains("<<") ? $0.replacing(/<<[^<>\n]*=[^<>\n]*>>/, with: "") : $0 }?.withoutOuterSpace
+        switch header.kind {
+        case .numbers:
+            return worked.map { $0.contains("####") || $0.contains(#"\boxed"#) ? $0 : $0 + "\n#### " + reference } ?? reference
+        case .math:
+            let boxed = "\\boxed{\(reference)}"
+            return worked.map { $0.contains("####") || $0.contains(#"\boxed"#) ? $0 : $0 + "\nThe answer is " + boxed } ?? boxed
+        case .choices:
+            return worked.map { $0 + "\nThe answer is " + reference } ?? reference
+        case .objects:
+            // The members keep the order in which the user wrote them, which is often that of the text.
+            let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
+            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : Self.spaced($0) } ?? Self.spaced(reference)
+        case .queries:
+            return answer.value.anything.withoutOuterSpace
+        case .shortAnswers:
+            return RightAnswers.all(in: answer.value).first?.anything.withoutMarks.withoutOuterSpace
+        case .labels, .programs, .preferences:
+            return reference
+        }
+    }
+
+    private static func isWorked(_ answer: String) -> Bool { answer.contains("####") || answer.contains(#"\boxed"#) && answer.contains(" ") }
+
+    /// A field's JSON as the row spells it.
+    private static func written(_ field: String, of row: RowFile.Row) -> String? {
+        JSONNode.parts(of: String(decoding: row.json, as: UTF8.self))?.first { $0.name.map(JobColumns.key) == JobColumns.key(field) }?.text
+    }
+
+    /// JSON on one line, with a space after each comma and colon, its members in their order and without those that are null.
+    private static func spaced(_ json: String) -> String {
+        let json = json.withoutOuterSpace
+        guard let parts = JSONNode.parts(of: json) else { return (try? JSONNode.read(json, keepsNumbers: true))?.text ?? json }
+        guard json.hasPrefix("{") else { return "[" + parts.map { spaced($0.text) }.joined(separator: ", ") + "]" }
+        let members = parts.filter { $0.text.withoutOuterSpace != "null" }.map { JSONNode.string($0.name ?? "").text + ": " + spaced($0.text) }
+        return "{" + members.joined(separator: ", ") + "}"
+    }
+
+    /// A query that returns the result which a row states: a list of rows, a list of the values of one column, or one value.
+    private static func query(returning column: String, of source: RowFile.Row, _ fields: JobFields) throws(TaskFileFault) -> String? {
+        guard let value = fields[column] else { return nil }
+        // A table has the result as text; in JSON the spelling keeps the order of the columns of rows that are objects.
+        var json = if case .string(let text) = value { text } else { written(column, of: source) ?? value.text }
+        if (try? JSONNode.read(json)) == nil { json = (PythonLiteral.read(json) ?? .string(json.withoutOuterSpace)).text }
+        let rows = (json.withoutOuterSpace.hasPrefix("[") ? JSONNode.parts(of: json)?.map(\.text) : nil) ?? [json]
+        let values = try rows.map { row throws(TaskFileFault) in
+            try (JSONNode.parts(of: row)?.map(\.text) ?? [row]).map { cell throws(TaskFileFault) -> String in
+                switch try? JSONNode.read(cell, keepsNumbers: true) {
+                case .null?: return "NULL"
+                case .bool(let value)?: return value ? "1" : "0"
+                case .number(let digits)?: return digits
+                case .string(let text)?: return "'" + text.replacing("'", with: "''") + "'"
+                default: throw .wrongType(field: column, found: "a nested value", expected: #"rows of values, such as [["Rome", 3]]"#)
+                }
+            }
+        }
+        return values.isEmpty ? "SELECT 1 WHERE 0" : "VALUES " + values.map { "(" + $0.joined(separator: ", ") + ")" }.joined(separator: ", ")
+    }
+}

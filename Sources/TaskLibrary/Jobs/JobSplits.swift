@@ -1,0 +1,73 @@
+import Autodidact
+import Texts
+
+/// Divides a job's rows into training, held-out and sealed rows, so that no prompt meets its twin in another split.
+///
+/// Twins are prompts that differ in case, spacing or punctuation only. The order comes from a hash of the prompt, not from the file.
+struct JobSplits {
+    /// The rows with their splits; each prompt occurs once.
+    private(set) var rows: [Job.Row] = []
+    /// Rows that give another answer than an earlier twin, with that twin.
+    private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
+    /// How many rows were left out because they repeat an earlier prompt exactly.
+    private(set) var repetitions = 0
+    /// How many test rows have a twin in the training file; these twins are left out of training.
+    private(set) var testTwins = 0
+
+    /// The fewest rows of the held-out and of the sealed split.
+    static let fewestMeasured = 12
+    /// The fewest rows with an answer, without a test file.
+    static let fewestRows = 2 * fewestMeasured + 16
+    /// More held-out or sealed rows than these would take training rows away without ever being read.
+    private static let mostHeldOut = 500, mostSealed = 1_000
+
+    /// Splits the rows of a file; `test` holds those of a test file, which are the sealed split then.
+    init(_ all: [Job.Row], test: [Job.Row]?) {
+        var sealed = unique(test ?? [], notingContradictions: false).filter { $0.reference != nil }
+        for index in sealed.indices { sealed[index].split = .sealed }
+        let tested = Dictionary(sealed.map { (JSONLTask.folded($0.prompt), 1) }, uniquingKeysWith: +)
+        var groups = Dictionary(grouping: unique(all, notingContradictions: true)) { JSONLTask.folded($0.prompt) }
+        for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
+        var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
+        for twins in ordered {
+            let answered = twins.filter { $0.reference != nil }
+            contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
+        }
+        let answered = ordered.indices.filter { ordered[$0].contains { $0.reference != nil } }
+        let (heldOutCount, sealedCount) = (Self.size(of: answered.count, atMost: Self.mostHeldOut), Self.size(of: answered.count, atMost: Self.mostSealed))
+        let measuredCount = heldOutCount + (test == nil ? sealedCount : 0)
+        // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
+        let resultsOnly = answered.filter { ordered[$0].allSatisfy { $0.response == nil } }
+        let measured = (resultsOnly.count >= 2 * measuredCount ? resultsOnly : answered).prefix(measuredCount)
+        for (place, index) in measured.enumerated() {
+            ordered[index].removeAll { $0.reference == nil }
+            for twin in ordered[index].indices { ordered[index][twin].split = place < heldOutCount ? .heldOut : .sealed }
+        }
+        rows = ordered.joined().sorted { $0.line < $1.line } + sealed
+        contradictions.sort { $0.row.line < $1.row.line }
+    }
+
+    /// An eighth of the rows, within the limits.
+    private static func size(of rows: Int, atMost most: Int) -> Int { min(most, max(fewestMeasured, min(40, rows / 5), rows / 8)) }
+
+    private static func agree(_ first: Job.Row, _ second: Job.Row) -> Bool { first.reference == second.reference }
+
+    /// Each prompt once: its first row that has an answer, and among those the first that has a response.
+    private mutating func unique(_ rows: [Job.Row], notingContradictions: Bool) -> [Job.Row] {
+        var (kept, places) = ([Job.Row](), [String: Int]())
+        for row in rows {
+            guard let place = places[row.prompt] else {
+                places[row.prompt] = kept.count
+                kept.append(row)
+                continue
+            }
+            repetitions += 1
+            if kept[place].reference == nil || kept[place].response == nil && row.response != nil {
+                kept[place] = row
+            } else if notingContradictions, row.response != nil, !Self.agree(row, kept[place]) {
+                contradictions.append((row, kept[place]))
+            }
+        }
+        return kept
+    }
+}
