@@ -35,6 +35,8 @@ package final class FakeHub: Sendable {
         var stalls: Set<String> = []
     }
 
+    /// The start of the paths to which requests for small files are redirected.
+    package static let smallFiles = "/api/resolve-cache/models/"
     private static let largeFrom = 1 << 16
     /// The files of which only the first half was sent so far.
     package let stalled = Recorder<String>()
@@ -82,7 +84,8 @@ package final class FakeHub: Sendable {
             method: request.head.method.rawValue, path: path, token: fields[.authorization], range: fields[.range],
             isElsewhere: store == nil)
         state.withLock { $0.questions.append(question) }
-        let parts = path.split(separator: "/").map(String.init)
+        var parts = path.prefix { $0 != "?" }.split(separator: "/").map(String.init)
+        if path.hasPrefix(Self.smallFiles), parts.count > 6 { parts = Array(parts[3..<5]) + ["resolve"] + Array(parts[5...]) }
         let isList = parts.starts(with: ["api", "models"])
         let owned = isList ? parts.dropFirst(2) : parts[...]
         guard owned.count > 3, let model = state.withLock({ $0.models[owned.prefix(2).joined(separator: "/")] }) else {
@@ -111,6 +114,12 @@ package final class FakeHub: Sendable {
             let linked = ["ETag": "\"other\"", "X-Linked-Etag": "\"\(hash)\"", "X-Linked-Size": "\(stated.count)"]
             headers = Self.fields(linked.merging(["Location": store + question.path, "X-Repo-Commit": commit]) { $1 })
             return Response(status: .found, headers: headers)
+        }
+        if !isLarge, !question.path.hasPrefix(Self.smallFiles) {
+            // As on huggingface.co: a relative address and the hash, but no size.
+            let place = Self.smallFiles + question.path.dropFirst().replacing("/resolve/", with: "/", maxReplacements: 1)
+            headers = Self.fields(["Location": "\(place)?etag=%22\(hash)%22", "X-Linked-ETag": "\"\(hash)\"", "X-Repo-Commit": commit])
+            return Response(status: .temporaryRedirect, headers: headers, body: ResponseBody(Array("Temporary Redirect.".utf8)))
         }
         if question.method == "HEAD" { return Response(status: .ok, headers: headers, body: ResponseBody(stated)) }
         let start = question.range.flatMap { Int($0.dropFirst("bytes=".count).dropLast()) } ?? 0

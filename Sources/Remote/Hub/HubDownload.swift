@@ -342,7 +342,7 @@ struct HubConnection: Sendable {
         }
     }
 
-    /// One answer, after all redirections; of a head, the last before another host.
+    /// One answer, after all redirections; for HEAD, the first that states hash and size, or the last before another host.
     private func reply(from place: String, isHead: Bool = false, file: WebClient.Destination? = nil) async throws -> Reply {
         var url = place
         for _ in 0..<Self.mostRedirections {
@@ -355,7 +355,9 @@ struct HubConnection: Sendable {
             guard [301, 302, 303, 307, 308].contains(reply.status), let next = reply.location.flatMap({ Self.place($0, from: url) }) else {
                 return reply
             }
-            if isHead && (reply.headers["x-linked-etag"] != nil || !isOwn(next)) { return reply }
+            // The hub redirects a small file within itself and states only its hash; the size is in the reply at the new address.
+            let describesFile = reply.headers["x-linked-etag"] != nil && reply.headers["x-linked-size"] != nil
+            if isHead && (describesFile || !isOwn(next)) { return reply }
             url = next
         }
         throw HubError.unreadable(place: place, reason: "it leads from one place to the next without an end")

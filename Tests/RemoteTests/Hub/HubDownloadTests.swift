@@ -80,8 +80,19 @@ struct HubDownloadTests {
             #expect(place.cache.models.map { "\($0.name)" } == ["owner/name"])
             // What is there is not sent again.
             _ = try await place.fetch("owner/name@v1")
-            #expect(place.hub.questions().allSatisfy { $0.method == "HEAD" || $0.path.hasPrefix("/api/") })
+            #expect(place.hub.questions().allSatisfy { $0.method == "HEAD" || $0.path.hasPrefix("/api/models/") })
             #expect(place.cache.models.map { "\($0.name)" } == ["owner/name", "owner/name@v1"])
+        }
+    }
+
+    @Test("follows the hub's redirection of a small file, which states no size")
+    func redirectedSmallFile() async throws {
+        try await with { place in
+            let snapshot = try await place.fetch()
+            #expect(place.content("snapshots/\(snapshot.commit)/config.json") == Self.files["config.json"])
+            let redirected = place.hub.questions().filter { $0.path.hasPrefix(FakeHub.smallFiles) }
+            #expect(Set(redirected.filter { $0.path.contains("/config.json?") }.map(\.method)) == ["HEAD", "GET"])
+            #expect(!redirected.contains { $0.path.contains("model.safetensors") })
         }
     }
 
