@@ -9,6 +9,7 @@ struct RowVerifierTests {
     static let texts: [(text: String, kind: (any RowVerifier.Type)?)] = [
         ("exact", AnswerVerifier.self), ("choice", AnswerVerifier.self), ("number", AnswerVerifier.self), ("math", AnswerVerifier.self),
         ("python-tests", PythonTestsVerifier.self), ("sql", SQLVerifier.self), ("json-schema", JSONSchemaVerifier.self),
+        ("label", LabelVerifier.self), ("json", JSONValueVerifier.self),
         ("regex", RegexVerifier.self), (#"regex:\d+/\d+"#, RegexVerifier.self), ("regex:", nil),
         ("./check.py", CommandRowVerifier.self), ("/opt/a b/check", CommandRowVerifier.self), ("exact/", nil),
         ("python_tests", nil), ("check.py", nil), ("", nil), ("/", nil), ("a/\u{0}", nil), ("Exact", nil),
@@ -34,7 +35,10 @@ struct RowVerifierTests {
 
     @Test("the help lists all of them with what they accept; a message that asks for one is short and says where they are")
     func list() {
-        #expect(VerifierName.words == ["exact", "answer", "choice", "number", "math", "regex", "json-schema", "python-tests", "sql"])
+        #expect(
+            VerifierName.words == [
+                "exact", "answer", "choice", "number", "math", "label", "json", "regex", "json-schema", "python-tests", "sql",
+            ])
         for name in VerifierName.words + ["judge:MODEL", "executable"] { #expect(VerifierName.list.contains(name)) }
         let message = "\(TaskFileFault.noRule)"
         #expect(message.count < 150 && message.contains("--verifier") && message.contains("'autodidact check --help'"))
