@@ -33,7 +33,9 @@ public struct LabelVerifier: Verifier, RowVerifier {
             ? .correct : .wrong("the response is not the right label")
     }
 
-    /// The form that equal labels share. Only whole numbers lose their zero decimals: `1.10` and `007` may be codes.
+    /// The form that equal labels share.
+    ///
+    /// Only whole numbers lose their zero decimals: `1.10` and `007` may be codes.
     package static func key(_ label: String) -> String {
         var text = label.collapsingSpace.lowercased()
         if !text.utf8.allSatisfy({ $0 < 0x80 }) {
