@@ -42,7 +42,7 @@ let package = Package(
             targets: [
                 // Randomness, Tensors and LanguageModel too: their types stand in the others' interfaces.
                 "Randomness", "Tensors", "LanguageModel", "Autodidact", "TaskLibrary", "Systems", "Recipes", "Studies", "Backends",
-                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving",
+                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition",
             ]),
         // The loop on this machine, by one import.
         .library(name: "AutodidactCore", targets: ["AutodidactCore"]),
@@ -101,10 +101,18 @@ let package = Package(
         .target(
             name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging], swiftSettings: light
         ),
+        .target(
+            name: "Composition",
+            dependencies: [
+                "Autodidact", "Backends", "LanguageModel", "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems",
+                "TaskLibrary", "Tensors", "Texts",
+            ],
+            swiftSettings: light
+        ),
         .executableTarget(
             name: "AutodidactCLI",
             dependencies: [
-                "Autodidact", "Backends", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", argumentParser, logging,
             ],
             swiftSettings: quick
@@ -187,7 +195,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "LanguageModel", "Queries", "Randomness", "Remote", "Reports",
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,
                 logging,
             ],
@@ -196,7 +204,7 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "LanguageModel", "Randomness", "Remote", "RunStore", "Systems",
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Remote", "RunStore", "Systems",
                 "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess, systemPackage,
             ],
             exclude: ["Fixtures"], swiftSettings: quick

@@ -2,6 +2,7 @@ import ArgumentParser
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("The words of a command line")
 struct CommandLineWordsTests {

@@ -6,6 +6,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 /// Preferences between right and wrong sums, as somebody may have them.
 private enum PairsFile {
@@ -27,7 +28,7 @@ private enum PairsFile {
 struct PreferenceOptionTests {
     /// The run that words of the command line ask for.
     private func composed(_ words: [String]) async throws -> ComposedRun {
-        try await ProgramHost.with(.sandbox) { try RunOptions.parse(words).composed(programs: $0) }
+        try await ProgramHost.with(.sandbox) { try RunOptions.parse(words).request.composed(programs: $0) }
     }
 
     @Test(

@@ -4,6 +4,7 @@ import RunStore
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 extension CommandLineTests {
     /// Runs whose models were trained at a service, which is not there any more.

@@ -6,6 +6,7 @@ import Systems
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 /// The words of `run` or `plan`, taken as these commands take them, up to where work begins.
 enum ComposedWords {
@@ -13,7 +14,7 @@ enum ComposedWords {
     static func check(_ words: [String]) async throws {
         let options = try RunOptions.parse(words)
         try await ProgramHost.with(options.programs.confinement) { programs in
-            let run = try options.composed(programs: programs)
+            let run = try options.request.composed(programs: programs)
             try run.check(EmbeddedPolicy(try ModelDirectory(Program.root.appendingPathComponent("Models/seedling")), name: "seedling"))
         }
     }

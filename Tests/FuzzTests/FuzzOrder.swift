@@ -1,6 +1,7 @@
 import Foundation
 
 @testable import AutodidactCLI
+@testable import Composition
 
 /// How many inputs of what are to be tried.
 struct FuzzOrder {

@@ -5,6 +5,7 @@ import Remote
 import RunStore
 
 @testable import AutodidactCLI
+@testable import Composition
 @testable import Sandbox
 @testable import Serving
 @testable import TaskLibrary

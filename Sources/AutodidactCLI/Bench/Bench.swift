@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import LanguageModel
 import Randomness
 import Sandbox

@@ -1,5 +1,6 @@
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import LanguageModel
 import Randomness

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import LanguageModel
 import Remote
 import Reports
@@ -79,7 +80,7 @@ struct CheckCommand: AsyncParsableCommand {
         try ConversationHelp.check(conversation)
         guard model == nil else {
             for (option, isGiven) in [
-                ("--cores", engine.count != nil && !own.judgesHere), ("--api-key-file", remote.keyFile != nil),
+                ("--cores", engine.count != nil && !own.request().judgesHere), ("--api-key-file", remote.keyFile != nil),
                 ("--resume", resumption.resume),
             ]
             where isGiven && problems == nil {
@@ -88,9 +89,10 @@ struct CheckCommand: AsyncParsableCommand {
             return
         }
         let given = [
-            ("--conversation", conversation != ConversationFormat.automatic), ("--models", models.folder != nil && !own.judgesHere),
-            ("--problems", problems != nil), ("--cores", engine.count != nil && !own.judgesHere),
-            ("--set", !assignments.isEmpty && own.judgePlace != .endpoint), ("--api-key-file", remote.keyFile != nil),
+            ("--conversation", conversation != ConversationFormat.automatic),
+            ("--models", models.folder != nil && !own.request().judgesHere),
+            ("--problems", problems != nil), ("--cores", engine.count != nil && !own.request().judgesHere),
+            ("--set", !assignments.isEmpty && own.request().judgePlace != .endpoint), ("--api-key-file", remote.keyFile != nil),
             ("--resume", resumption.resume),
         ]
         for (option, isGiven) in given where isGiven {
@@ -112,7 +114,7 @@ struct CheckCommand: AsyncParsableCommand {
         let shelf = try await models.shelf(with: model, console: console)
         let name = try model.map { name throws(BadInput) in try ModelName(name, on: shelf) }
         let names = [name].compactMap(\.self)
-        let backend = try RemoteSettings.resolved(assignments, for: names, judge: own.judgePlace)
+        let backend = try RemoteSettings.resolved(assignments, for: names, judge: own.request().judgePlace)
         // An endpoint does not tell how it counts, and can be measured all the same.
         let isCounted = problems == nil || name?.place != .endpoint
         let reader = try (isCounted ? name : nil).map {
@@ -121,16 +123,16 @@ struct CheckCommand: AsyncParsableCommand {
         let problems = problems
         let key = problems == nil ? nil : try remote.key(for: names)
         let answers = problems == nil ? nil : try resumption.answerFile(of: "check \(task)", by: names, console: console)
-        let (confinement, judges) = (programs.confinement, try await own.judgeMeans(models, engine, console: console))
+        let (confinement, environment) = (programs.confinement, try await own.environment(models, engine, console: console))
         let examination = try await Interruption.shared.stopping {
             console.note("stopping")
         } perform: {
-            try await ProgramHost.with(confinement, judges: judges) { programs in
-                let verifier = try own.rowVerifier(programs: programs)
+            try await ProgramHost.with(confinement, in: environment) { programs in
+                let verifier = try own.request().rowVerifier(programs: programs)
                 let rows = try RowFile(try OpenedTask.bytes(of: path), named: path, fields: own.fields)
                 let (task, faults) = try JSONLTask.examine(rows, fields: own.fields, verifier: verifier, runner: programs.needed)
                 try task.checkRubric()
-                try await programs.prepare(for: console, backend: backend)
+                try await programs.prepare(backend: backend)
                 let room = own.maximumTokens ?? JSONLTask.defaultMaximumTokens
                 var examination = try await TaskExamination(
                     task.with(maximumTokens: room), faults: faults, reader: reader, taught: reader?.taughtTasks ?? [],

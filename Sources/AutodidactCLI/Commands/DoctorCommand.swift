@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import Reports
 import RunStore
@@ -94,7 +95,7 @@ struct Examination {
 
     private static func seedling(_ models: ModelsOptions) -> Check {
         do {
-            let model = try OpenedModel(RunOptions.defaultModel, on: try models.shelf())
+            let model = try OpenedModel(RunRequest.defaultModel, on: try models.shelf())
             return Check(need: "seedling", isMet: true, finding: "\(model.place.folder.path), \(model.parameters) parameters")
         } catch {
             return Check(need: "seedling", isMet: false, finding: "\(error)")

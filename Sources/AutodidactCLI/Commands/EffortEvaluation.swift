@@ -1,5 +1,6 @@
 public import ArgumentParser
 public import Autodidact
+import Composition
 import Reports
 import RunStore
 import TaskLibrary

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import LanguageModel
 import Remote
@@ -68,8 +69,8 @@ struct EvalCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let console = output.console
-        let judges = try await task.own.judgeMeans(models, engine, console: console)
-        try await ProgramHost.with(programs.confinement, judges: judges) { try await evaluate(programs: $0) }
+        let environment = try await task.own.environment(models, engine, console: console)
+        try await ProgramHost.with(programs.confinement, in: environment) { try await evaluate(programs: $0) }
     }
 
     /// Measures what was asked for, with its programs in `programs`.
@@ -91,7 +92,7 @@ struct EvalCommand: AsyncParsableCommand {
         let file = try resumption.answerFile(of: task.task, by: names, console: console)
         let measured = try await measured(names, on: shelf, backend: backend, keeping: file?.answers, host: programs)
         for policy in measured { try opened.checkPrompts(for: policy.policy, levels: levels) }
-        try await programs.prepare(for: console, judging: opened, backend: backend)
+        try await programs.prepare(judging: opened, backend: backend)
         if let note = opened.note { console.note(note) }
         if let effort {
             try await evaluate(effort, of: measured[0], on: opened, problems: settings.problems, maximumTokens: room, keeping: file)
@@ -337,54 +338,6 @@ struct ComparedEvaluation: Encodable {
         try container.encode(comparison.won, forKey: .won)
         try container.encode(comparison.lost, forKey: .lost)
         try container.encode(comparison.mcNemarP, forKey: .mcNemar)
-    }
-}
-
-/// The tokens that measuring a model at an endpoint, or its vote, may take.
-struct EvaluationBudget: Sendable {
-    let tokens: Int
-    /// Those that were taken so far.
-    let used: @Sendable () -> Int
-
-    /// Whether an error says that they are spent, so that what was measured until then counts.
-    static func isSpent(_ error: any Error) -> Bool {
-        if case OpenAIError.budgetSpent = error { true } else { false }
-    }
-
-    /// The tokens that so many problems would take, by what those took that are done: in two digits and rounded up.
-    func needed(for problems: Int, after done: Int) -> Int {
-        var (needed, scale) = (Double(used()) * Double(problems) / Double(max(1, done)), 1.0)
-        while needed >= 100 { (needed, scale) = (needed / 10, scale * 10) }
-        return Int(exactly: needed.rounded(.up) * scale) ?? .max
-    }
-
-    /// Says what the result is of, and what all problems would take.
-    func note(measured: Int, of problems: Int) -> String {
-        let enough = needed(for: problems, after: measured)
-        return "the budget of \(tokens) tokens was spent, and the result is that of the first \(measured) of "
-            + "\(counted(problems, "problem")); all would take some \(enough): --set backend.tokenBudget=\(enough)"
-    }
-}
-
-/// The first verdict of a user's own program, before any work.
-enum FirstVerdict {
-    /// How long it is waited for in silence; a program may take much longer to start.
-    static let patience = Duration.seconds(5)
-
-    /// Asks for it; where it does not come soon, `tell` gets a line that says what may be the matter, while the waiting goes on.
-    static func awaited<Result: Sendable>(
-        patience: Duration = Self.patience, tell: @escaping @Sendable (String) -> Void, _ ask: () async -> Result
-    ) async -> Result {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask {
-                // Sleep fails only where the answer came first.
-                guard (try? await Task.sleep(for: patience)) != nil else { return }
-                tell("waiting for the verifier's first verdict (does it flush its output after each line?)")
-            }
-            let result = await ask()
-            group.cancelAll()
-            return result
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import Remote
 import Reports
@@ -53,7 +54,7 @@ struct ExportCommand: AsyncParsableCommand {
         if run.state != .finished {
             console.note("note: run \(run.id) is not finished; this is what it has after \(counted(run.generations, "generation"))")
         }
-        try await shelf.fetch([run.manifest.exactModel], console: console)
+        try await shelf.fetch([run.manifest.exactModel], environment: RunEnvironment(console))
         let source = try elsewhere.source(of: run.manifest, for: asked, on: shelf)
         let export = Export(
             run: run, store: store, shelf: shelf, files: files, form: dataset.form ?? .usual, isUnique: dataset.unique,
@@ -65,7 +66,7 @@ struct ExportCommand: AsyncParsableCommand {
             exported = try await Interruption.shared.stopping {
                 console.note("stopping")
             } perform: {
-                try await FetchedWeights.with(run, in: store, from: source, merged: asked.contains(.model), console: console) {
+                try await FetchedWeights.with(run, in: store, from: source, merged: asked.contains(.model), notify: console.note) {
                     try export.write($0)
                 }
             }
@@ -398,12 +399,4 @@ struct TrainingSourceOptions: ParsableArguments {
             throw BadInput("--set: of the backend settings, only these are read here: \(names.joined(separator: ", "))")
         }
     }
-}
-
-/// The service that trained a run, and how it is asked for what the run learned.
-struct TrainingSource: Sendable {
-    let address: ServiceAddress
-    let key: Secret?
-    /// Among them where the base model lies, or its tokenizer.
-    let settings: BackendSettings
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import LanguageModel
 import Remote
@@ -71,7 +72,7 @@ struct ModelsCommand: AsyncParsableCommand {
                 try console.show(description, text: description.text(color: console.color))
             case .endpoint(let address):
                 let conversation = conversation
-                let description = try await ProgramHost.with { host in
+                let description = try await ProgramHost.with(in: RunEnvironment(output.console)) { host in
                     let policy = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
                     return RemoteDescription(policy, at: address)
                 }
@@ -101,7 +102,7 @@ struct ModelsCommand: AsyncParsableCommand {
                 throw BadInput(
                     "HF_HUB_OFFLINE forbids to ask for the newest state of '\(model)'; unset it, or take what 'autodidact models' lists")
             }
-            let snapshot = try await shelf.download(model, settings: settings, isRead: false, console: console)
+            let snapshot = try await shelf.download(model, settings: settings, isRead: false, environment: RunEnvironment(console))
             let fetched = FetchedModel(name: "\(model)", commit: snapshot.commit, folder: snapshot.folder.path)
             try console.show(fetched, text: fetched.folder)
         }
@@ -112,12 +113,6 @@ struct ModelsCommand: AsyncParsableCommand {
 private struct FetchedModel: Encodable {
     let name: String
     let commit: String
-    let folder: String
-}
-
-/// A model in the list of models.
-struct ModelEntry: Encodable {
-    let name: String
     let folder: String
 }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import LanguageModel
 import Remote
 import Reports
@@ -21,22 +22,23 @@ struct PlanCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let (console, options, models, engine) = (output.console, options, models, engine)
+        let request = options.request
         let plan = try await Interruption.shared.stopping {
             console.note("stopping")
         } perform: {
-            let judges = try await options.own.judgeMeans(models, engine, console: console)
-            return try await ProgramHost.with(options.programs.confinement, judges: judges) { programs in
-                let vote = try options.vote()
+            let environment = try await options.own.environment(models, engine, console: console)
+            return try await ProgramHost.with(options.programs.confinement, in: environment) { programs in
+                let vote = try request.vote()
                 if let note = vote?.note { console.note(note) }
-                let asked = try options.composed(programs: programs, task: vote?.draft())
+                let asked = try request.composed(programs: programs, task: vote?.draft())
                 let shelf = try await models.shelf(with: options.model, console: console)
-                let name = try ModelName(options.model ?? RunOptions.defaultModel, on: shelf)
+                let name = try ModelName(options.model ?? RunRequest.defaultModel, on: shelf)
                 _ = try options.remote.key(for: [name])
                 try asked.check(name)
                 /// For a model that the plan does not ask: one that is large, or elsewhere.
                 func tellOfRefusals() async throws {
                     if asked.settings.conversation == ConversationFormat.plain.name { return }
-                    let guarded = try await options.protectingRefusals(in: asked, taught: [], programs: programs) { true }
+                    let guarded = try await request.protectingRefusals(in: asked, taught: [], programs: programs) { true }
                     let added = guarded.settings.retention
                     if added.tasks == asked.settings.retention.tasks { return }
                     console.note(
@@ -56,9 +58,9 @@ struct PlanCommand: AsyncParsableCommand {
                     if let note = asked.fileNote { console.note(note) }
                     return RunPlan(asked, model: model.name, taught: model.taughtTasks, cost: nil)
                 }
-                try await programs.prepare(for: console, judging: asked.task)
+                try await programs.prepare(judging: asked.task)
                 let conversation = policy.conversation.format
-                let composed = try await options.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
+                let composed = try await request.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
                     if !model.isStandIn { return try await policy.refusesHarm(askedAs: conversation.name, tell: console.note) }
                     if conversation != .plain { try await tellOfRefusals() }
                     return false

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import LanguageModel
 import Reports
@@ -78,7 +79,7 @@ struct PretrainCommand: AsyncParsableCommand {
             cores: engine.cores.count, tokens: written.directory.tokenizer.vocabularySize, minutes: trained / .seconds(60),
             figures: figures, judging: judging, checking: checking
         )
-        try SystemDisk().writeAtomically(Data(card.text.utf8), to: url.appendingPathComponent(ModelCard.fileName))
+        try SystemDisk().writeAtomically(Data(card.text.utf8), to: url.appendingPathComponent(ModelCardFile.fileName))
         let tables =
             (figures.isEmpty ? [] : [LevelFigures.text(figures, color: console.color)])
             + (checking.map { [table(columns: LineFigures.heads.map { TextColumn($0) }, rows: $0.rows, color: console.color)] } ?? [])

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import Reports
 import RunStore
@@ -55,13 +56,21 @@ struct RunCommand: AsyncParsableCommand {
             begun = (run, store)
         }
         let confinement = try begun.map { try options.programs.confinement(of: $0.run.manifest) } ?? options.programs.confinement
-        let judges = try await options.own.judgeMeans(models, engine, of: begun?.run.manifest, console: output.console)
-        try await ProgramHost.with(confinement, judges: judges) { programs in
+        var environment = try await options.own.environment(
+            models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
+        environment.world = world
+        try await ProgramHost.with(confinement, in: environment) { programs in
             let setup: RunSetup
             if let begun {
-                setup = try await RunSetup(resuming: begun.run, in: begun.store, by: self, clock: world.clock, programs: programs)
+                if begun.run.state == .finished {
+                    throw FinishedRun(
+                        begun.run.manifest, lineage: try begun.store.lineage(of: begun.run.id), store: store,
+                        conversation: try environment.shelf().usualConversation(of: begun.run.manifest.exactModel))
+                }
+                setup = try await RunSetup(
+                    resuming: begun.run, in: begun.store, request: options.request, environment: environment, programs: programs)
             } else {
-                setup = try await RunSetup(new: self, in: world, programs: programs)
+                setup = try await RunSetup(options.request, environment: environment, programs: programs) { try store.open(in: world) }
             }
             tell(of: setup)
             let summary = try await perform(setup, clock: world.clock, observe: observation?.begin(setup))
@@ -85,7 +94,7 @@ struct RunCommand: AsyncParsableCommand {
         if !run.changedVersions.isEmpty {
             console.note("note: begun with \(run.changedVersions.joined(separator: ", ")); the result may differ in the last bits")
         }
-        if let note = run.taskNote { console.note(note) }
+        if let note = run.composed.notes(model: run.manifest.model, taught: run.trained.taughtTasks) { console.note(note) }
         if let expected = run.expected {
             console.note(
                 "note: this run takes \(Figures.seconds(expected.least)) to \(Figures.seconds(expected.most)) on this machine; "

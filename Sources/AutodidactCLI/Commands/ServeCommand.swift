@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import LanguageModel
 import Logging
@@ -62,8 +63,8 @@ struct ServeCommand: AsyncParsableCommand {
         try learning.check()
         let (command, console) = (self, output.console)
         guard learning.isOn else { return try await serve(try await opened(console)) }
-        let judges = try await learning.own.judgeMeans(models, engine, console: console)
-        try await ProgramHost.with(learning.programs.confinement, judges: judges) { programs in
+        let environment = try await learning.own.environment(models, engine, console: console)
+        try await ProgramHost.with(learning.programs.confinement, in: environment) { programs in
             let served = try await LearningServer(command, serving: try await command.opened(console), programs: programs)
             try await served.during { try await command.serve(served.model, by: served.engine, journal: served.journal) }
         }
@@ -117,7 +118,7 @@ struct ServeCommand: AsyncParsableCommand {
         do {
             let store = try self.store.openExisting()
             let run = try store.run(name)
-            try await shelf.fetch([run.manifest.exactModel], console: console)
+            try await shelf.fetch([run.manifest.exactModel], environment: RunEnvironment(console))
             return try ServedModel(incumbentOf: run, in: store, at: self.store, conversation: conversation, on: shelf)
         } catch let error as StoreError {
             guard error.isOfMissingRun, runName != nil else { throw error }

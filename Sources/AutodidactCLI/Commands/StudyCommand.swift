@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import LanguageModel
 import Logging
@@ -38,7 +39,7 @@ struct StudyCommand: AsyncParsableCommand {
     @Flag(help: "Write page and cards from the records that are there; with names, after their studies.") var atlas = false
 
     @Option(help: "The model that every arm begins with: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION].")
-    var model = RunOptions.defaultModel
+    var model = RunRequest.defaultModel
 
     @OptionGroup(title: "Where things are") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
@@ -86,7 +87,7 @@ struct StudyCommand: AsyncParsableCommand {
     /// The first option given that only a study that is run would use.
     private var firstWithoutEffect: String? {
         [
-            ("--quick", quick), ("--seeds", seeds != nil), ("--model", model != RunOptions.defaultModel),
+            ("--quick", quick), ("--seeds", seeds != nil), ("--model", model != RunRequest.defaultModel),
             ("--output", output != nil && !atlas), ("--page", page != nil && !atlas),
         ].first { $0.1 }?.0
     }
@@ -106,7 +107,7 @@ struct StudyCommand: AsyncParsableCommand {
     /// What makes the record again, wherever it is kept.
     private func command(for study: any Study) -> String {
         let seeds = seeds.map { " --seeds \($0)" } ?? ""
-        let model = CommandPlaces.option("--model", model == RunOptions.defaultModel ? nil : model)
+        let model = CommandPlaces.option("--model", model == RunRequest.defaultModel ? nil : model)
         return "autodidact study \(study.card.slug)\(seeds)\(quick ? " --quick" : "")\(model)"
     }
 

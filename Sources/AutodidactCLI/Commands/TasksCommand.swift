@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import Randomness
 import Reports
@@ -50,14 +51,14 @@ struct TasksCommand: AsyncParsableCommand {
 
         mutating func run() async throws {
             let (name, problems, levels, console) = (name, problems, levels, output.console)
-            try await ProgramHost.with(programs.confinement) { programs in
+            try await ProgramHost.with(programs.confinement, in: RunEnvironment(output.console)) { programs in
                 let family = try programs.family(named: name)
                 if let problems {
                     try levels.check(for: family.card)
                     let rows = try family.rows(problems, levels: levels.numbers)
                     return try console.show(rows, text: rows.map(\.line).joined(separator: "\n"))
                 }
-                try await programs.prepare(for: console)
+                try await programs.prepare()
                 let description = await TaskDescription(family)
                 try console.show(description, text: description.text(color: console.color))
             }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Backends
+import Composition
 import Dispatch
 import Foundation
 import LanguageModel
@@ -115,24 +116,6 @@ struct Ending {
     }
 }
 
-/// Wrong usage or bad input that no other part has an error for.
-struct BadInput: Error, Hashable, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) {
-        self.description = description
-    }
-}
-
-/// Work that failed for a reason that no other part has an error for.
-struct WorkFailed: Error, Hashable, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) {
-        self.description = description
-    }
-}
-
 extension ModelDirectoryError {
     /// Whether a model could not be written, which is no fault of the input.
     fileprivate var isOfWriting: Bool {
@@ -158,16 +141,6 @@ extension TinkerError {
     fileprivate var isOfInput: Bool {
         switch self {
         case .unsupported, .keyInClear, .request: true
-        default: false
-        }
-    }
-}
-
-extension OpenAIError {
-    /// Whether another command line or setting would have been needed.
-    var isOfInput: Bool {
-        switch self {
-        case .unsupported, .keyInClear, .request, .refused(_, 404, _), .unauthorized: true
         default: false
         }
     }

@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import LanguageModel
 import Reports
 import RunStore
@@ -33,7 +34,7 @@ struct FinishedRun: Error, CustomStringConvertible {
                 + (manifest.isTrainedElsewhere ? "tinker+http://HOST:PORT/DIR'" : "DIR'") + gap
             return
         }
-        let model = CommandPlaces.option("--model", manifest.exactModel == RunOptions.defaultModel ? nil : manifest.exactModel)
+        let model = CommandPlaces.option("--model", manifest.exactModel == RunRequest.defaultModel ? nil : manifest.exactModel)
         let base = "\(anew)\(model)\(places.models)"
         description =
             (lineage.rollbacks.last.map {

@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import RunStore
 import Systems
@@ -11,10 +12,8 @@ import Texts
 actor Learner {
     /// How a round's run is asked for.
     struct Plan: Sendable {
-        /// The task that the gate decides by, with the options that it needs; nil where the lessons themselves are the task.
-        var task: [String]?
-        /// Further words for a new run.
-        var words: [String]
+        /// A new run without its model, lessons and seed. If it names no task, the lessons are the task.
+        var request: RunRequest
         /// Words for every run, also one that goes on: what no run keeps.
         var places: [String]
         /// How many new lessons begin a round.
@@ -149,7 +148,7 @@ actor Learner {
         }
         let files = LessonFiles(folder: runs.folder)
         let newest = LessonFiles.testable(lessons.sorted { $0.time < $1.time }.suffix(plan.window))
-        if plan.task == nil {
+        if plan.request.task.name == nil {
             let (heldOut, sealed) = files.splits(of: newest)
             guard heldOut >= Self.needed.heldOut, sealed >= Self.needed.sealed else {
                 return report(
@@ -170,24 +169,15 @@ actor Learner {
         if let run {
             words += ["--resume", run]
         } else {
-            words += [Self.recipe, "--seed", "\(round.seed)", "--model", try served.current]
-            words += plan.task ?? ["--task", files.task(of: round).path, "--verifier", "answer"]
-            words += ["--preferences", files.preferences(of: round).path] + plan.words + (try strictness())
+            let outcomes = try journal.store.decisions(last: 1000).map(\.outcome).prefix { $0 != "promoted" }
+            var request = try plan.request(seed: round.seed, refusals: outcomes.count { $0 == "refused" })
+            (request.model, request.preferences) = (try served.current, files.preferences(of: round).path)
+            if request.task.name == nil { request.task = TaskRequest(files.task(of: round).path, verifier: "answer") }
+            words += request.arguments
         }
         learning = round
         child = try ChildRun(words + plan.places + ["--store", runs.folder.path, "--json"], log: files.log(of: round))
         report("learns from \(counted(round.lessons, "lesson"))")
-    }
-
-    /// Has the gate ask the more, the more candidates it has refused since the last that was better.
-    ///
-    /// Each of these runs is as likely as any other to promote what is no better; spent as a run spends the error over its generations, the
-    /// chance stays below 5 % however many there are.
-    private func strictness() throws -> [String] {
-        if plan.words.contains(where: { $0.hasPrefix("gate.") }) { return [] }
-        let outcomes = try journal.store.decisions(last: 1000).map(\.outcome).prefix { $0 != "promoted" }
-        let looks = Double(1 + outcomes.count { $0 == "refused" })
-        return ["--set", "gate.confidence=\(1 - (1 - GateSettings().confidence) / (looks * looks))"]
     }
 
     /// Serves what a finished run has proved better, if it has.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import RunStore
 import Systems
 import TaskLibrary
@@ -73,14 +74,14 @@ struct LearningOptions: ParsableArguments {
     ///
     /// - Parameter taught: What the card of the served model says that it can do. Of other models nothing is known.
     func plan(models: ModelsOptions, engine: EngineOptions, conversation: String?, taught: [String]) -> Learner.Plan {
-        var (words, places) = (["--generations", "1"], [String]())
+        var (settings, places) = (["generations=1"], [String]())
         if let folder = models.folder { places += ["--models", folder] }
         if let count = engine.count { places += ["--cores", "\(count)"] }
         if let file = own.judgeKeyFile { places += ["--judge-key-file", file] }
-        if let conversation { words += ["--conversation", conversation] }
-        let retained = retain.isEmpty ? taught.filter { $0 != task }.flatMap(RunOptions.protecting) : retain
-        if !retained.isEmpty { words += ["--retain"] + retained }
-        var settings = assignments
+        if let conversation { settings.append("conversation=\(conversation)") }
+        let retained = retain.isEmpty ? taught.filter { $0 != task }.flatMap(RunRequest.protecting) : retain
+        if !retained.isEmpty { settings.append("retention.tasks=" + retained.joined(separator: ",")) }
+        settings += assignments
         func assign(_ key: String, _ value: Int) {
             if !assignments.contains(where: { $0.hasPrefix(key) }) { settings.append("\(key)=\(value)") }
         }
@@ -88,15 +89,34 @@ struct LearningOptions: ParsableArguments {
         if task == nil { assign("evaluation.samplesPerProblem", EvaluationSettings().samplesPerProblem) }
         // Every round tests all of them, twice.
         if !retained.isEmpty { assign("retention.problems", Self.retainedProblems) }
-        if !settings.isEmpty { words += ["--set"] + settings }
+        let request = RunRequest(
+            recipe: FromUse.card.slug, task: own.request(task), settings: settings, isUnconfined: task != nil && programs.isUnconfined)
         return Learner.Plan(
-            task: task.map { ["--task", $0] + own.words + programs.words }, words: words, places: places, lessons: after ?? Self.lessons,
+            request: request, places: places, lessons: after ?? Self.lessons,
             window: window ?? Self.window)
     }
 }
 
 extension Learner.Plan {
     private static let fewestLessons = 150
+
+    /// The request of a round, with a gate that is stricter the more candidates it has refused since the last promotion.
+    ///
+    /// Every round can promote a candidate that is no better. The user's error level is spent over the rounds as a run spends it over its
+    /// generations, so the chance of that stays below the level however many rounds there are.
+    func request(seed: UInt64, refusals: Int) throws -> RunRequest {
+        let key = "gate.confidence"
+        let own = request.settings.filter { SettingsChanges.key(of: $0) == key }
+        let confidence = try SettingsChanges(assignments: own).applied(to: SettingsTree(defaults: RunSettings())).resolved().gate.confidence
+        let looks = Double(1 + refusals)
+        var round = request
+        round.settings = ["seed=\(seed)"] + request.settings
+        if refusals > 0 {
+            round.settings.removeAll(where: own.contains)
+            round.settings.append("\(key)=\(1 - (1 - confidence) / (looks * looks))")
+        }
+        return round
+    }
 
     /// Refuses what the runs would refuse: else it would be known only once people have said enough.
     ///
@@ -111,24 +131,8 @@ extension Learner.Plan {
         }
         let (preferences, rows) = LessonFiles.contents(of: lessons)
         let standIn = try JSONLTask([UInt8](rows), file: "lessons", verifier: AnswerVerifier(.stated))
-        _ = try RunCommand.parse([FromUse.card.slug, "--seed", "1"] + words).options.composed(
+        _ = try request(seed: 1, refusals: 0).composed(
             programs: programs, task: opened ?? OpenedTask(standIn, path: "lessons", fields: RowFields()),
             preferences: OpenedPreferences(try PreferenceFile([UInt8](preferences), named: "lessons"), path: "lessons"))
     }
-}
-
-extension OwnTaskOptions {
-    /// The options as they have to be written again.
-    fileprivate var words: [String] {
-        let given = [
-            ("--verifier", verifier), ("--prompt-field", rows.prompt), ("--answer-field", rows.answer), ("--choices-field", rows.choices),
-            ("--level-field", rows.level), ("--setup-field", setupField), ("--rubric", rubric),
-            ("--maximum-tokens", maximumTokens.map(String.init)),
-        ]
-        return given.flatMap { option, value in value.map { [option, $0] } ?? [] }
-    }
-}
-
-extension ProgramOptions {
-    fileprivate var words: [String] { isUnconfined ? ["--unsafe-exec"] : [] }
 }

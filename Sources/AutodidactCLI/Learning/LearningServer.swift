@@ -1,5 +1,6 @@
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import RunStore
 import Tensors
@@ -19,12 +20,12 @@ struct LearningServer: Sendable {
     /// - Throws: `BadInput` where the store has learned for another model; `StoreError.learnsAlready` where another server learns in it.
     init(_ command: ServeCommand, serving opened: ServedModel, programs: ProgramHost) async throws {
         let (console, clock, learning) = (command.output.console, SystemClock(), command.learning)
-        let task = try learning.task.map { try OpenedTask($0, options: learning.own, programs: programs) }
-        try await programs.prepare(for: console, judging: task)
+        let task = try learning.task.map { try OpenedTask(learning.own.request($0), programs: programs) }
+        try await programs.prepare(judging: task)
         if let note = task?.note { console.note(note) }
         let plan = learning.plan(
             models: command.models, engine: command.engine, conversation: command.conversation,
-            taught: try ModelCard.tasks(in: opened.origin))
+            taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try command.store.open()
         let (right, use) = (try LearningRight(in: runs), try UseStore(folder: runs.folder))

@@ -1,5 +1,6 @@
 import Autodidact
 import Backends
+import Composition
 import Foundation
 import LanguageModel
 import RunStore
@@ -75,8 +76,8 @@ final class ServedFolders: Sendable {
         if disk.exists(part) { try disk.remove(part) }
         try write(part)
         // What the model was taught stays known, so that runs go on protecting it.
-        let card = origin.appendingPathComponent(ModelCard.fileName)
-        if disk.exists(card) { try disk.writeAtomically(try disk.read(card), to: part.appendingPathComponent(ModelCard.fileName)) }
+        let card = origin.appendingPathComponent(ModelCardFile.fileName)
+        if disk.exists(card) { try disk.writeAtomically(try disk.read(card), to: part.appendingPathComponent(ModelCardFile.fileName)) }
         try FileManager.default.moveItem(at: part, to: place)
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import RunStore
 
@@ -12,105 +13,12 @@ struct RemoteOptions: ParsableArguments {
             valueName: "file"))
     var keyFile: String?
 
-    /// The key for models of one place; nil where there is none, or all are of this machine.
-    ///
-    /// - Throws: As `keys(for:)`.
-    func key(for models: [ModelName]) throws(BadInput) -> Secret? {
-        let keys = try keys(for: models)
-        return keys.compactMap(\.self).first
-    }
+    /// The key for models of one place; nil if there is none, or if all models are local.
+    func key(for models: [ModelName]) throws(BadInput) -> Secret? { try RunEnvironment(keyFile: keyFile).key(for: models) }
 
-    /// The key for each of these models, nil where it has none or is of this machine.
-    ///
-    /// - Throws: `BadInput` for a key that cannot be taken, has no use, or would go to two places.
-    func keys(for models: [ModelName]) throws(BadInput) -> [Secret?] {
-        let places = Set(models.compactMap(\.url))
-        guard !places.isEmpty else {
-            if keyFile != nil { throw BadInput("--api-key-file would have no effect: the model is one of this machine") }
-            return models.map { _ in nil }
-        }
-        if places.count > 1, try KeyPlace.model.givenKey(in: keyFile) != nil {
-            throw BadInput("one API key would be sent to \(places.sorted().joined(separator: " and ")); measure their models one by one")
-        }
-        return try models.map { model throws(BadInput) in
-            guard let url = model.url else { return nil }
-            return try KeyPlace.model.key(in: keyFile, for: url)
-        }
-    }
-}
+    /// The key for each of these models; nil for a model that is local or has none.
+    func keys(for models: [ModelName]) throws(BadInput) -> [Secret?] { try RunEnvironment(keyFile: keyFile).keys(for: models) }
 
-/// Where the key of a model that computes elsewhere is read from: the file that an option names, else a variable of the environment, else
-/// the one that the programs of the service's maker read.
-struct KeyPlace: Sendable {
-    let option: String
-    let variable: String
-    /// What messages call a key that no file was named for.
-    private let name: String
-
-    /// The key of the model that is worked with.
-    static let model = KeyPlace(option: "--api-key-file", variable: "AUTODIDACT_API_KEY", name: "the API key")
-    /// The key of a model that judges.
-    static let judge = KeyPlace(option: "--judge-key-file", variable: "AUTODIDACT_JUDGE_KEY", name: "the judge's key")
-
-    /// The key that was given for the model, wherever it computes; nil where none was.
-    func givenKey(
-        in file: String?, environment: [String: String] = ProcessInfo.processInfo.environment
-    ) throws(BadInput) -> Secret? {
-        do throws(SecretError) {
-            if let file { return try Secret(file: file) }
-            return try Secret(variable: variable, in: environment)
-        } catch {
-            throw BadInput("\(file == nil ? name : option): \(error)")
-        }
-    }
-
-    /// The key for a model at an address; nil where there is none.
-    func key(
-        in file: String?, for url: String, environment: [String: String] = ProcessInfo.processInfo.environment
-    ) throws(BadInput) -> Secret? {
-        if let given = try givenKey(in: file, environment: environment) { return given }
-        guard let maker = MakersKey.all.first(where: { $0.isFor(url, in: environment) }) else { return nil }
-        do throws(SecretError) { return try Secret(variable: maker.variable, in: environment) } catch {
-            throw BadInput("\(name): \(error)")
-        }
-    }
-}
-
-/// A key that other programs read too: it is sent to its own service alone, and never in clear.
-struct MakersKey: Sendable {
-    let variable: String
-    /// Scheme, host and port of the maker's service.
-    private let home: String
-    /// The variable that names another place for which the key is meant; nil where there is none.
-    private let addressVariable: String?
-
-    static let all = [
-        MakersKey(variable: "OPENAI_API_KEY", home: "https://api.openai.com", addressVariable: "OPENAI_BASE_URL"),
-        MakersKey(variable: "TINKER_API_KEY", home: "https://tinker.thinkingmachines.dev", addressVariable: nil),
-    ]
-
-    /// Whether it is set, and meant for the place of an address.
-    func isFor(_ url: String, in environment: [String: String]) -> Bool {
-        guard environment[variable]?.isEmpty == false, let place = Self.place(url) else { return false }
-        let own = [home, addressVariable.flatMap { environment[$0] }].compactMap { $0.flatMap(Self.place) }
-        let isThisMachine = ["localhost", "::1"].contains(place.host) || place.host.hasPrefix("127.")
-        return own.contains(place) && (place.scheme == "https" || isThisMachine)
-    }
-
-    private struct Place: Hashable {
-        let scheme: String
-        let host: String
-        let port: Int
-    }
-
-    /// Another port or scheme may be somebody else's.
-    private static func place(_ url: String) -> Place? {
-        guard let parts = URLComponents(string: url), let scheme = parts.scheme?.lowercased(), let host = parts.host?.lowercased() else {
-            return nil
-        }
-        let name = host.trimmingCharacters(in: CharacterSet(charactersIn: "[]"))
-        return Place(scheme: scheme, host: name, port: parts.port ?? (scheme == "https" ? 443 : 80))
-    }
 }
 
 /// The secret in a file where one is named, else in a variable of the environment; nil where neither is there.

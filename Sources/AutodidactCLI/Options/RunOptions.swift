@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import LanguageModel
 import Remote
@@ -37,17 +38,13 @@ enum ConversationHelp {
 
 /// What a run is made of: the same for `run` and `plan`.
 struct RunOptions: ParsableArguments {
-    static let defaultRecipe = "grpo"
-    static let defaultTask = "countdown"
-    static let defaultModel = "seedling"
-
-    @Argument(help: "The recipe, one of 'autodidact recipes'. (default: \(defaultRecipe))")
+    @Argument(help: "The recipe, one of 'autodidact recipes'. (default: \(RunRequest.defaultRecipe))")
     var recipe: String?
 
-    @Option(help: "\(TaskOptions.help) (default: \(defaultTask))")
+    @Option(help: "\(TaskOptions.help) (default: \(RunRequest.defaultTask))")
     var task: String?
 
-    @Option(help: "\(ModelName.help). (default: \(defaultModel))")
+    @Option(help: "\(ModelName.help). (default: \(RunRequest.defaultModel))")
     var model: String?
 
     @OptionGroup var remote: RemoteOptions
@@ -104,101 +101,19 @@ struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Read settings from a JSON file, before --set.", valueName: "file"))
     var settings: String?
 
-    /// What the options change in the settings.
-    var changes: SettingsChanges {
-        var changes = SettingsChanges(file: settings)
-        if let generations { changes.assignments.append("generations=\(generations)") }
-        if let seed { changes.assignments.append("seed=\(seed)") }
-        if !level.isEmpty { changes.assignments.append("levels=" + level.map(String.init).joined(separator: ",")) }
-        if !retain.isEmpty { changes.assignments.append("retention.tasks=" + retain.joined(separator: ",")) }
-        if isUngated { changes.assignments.append("gate.enabled=false") }
-        if let tokens = own.maximumTokens { changes.assignments.append("maximumTokens=\(tokens)") }
-        if let conversation { changes.assignments.append("conversation=\(conversation)") }
-        changes.assignments += assignments
-        return changes
-    }
-
-    /// The vote that is to find the answers of the task's file before the run; nil where they are to be there.
-    func vote() throws -> TaskVote? {
-        guard let rule = try own.votingRule else { return nil }
-        let name = task ?? Self.defaultTask
-        guard TaskName.isFile(name) else {
-            if let refusal = TaskName.refusal(of: name) { throw refusal }
-            throw BadInput("--verifier \(own.verifier ?? "") would have no effect: it is for tasks from files, and '\(name)' is none")
-        }
-        if own.rows.answer != nil { throw BadInput("--answer-field would have no effect: the vote is to find the answers") }
-        if own.setupField != nil { throw BadInput("--setup-field would have no effect: it is for verifier sql") }
-        let vote = try TaskVote(name, rule: rule, fields: own.fields, maximumTokens: own.maximumTokens)
-        try vote.checkIsUnanswered()
-        return vote
-    }
-
-    /// What a run would have recorded of a model's name.
-    private func recorded(_ model: String, of manifest: RunManifest, on shelf: ModelShelf) throws(BadInput) -> String {
-        if model == manifest.exactModel { return manifest.model }
-        // One of the hub is recorded as it is named, and need not be here.
-        return shelf.hubName(model) == nil ? try ModelName(model, on: shelf).recorded(as: manifest.model) : model
-    }
-
-    /// A new run, whose programs run in `host`.
-    ///
-    /// - Parameters:
-    ///   - opened, read: Task and preferences, where they are not to be opened by their names.
-    ///   - defaults: Assignments that hold unless the user chose otherwise.
-    func composed(
-        programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, defaults: [String] = []
-    ) throws -> ComposedRun {
-        if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
-            throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
-        }
-        if let recipe, TaskName.isFile(recipe) {
-            throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
-        }
-        // A recipe that is not there is told before a file is read.
-        let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
-        let given = try read ?? preferences.map { try OpenedPreferences($0, for: type) }
-        let opened = try opened ?? OpenedTask(task ?? Self.defaultTask, options: own, programs: host)
-        var changes = changes
-        changes.defaults = defaults
-        // Whoever names a file of preferences wants them learned from.
-        if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
-        return try ComposedRun(type, task: opened, preferences: given, changes: changes, programs: host)
-    }
-
-    /// The run that goes on; an option may repeat what it was created with, but not change it.
-    ///
-    /// A training service may have moved: the same base model is the same at another address.
-    func composed(resuming manifest: RunManifest, shelf: ModelShelf, programs host: ProgramHost) throws -> ComposedRun {
-        // Of a run that let its model vote, the file of answers is recorded; the same words name it again.
-        let vote = try own.votingRule
-        let verifier = try own.verifier.map { word in
-            if let vote { manifest.votedBy == nil ? word : vote.rawValue } else { try VerifierName(word: word).recorded(on: shelf) }
-        }
-        let given = [
-            ("recipe", recipe, manifest.recipe), ("task", manifest.taskFile == nil ? task : nil, manifest.task),
-            ("verifier", verifier, manifest.taskFile?.verifier ?? "that of the task"),
-            ("prompt field", own.rows.prompt, manifest.taskFile?.promptField ?? RowFields.defaultPrompt),
-            ("answer field", own.rows.answer, manifest.taskFile?.answerField ?? RowFields.defaultAnswer),
-            ("choices field", own.rows.choices, manifest.taskFile?.choicesField ?? RowFields.defaultChoices),
-            ("level field", own.rows.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
-            ("setup field", own.setupField, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
-            ("model", try model.map { try recorded($0, of: manifest, on: shelf) }, manifest.model),
-        ]
-        for case (let what, let value?, let recorded) in given where value != recorded {
-            throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
-        }
-        // The voted file lies in the store under the name of the file of prompts, which may be gone.
-        if vote != nil, let task, let file = manifest.taskFile {
-            let recorded = URL(fileURLWithPath: file.path).lastPathComponent
-            if URL(fileURLWithPath: task).lastPathComponent != recorded {
-                throw BadInput("run \(manifest.runID) was created with task '\(recorded)'; --resume cannot change it to '\(task)'")
-            }
-        }
-        try own.checkRubric(of: manifest)
-        let opened = try OpenedTask(of: manifest, movedTo: vote == nil ? task : nil, programs: host)
-        let type = try RecipeCatalogue.recipe(named: manifest.recipe)
-        let read = try OpenedPreferences(of: manifest, movedTo: preferences)
-        return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: changes, programs: host)
+    /// The run that the options ask for.
+    var request: RunRequest {
+        var request = RunRequest(
+            recipe: recipe, model: model, task: own.request(task), preferences: preferences, settingsFile: settings,
+            isUnconfined: programs.isUnconfined)
+        if let generations { request.settings.append("generations=\(generations)") }
+        if let seed { request.settings.append("seed=\(seed)") }
+        if !level.isEmpty { request.settings.append("levels=" + level.map(String.init).joined(separator: ",")) }
+        if !retain.isEmpty { request.settings.append("retention.tasks=" + retain.joined(separator: ",")) }
+        if isUngated { request.settings.append("gate.enabled=false") }
+        if let conversation { request.settings.append("conversation=\(conversation)") }
+        request.settings += assignments
+        return request
     }
 }
 

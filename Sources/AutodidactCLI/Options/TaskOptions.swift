@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autodidact
+import Composition
 import Foundation
 import Remote
 import RunStore
@@ -11,7 +12,7 @@ struct TaskOptions: ParsableArguments {
     static let help = "The task: one of 'autodidact tasks', several joined by +, or a file of JSON lines, JSON, CSV or Parquet."
 
     @Option(help: "\(help)")
-    var task = RunOptions.defaultTask
+    var task = RunRequest.defaultTask
 
     @OptionGroup var own: OwnTaskOptions
 
@@ -21,7 +22,7 @@ struct TaskOptions: ParsableArguments {
     ///
     /// - Throws: `UnknownTask`, `TaskFileError`, or `BadInput` for a level that it does not have, or options that it does not read.
     func opened(programs: ProgramHost) throws -> OpenedTask {
-        let task = try OpenedTask(task, options: own, programs: programs).with(maximumTokens: own.maximumTokens ?? 0)
+        let task = try OpenedTask(own.request(task), programs: programs).with(maximumTokens: own.maximumTokens ?? 0)
         try levels.check(for: task.family.card)
         return task
     }
@@ -64,107 +65,33 @@ struct OwnTaskOptions: ParsableArguments {
         transform: WholeNumber.reader(1...CountLimits.repetitions))
     var maximumTokens: Int?
 
-    /// The first option that only a file could use; nil where none was given.
-    var firstGiven: String? {
-        [
-            ("--verifier", verifier != nil), ("--prompt-field", rows.prompt != nil), ("--answer-field", rows.answer != nil),
-            ("--choices-field", rows.choices != nil), ("--level-field", rows.level != nil), ("--setup-field", setupField != nil),
-            ("--rubric", rubric != nil), ("--judge-key-file", judgeKeyFile != nil),
-            ("--maximum-tokens", maximumTokens != nil),
-        ].first { $0.1 }?.0
-    }
-
     func validate() throws {
         try WholeNumber.check([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions)])
     }
 
     var fields: RowFields { rows.fields(setup: setupField) }
 
-    /// The rule of `vote:RULE`, by which the answers are to be found before a run; nil for other verifiers.
+    /// The first given option that only a task file can use.
+    var firstGiven: String? { request().firstGiven(judgeKeyFile: judgeKeyFile) }
+
+    /// The task of that name, read with these options.
+    func request(_ name: String? = nil) -> TaskRequest {
+        TaskRequest(name, verifier: verifier, fields: fields, rubric: rubric, maximumTokens: maximumTokens)
+    }
+
+    /// The environment of a command; a judge from the hub is in the cache when this returns.
     ///
-    /// - Throws: `BadInput` where there is no such rule.
-    var votingRule: AnswerRule? {
-        get throws(BadInput) {
-            guard let verifier, verifier.hasPrefix(AnswerRule.voteMark) else { return nil }
-            return try AnswerRule(voting: String(verifier.dropFirst(AnswerRule.voteMark.count)), option: "--verifier \(verifier)")
-        }
+    /// - Parameter manifest: The manifest of the run that is resumed, if any.
+    func environment(
+        _ models: ModelsOptions, _ engine: EngineOptions, keyFile: String? = nil, of manifest: RunManifest? = nil, console: Console
+    ) async throws -> RunEnvironment {
+        var environment = RunEnvironment(console)
+        (environment.modelsFolder, environment.cores) = (models.folder, engine.cores)
+        (environment.keyFile, environment.judgeKeyFile) = (keyFile, judgeKeyFile)
+        try await environment.fetchJudge(of: manifest?.taskFile?.verifier ?? verifier)
+        return environment
     }
 
-    /// The verifier that was named; nil where none was.
-    ///
-    /// - Throws: `BadInput` where there is none of that name, or a field is named that it does not read; `CommandVerifierError`.
-    func rowVerifier(programs: ProgramHost) throws -> (any RowVerifier)? {
-        let name = try verifier.map(VerifierName.init(word:))
-        if name?.kind != SQLVerifier.self && setupField != nil {
-            throw BadInput("--setup-field would have no effect: it is for verifier sql")
-        }
-        try checkJudge(name?.description)
-        guard let name else { return nil }
-        if let instead = name.kind.insteadOfAnswers(in: name.description), rows.answer != nil {
-            throw BadInput("--answer-field would have no effect: verifier \(name) \(instead)")
-        }
-        return try programs.verifier(name, rubric: readRubric())
-    }
-}
-
-extension OwnTaskOptions {
-    private static let mostRubricBytes = 1 << 16
-
-    /// Where the model computes that was named as the judge; nil where none was.
-    var judgePlace: BackendSettings.Place? { verifier.flatMap(JudgeRowVerifier.place) }
-
-    /// Whether a model of this machine judges; so is one that is named wrongly, which is told when it is opened.
-    var judgesHere: Bool {
-        guard let verifier else { return false }
-        return (verifier + ":" == JudgeRowVerifier.mark || verifier.hasPrefix(JudgeRowVerifier.mark)) && judgePlace != .endpoint
-    }
-
-    /// What a judge is opened with; a model of the hub that judges is in the cache then.
-    ///
-    /// - Parameter manifest: That of the run that goes on, where one does.
-    func judgeMeans(
-        _ models: ModelsOptions, _ engine: EngineOptions, of manifest: RunManifest? = nil, console: Console
-    ) async throws -> JudgeMeans {
-        if let model = (manifest?.taskFile?.verifier ?? verifier).flatMap(JudgeRowVerifier.model) {
-            _ = try await models.shelf(with: model, console: console)
-        }
-        return JudgeMeans(models: models.folder, cores: engine.cores, keyFile: judgeKeyFile)
-    }
-
-    /// The rubric in the file that was named; nil where none was.
-    func readRubric() throws(BadInput) -> TaskRubric? {
-        guard let rubric else { return nil }
-        let bytes = try InputFile(rubric, kind: "rubric").read(most: Self.mostRubricBytes)
-        guard let text = String(validating: bytes, as: UTF8.self)?.withoutOuterSpace, !text.isEmpty else {
-            throw BadInput("the rubric '\(rubric)' is empty, or not UTF-8; write there what makes a response correct")
-        }
-        return TaskRubric(path: URL(fileURLWithPath: rubric).standardizedFileURL.path, text: text)
-    }
-
-    /// Refuses options that only a judge could use, or only one that computes elsewhere.
-    func checkJudge(_ verifier: String?) throws(BadInput) {
-        let place = verifier.flatMap(JudgeRowVerifier.place)
-        if rubric != nil && place == nil { throw BadInput("--rubric would have no effect: it is for verifier judge:MODEL") }
-        if judgeKeyFile != nil && place != .endpoint {
-            throw BadInput("--judge-key-file would have no effect: it is for verifier judge:openai+http://…#MODEL")
-        }
-    }
-
-    /// Refuses another rubric, for a run that goes on, than the one that it was created with.
-    func checkRubric(of manifest: RunManifest) throws(BadInput) {
-        try checkJudge(manifest.taskFile?.verifier)
-        guard let given = try readRubric(), given.text != manifest.taskFile?.rubric?.text else { return }
-        throw BadInput(
-            "run \(manifest.runID) was created with another rubric than '\(given.path)' holds; --resume cannot change it: leave --rubric "
-                + "out, or start a new run")
-    }
-}
-
-extension JSONLTask {
-    /// Refuses a common rubric that judges nothing.
-    func checkRubric() throws(BadInput) {
-        if isRubricUnread { throw BadInput("--rubric would have no effect: each row of \(file) has a rubric of its own") }
-    }
 }
 
 /// Which fields of a file's rows hold what.
@@ -193,68 +120,5 @@ struct RowFieldOptions: ParsableArguments {
     /// The fields that were named; `setup` is that of SQL before a query.
     func fields(setup: String? = nil) -> RowFields {
         RowFields(prompt: prompt, answer: answer, setup: setup, choices: choices, level: level)
-    }
-}
-
-extension JudgeRowVerifier {
-    /// Where the model computes that a verifier's name states; nil where it states none.
-    static func place(in name: String) -> BackendSettings.Place? {
-        guard let model = model(in: name) else { return nil }
-        return !ModelName.isRemote(model) ? .here : model.hasPrefix(OpenAIAddress.prefix) ? .endpoint : .service
-    }
-}
-
-extension AnswerRule {
-    /// What stands before a rule where the answers are to be found by vote.
-    static let voteMark = "vote:"
-
-    /// The rule by which answers are voted on; `option` is what names it on the command line.
-    ///
-    /// - Throws: `BadInput` where there is none of that name, or one that states no answers to vote on.
-    init(voting word: String, option: String) throws(BadInput) {
-        guard let rule = AnswerRule(rawValue: word) else {
-            let names = AnswerRule.allCases.map(\.rawValue).joined(separator: ", ")
-            throw BadInput("\(option): answers are voted on by one of \(names), not by '\(word.shown)'")
-        }
-        self = rule
-    }
-}
-
-extension VerifierName {
-    /// The verifier that a word of the command line names; an executable's path is made one from any working directory.
-    ///
-    /// - Throws: `BadInput` with the nearest name where there is none.
-    init(word: String) throws(BadInput) {
-        if word.hasPrefix(AnswerRule.voteMark), !word.contains("/") {
-            let rule = try AnswerRule(voting: String(word.dropFirst(AnswerRule.voteMark.count)), option: "--verifier \(word)")
-            throw BadInput(
-                "--verifier \(word) is for new runs, which let their model vote first; here the answers must be there: find them with "
-                    + "'autodidact vote FILE --by \(rule.rawValue) --output voted.jsonl', then name voted.jsonl and "
-                    + "--verifier \(rule.rawValue)"
-            )
-        }
-        guard let name = VerifierName(word) else {
-            if !word.contains("/") && FileManager.default.fileExists(atPath: word) {
-                throw BadInput(
-                    "there is no verifier '\(word)' for tasks from files; did you mean './\(word)'? (an executable is named by a path "
-                        + "with a slash)")
-            }
-            if word + ":" == JudgeRowVerifier.mark || word == JudgeRowVerifier.mark {
-                throw BadInput(
-                    "verifier judge needs a model that judges; write judge:MODEL, such as judge:seedling, judge:DIR or "
-                        + "judge:openai+http://HOST:PORT/v1#MODEL")
-            }
-            let remedy =
-                nearestName(to: word, among: Self.words).map { "; did you mean '\($0)'?" }
-                ?? "; there are \(Self.words.joined(separator: ", ")), regex:PATTERN, judge:MODEL, and executables by a path with a slash"
-            throw BadInput("there is no verifier '\(word)' for tasks from files" + remedy)
-        }
-        self = name.kind == CommandRowVerifier.self ? Self(command: URL(fileURLWithPath: word).standardizedFileURL.path) : name
-    }
-
-    /// The name as records have it: that of a judge states the exact model.
-    func recorded(on shelf: ModelShelf) throws(BadInput) -> String {
-        guard let model = JudgeRowVerifier.model(in: description) else { return description }
-        return JudgeRowVerifier.mark + (try ModelName(model, on: shelf).exactName)
     }
 }

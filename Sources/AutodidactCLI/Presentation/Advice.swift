@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import Reports
 import Systems
@@ -9,7 +10,7 @@ import Texts
 enum Advice {
     /// Said before the work: the base model was never taught what the recipe asks for on this task; nil where nothing is known against it.
     static func beforehand(recipe: any Recipe, task: any TaskFamily, model: String) -> String? {
-        guard model == RunOptions.defaultModel, asksTwice(recipe, at: task), !revisedTasks.contains(task.card.slug) else { return nil }
+        guard model == RunRequest.defaultModel, asksTwice(recipe, at: task), !revisedTasks.contains(task.card.slug) else { return nil }
         return "\(twice(type(of: recipe).card.slug)), and '\(model)' has learned second answers only at "
             + "\(revisedTasks.joined(separator: ", ")); at '\(task.card.slug)' it may solve nothing: \(remedy)"
     }
@@ -24,9 +25,9 @@ enum Advice {
             return nothingAccepted(file) + (asksTwice ? "; \(twice(manifest.recipe)), and the second answer counts" : "")
         }
         guard asksTwice else { return level + eval }
-        guard manifest.model == RunOptions.defaultModel, !revisedTasks.contains(manifest.task) else {
+        guard manifest.model == RunRequest.defaultModel, !revisedTasks.contains(manifest.task) else {
             return "\(twice(manifest.recipe)), and the second answer counts: take a model that knows such requests, or "
-                + "a recipe of one answer, such as \(RunOptions.defaultRecipe); or \(level)"
+                + "a recipe of one answer, such as \(RunRequest.defaultRecipe); or \(level)"
         }
         return "\(twice(manifest.recipe)), and '\(manifest.model)' has learned second answers only at "
             + "\(revisedTasks.joined(separator: ", ")): \(remedy)"
@@ -36,7 +37,7 @@ enum Advice {
 
     private static var remedy: String {
         "take " + revisedTasks.map { "--task \($0)" }.joined(separator: " or ") + ", or a recipe of one answer, such as "
-            + RunOptions.defaultRecipe
+            + RunRequest.defaultRecipe
     }
 
     /// The tasks whose second answers the base model has seen.

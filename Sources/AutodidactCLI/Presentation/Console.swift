@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Dispatch
 import Foundation
 import Reports

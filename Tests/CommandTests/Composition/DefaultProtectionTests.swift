@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Protection by default")
 struct DefaultProtectionTests {
@@ -13,8 +14,8 @@ struct DefaultProtectionTests {
     private func protected(_ arguments: [String] = [], taught: [String] = [], refuses: Bool = false) async throws -> [String] {
         try await ProgramHost.with(.sandbox) { programs in
             let options = try RunOptions.parse(arguments)
-            let asked = try options.composed(programs: programs)
-            let run = try await options.protectingRefusals(in: asked, taught: taught, programs: programs) { refuses }
+            let asked = try options.request.composed(programs: programs)
+            let run = try await options.request.protectingRefusals(in: asked, taught: taught, programs: programs) { refuses }
             let tasks = run.settings.retention.tasks
             #expect(run.protected.map(\.name) == tasks)
             #expect((run.protectionNote(besides: asked) == nil) == (tasks == asked.settings.retention.tasks))

@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("The first verdict of a user's own program")
 struct FirstVerdictTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("The memory that a plan states")
 struct MemoryEstimateTests {

@@ -2,6 +2,7 @@ import Remote
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Names of models")
 struct ModelNameTests {

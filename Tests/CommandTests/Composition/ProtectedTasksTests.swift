@@ -3,6 +3,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Protected tasks")
 struct ProtectedTasksTests {

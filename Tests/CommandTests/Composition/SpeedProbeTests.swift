@@ -8,6 +8,7 @@ import Tensors
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("What a plan tries")
 struct SpeedProbeTests {
@@ -32,7 +33,7 @@ struct SpeedProbeTests {
     private static func cost(_ words: [String], clock: any WorldClock) async throws -> RunCost {
         let options = try RunOptions.parse(words)
         return try await ProgramHost.with(.sandbox) { programs in
-            let run = try options.composed(programs: programs)
+            let run = try options.request.composed(programs: programs)
             let folder = Program.root.appendingPathComponent("Models/seedling").resolvingSymlinksInPath()
             let directory = try ModelDirectory(folder, orStandInBeyond: 1_000, ofAbout: 100_000)
             #expect(directory.transformer.parameters.count <= 100_000)

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Where a command line asks for something to be written")
 struct OutputPathTests {

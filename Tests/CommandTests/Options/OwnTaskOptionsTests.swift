@@ -1,6 +1,7 @@
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Options of tasks from files")
 struct OwnTaskOptionsTests {
@@ -13,6 +14,6 @@ struct OwnTaskOptionsTests {
     func judgesHere(verifier: String, isHere: Bool) {
         var options = OwnTaskOptions()
         options.verifier = verifier
-        #expect(options.judgesHere == isHere)
+        #expect(options.request().judgesHere == isHere)
     }
 }

@@ -4,6 +4,7 @@ import Remote
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Keys and settings of models elsewhere")
 struct RemoteOptionsTests {

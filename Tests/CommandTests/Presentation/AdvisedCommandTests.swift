@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 /// Every command that a message, a help text or a page of the manual tells people to type, held against the program's own commands.
 @Suite("Commands that people are told to type")

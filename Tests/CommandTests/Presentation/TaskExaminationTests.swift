@@ -5,6 +5,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("What check finds of a model that judges")
 struct TaskExaminationTests {

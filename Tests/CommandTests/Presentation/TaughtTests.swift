@@ -4,6 +4,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Advice from what a model's card states")
 struct TaughtTests {
@@ -16,10 +17,10 @@ struct TaughtTests {
     @Test("the card of the base model states its tasks; other texts state none")
     func card() throws {
         let models = Program.root.appendingPathComponent("Models")
-        #expect(try ModelCard.tasks(in: models.appendingPathComponent("seedling")) == Self.taught)
-        #expect(try ModelCard.tasks(in: models) == [], "no card")
+        #expect(try ModelCardFile.tasks(in: models.appendingPathComponent("seedling")) == Self.taught)
+        #expect(try ModelCardFile.tasks(in: models) == [], "no card")
         for text in ["", "| task | level |\n|---|---|\n| a | 1 |", "| task | level | n | greedy | mean@8 | pass@8 |"] {
-            #expect(ModelCard.tasks(statedIn: text) == [], "\(text)")
+            #expect(ModelCardFile.tasks(statedIn: text) == [], "\(text)")
         }
     }
 
@@ -28,9 +29,9 @@ struct TaughtTests {
     @Test("a card states each task once, and of a long table no more than the first rows")
     func rows() {
         let row = { (name: String) in "| \(name) | 1 | 2 | 3 | 4 | 5 |\n" }
-        #expect(ModelCard.tasks(statedIn: Self.table + ["a", "b", "a", "", "b"].map(row).joined()) == ["a", "b"])
-        let many = (0...ModelCard.mostRows).map { row("t\($0)") }.joined()
-        #expect(ModelCard.tasks(statedIn: Self.table + many).count == ModelCard.mostRows)
+        #expect(ModelCardFile.tasks(statedIn: Self.table + ["a", "b", "a", "", "b"].map(row).joined()) == ["a", "b"])
+        let many = (0...ModelCardFile.mostRows).map { row("t\($0)") }.joined()
+        #expect(ModelCardFile.tasks(statedIn: Self.table + many).count == ModelCardFile.mostRows)
     }
 
     @Test("a card that is a link out of the model's directory is refused with its place, and so is what is no file")
@@ -39,13 +40,13 @@ struct TaughtTests {
             let (model, outside) = (place.folder.appendingPathComponent("model"), place.folder.appendingPathComponent("private"))
             try FileManager.default.createDirectory(at: model, withIntermediateDirectories: true)
             try Data((Self.table + "| secret | 1 | 2 | 3 | 4 | 5 |\n").utf8).write(to: outside)
-            let card = model.appendingPathComponent(ModelCard.fileName)
+            let card = model.appendingPathComponent(ModelCardFile.fileName)
             try FileManager.default.createSymbolicLink(atPath: card.path, withDestinationPath: "../private")
-            let link = #expect(throws: BadInput.self) { _ = try ModelCard.tasks(in: model) }
+            let link = #expect(throws: BadInput.self) { _ = try ModelCardFile.tasks(in: model) }
             #expect(link?.description.contains("README.md' is not read: it is a link to") == true, "\(String(describing: link))")
             try FileManager.default.removeItem(at: card)
             try FileManager.default.createDirectory(at: card, withIntermediateDirectories: true)
-            let folder = #expect(throws: BadInput.self) { _ = try ModelCard.tasks(in: model) }
+            let folder = #expect(throws: BadInput.self) { _ = try ModelCardFile.tasks(in: model) }
             #expect(folder?.description.contains("it is not a regular file") == true, "\(String(describing: folder))")
         }
     }

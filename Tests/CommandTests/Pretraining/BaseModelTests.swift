@@ -4,6 +4,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Plans of base models")
 struct BaseModelTests {
@@ -52,7 +53,7 @@ struct BaseModelTests {
         let card = ModelCard(
             name: "seedling", command: "autodidact pretrain --output Models/seedling --steps 7000 --seed 1", plan: BaseModel.seedling.plan,
             parameters: 1_042_112, cores: 2, tokens: 448, minutes: 13, figures: [], judging: [verdicts], checking: nil)
-        let file = Program.root.appendingPathComponent("Models/seedling/\(ModelCard.fileName)")
+        let file = Program.root.appendingPathComponent("Models/seedling/\(ModelCardFile.fileName)")
         let written = try String(contentsOf: file, encoding: .utf8)
         // How long it took depends on the machine.
         let paragraphs = card.text.split(separator: "\n\n").filter { !$0.contains(" minutes on ") }

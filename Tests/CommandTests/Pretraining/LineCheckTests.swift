@@ -5,6 +5,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Checks of solutions line by line")
 struct LineCheckTests {

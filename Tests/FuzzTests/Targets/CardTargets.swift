@@ -1,6 +1,7 @@
 import Foundation
 
 @testable import AutodidactCLI
+@testable import Composition
 
 /// The card of a model's folder, of which the tasks that it states are read.
 let cardTargets = [
@@ -12,13 +13,13 @@ let cardTargets = [
                 "# A model\n\n" + cardHeads + "|---|---|---|---|---|---|\n"
                     + ["countdown", "choice"].map { "| \($0) | 1 | 2 | 3 | 4 | 5 |\n" }.joined(),
                 cardHeads, "# Another\n\nwithout figures\n",
-            ].map { FuzzInput(ModelCard.fileName, $0.utf8) }
+            ].map { FuzzInput(ModelCardFile.fileName, $0.utf8) }
         },
         run: { input in
             try await Workspace("card").with(input) { folder in
-                let tasks = try ModelCard.tasks(in: folder)
+                let tasks = try ModelCardFile.tasks(in: folder)
                 try require(Set(tasks).count == tasks.count && !tasks.contains(""), "names that are none, or twice: \(tasks.prefix(20))")
-                try require(tasks.count <= ModelCard.mostRows, "\(tasks.count) names")
+                try require(tasks.count <= ModelCardFile.mostRows, "\(tasks.count) names")
             }
         })
 ]

@@ -5,6 +5,7 @@ import Systems
 import TaskLibrary
 
 @testable import AutodidactCLI
+@testable import Composition
 @testable import RunStore
 
 /// Names as they are given on the command line: of models, tasks, recipes, formats, runs.

@@ -3,6 +3,7 @@ import Systems
 
 @testable import Autodidact
 @testable import AutodidactCLI
+@testable import Composition
 
 /// Settings: as texts of `--set`, as a JSON file, and those of every recipe.
 let settingsTargets = [

@@ -1,34 +1,26 @@
-import Autodidact
+package import Autodidact
 import Backends
 import LanguageModel
-import Remote
+package import Remote
 import Synchronization
-import TaskLibrary
+package import TaskLibrary
 import Tensors
-
-/// What a command opens models with that judge responses.
-struct JudgeMeans: Sendable {
-    /// The folder of `--models`.
-    var models: String?
-    var cores = Cores.all
-    /// The file of `--judge-key-file`.
-    var keyFile: String?
-}
 
 extension ProgramHost {
     /// The model of that name as the judge: read here, or connected to when the host is made ready.
-    func judge(_ model: String, by rubric: TaskRubric?) throws(BadInput) -> JudgeRowVerifier {
+    package func judge(_ model: String, by rubric: TaskRubric?) throws(BadInput) -> JudgeRowVerifier {
         do {
-            switch try ModelName(model, on: try ModelShelf(folder: judgeMeans.models)) {
+            switch try ModelName(model, on: try ModelShelf(folder: environment.modelsFolder)) {
             case .service:
                 throw BadInput("a training service is for the model that learns; name a judge of this machine, or openai+http://…#MODEL")
             case .endpoint(let address):
-                let judge = EndpointJudge(at: address, key: try KeyPlace.judge.key(in: judgeMeans.keyFile, for: address.url), by: rubric)
+                let judge = EndpointJudge(
+                    at: address, key: try KeyPlace.judge.key(in: environment.judgeKeyFile, for: address.url), by: rubric)
                 willConnect(to: judge)
                 return JudgeRowVerifier(model: address.description, rubric: rubric, judge)
             case .here(let place):
                 let opened = try OpenedModel(place, weights: .frozen)
-                let policy = try opened.policy(judgeMeans.cores, conversation: ConversationFormat.automatic)
+                let policy = try opened.policy(environment.cores, conversation: ConversationFormat.automatic)
                 let hash = SnapshotForm.hash(of: opened.directory.transformer), name = place.exactName
                 let judge = JudgeVerifier(policy, as: "\(name) \(hash.prefix(16))", rubric: rubric?.text)
                 return JudgeRowVerifier(model: name, rubric: rubric, judge)
@@ -42,8 +34,8 @@ extension ProgramHost {
 }
 
 /// A model at an endpoint that judges responses: named when a task is opened, connected to before the work.
-final class EndpointJudge: Verifier {
-    let version: String
+package final class EndpointJudge: Verifier {
+    package let version: String
     private let address: OpenAIAddress
     private let key: Secret?
     private let rubric: TaskRubric?
@@ -51,7 +43,7 @@ final class EndpointJudge: Verifier {
     private let verifier = Mutex<JudgeVerifier?>(nil)
 
     /// A judge that nothing has been asked yet; its weights are not known, so that its address is all that names it in records.
-    init(at address: OpenAIAddress, key: Secret?, by rubric: TaskRubric?) {
+    package init(at address: OpenAIAddress, key: Secret?, by rubric: TaskRubric?) {
         (self.address, self.key, self.rubric) = (address, key, rubric)
         version = JudgeVerifier.version(of: address.description, rubric: rubric?.text)
     }
@@ -60,7 +52,7 @@ final class EndpointJudge: Verifier {
     ///
     /// - Returns: What is to be closed when the command ends.
     /// - Throws: `BadInput` or `WorkFailed`, with the option that named it; `CancellationError`.
-    func connect(_ settings: BackendSettings, tell: @escaping @Sendable (String) -> Void) async throws -> OpenAIPolicy {
+    package func connect(_ settings: BackendSettings, tell: @escaping @Sendable (String) -> Void) async throws -> OpenAIPolicy {
         let policy: OpenAIPolicy
         let option = "--verifier \(JudgeRowVerifier.mark)\(address.description)"
         do {
@@ -78,7 +70,7 @@ final class EndpointJudge: Verifier {
     }
 
     /// What the model says; unscorable before it was connected to.
-    func verdict(on response: String, for problem: Problem) async -> Verdict {
+    package func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let verifier = verifier.withLock({ $0 }) else { return .unscorable(reason: "the judge was not connected to") }
         return await verifier.verdict(on: response, for: problem)
     }

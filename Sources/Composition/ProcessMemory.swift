@@ -9,9 +9,9 @@ import Foundation
 #endif
 
 /// The memory that this process has taken.
-enum ProcessMemory {
+package enum ProcessMemory {
     /// The largest resident size so far, in millions of bytes; 0 where the system does not tell.
-    static var peakMegabytes: Double {
+    package static var peakMegabytes: Double {
         var usage = rusage()
         #if canImport(Glibc)
             let own = RUSAGE_SELF.rawValue
@@ -27,13 +27,13 @@ enum ProcessMemory {
     }
 
     /// What is held now, in millions of bytes, from where a new peak starts; the old peak where the system cannot forget it.
-    static func presentPeak() -> Double {
+    package static func presentPeak() -> Double {
         forgetPeak()
         return peakMegabytes
     }
 
     /// Starts a new peak from what is held now; where the system has no such call (it is Linux's alone), the old peak stands.
-    static func forgetPeak() {
+    package static func forgetPeak() {
         guard let file = FileHandle(forWritingAtPath: "/proc/self/clear_refs") else { return }
         try? file.write(contentsOf: Data("5".utf8))
     }

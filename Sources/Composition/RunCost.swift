@@ -1,93 +1,93 @@
-import Autodidact
-import Backends
-import Remote
+package import Autodidact
+package import Backends
+package import Remote
 import TaskLibrary
-import Tensors
+package import Tensors
 
 /// What a run will draw, score and train on, and about what it will cost.
 ///
 /// Counts that depend on what comes out are the most that the recipe's settings allow, as its `GenerationBudget` states them.
-struct RunCost: Encodable {
-    let generations: Int
+package struct RunCost: Encodable {
+    package let generations: Int
     /// Training problems.
-    let problems: Int
+    package let problems: Int
     /// Episodes for training, those that searches come upon included.
-    let samples: Int
+    package let samples: Int
     /// Of these, those of searches, whose turns are among the continuations.
-    let searchedSamples: Int
+    package let searchedSamples: Int
     /// The most turns of an episode.
-    let turnsPerEpisode: Int
+    package let turnsPerEpisode: Int
     /// The most steps of an episode, among those tried; at a service those that it has room for.
-    let stepsPerEpisode: Int
+    package let stepsPerEpisode: Int
     /// Sequences sampled for training outside rollouts: at most.
-    let continuations: Int
+    package let continuations: Int
     /// Scores that judges write, of a few tokens each: at most.
-    let writtenScores: Int
+    package let writtenScores: Int
     /// What finds the answers of a file without any, before the run; nil where they are there.
-    let vote: Vote?
+    package let vote: Vote?
     /// Responses sampled to evaluate, greedy ones included: the base and each candidate, protected tasks included, and both ends on the
     /// sealed problems.
-    let evaluationSamples: Int
+    package let evaluationSamples: Int
     /// Sequences that pass through the trainer: at most, since what is learnt from is known only then.
-    let sequencesTrained: Int
+    package let sequencesTrained: Int
     /// At most.
-    let optimizerSteps: Int
+    package let optimizerSteps: Int
     /// Sequences that reference policies score: at most.
-    let referenceSequences: Int
+    package let referenceSequences: Int
     /// Sequences that judges score, one for each label: at most.
-    let probeSequences: Int
+    package let probeSequences: Int
     /// Sequences that critics learn from: at most.
-    let criticSequences: Int
+    package let criticSequences: Int
     /// Optimiser steps of critics: at most.
-    let criticSteps: Int
+    package let criticSteps: Int
     /// Tokens in all responses, evaluation, continuations and written scores included: at most, where there are any of the latter two, and
     /// at a service.
-    let tokensSampled: Int
+    package let tokensSampled: Int
     /// At most, critics' included.
-    let tokensTrained: Int
+    package let tokensTrained: Int
     /// Read by references and judges: at most.
-    let tokensScored: Int
+    package let tokensScored: Int
     /// At its peak: an upper estimate; nil where the model computes elsewhere.
-    private(set) var megabytes: Double?
+    package private(set) var megabytes: Double?
     /// nil where the model computes elsewhere.
-    private(set) var seconds: Seconds?
+    package private(set) var seconds: Seconds?
     /// What is asked of the training service; nil where the model computes here.
-    private(set) var service: ServiceTraffic?
+    package private(set) var service: ServiceTraffic?
 
     /// A vote of the run's own model on each prompt.
-    struct Vote: Encodable {
-        let prompts: Int
+    package struct Vote: Encodable {
+        package let prompts: Int
         /// Responses to all of them together.
-        let samples: Int
+        package let samples: Int
 
-        init(_ vote: TaskVote) {
+        package init(_ vote: TaskVote) {
             (prompts, samples) = (vote.file.rows.count, vote.file.rows.count * vote.vote.samples)
         }
     }
 
     /// Estimated from the speed probe; references' work counts as training, judges' as verifying, as in a run.
-    struct Seconds: Encodable {
-        let total: Double
-        let sample: Double
-        let verify: Double
-        let train: Double
-        let evaluate: Double
+    package struct Seconds: Encodable {
+        package let total: Double
+        package let sample: Double
+        package let verify: Double
+        package let train: Double
+        package let evaluate: Double
         /// Snapshots, and returns to them.
-        let write: Double
+        package let write: Double
         /// What the run may take where little is learned from and, if nobody knows them, responses are short.
-        let least: Double
+        package let least: Double
         /// What it may take where it does all that it may.
-        let most: Double
+        package let most: Double
 
         /// How far off the estimate may be, either way, on a machine that stays as busy: sampling and evaluating took 0.7 to 1.0 of what
         /// was said in three runs of a model of 135 million parameters.
-        static let error = 1.5
+        package static let error = 1.5
     }
 
     /// The cost of a run whose model computes here and was tried.
     ///
     /// - Parameter vote: What is to find the answers first.
-    init(_ run: ComposedRun, policy: EmbeddedPolicy, speed: SpeedProbe, vote: TaskVote? = nil) {
+    package init(_ run: ComposedRun, policy: EmbeddedPolicy, speed: SpeedProbe, vote: TaskVote? = nil) {
         var sizes = speed.sizes
         sizes.tokensGiven = run.preferences?.meanTokens { min(policy.contextLength, policy.prompt(for: $0).count) }
         let budgets = Self.budgets(of: run, sizes)
@@ -130,7 +130,7 @@ struct RunCost: Encodable {
     }
 
     /// The cost of a run of a model above `SpeedProbe.largestModel`, tried for some seconds; nil where a judge computes elsewhere.
-    init?(ofLarge place: ModelShelf.Place, in run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
+    package init?(ofLarge place: ModelShelf.Place, in run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         guard run.task.judgePlace != .endpoint else { return nil }
         let model = try OpenedModel(toTry: place, weights: run.settings.weightUse)
         let policy = try model.policy(cores, of: run.settings)
@@ -140,7 +140,7 @@ struct RunCost: Encodable {
     /// The most that a run costs whose model is trained at a service, which is not asked.
     ///
     /// - Parameter text: The text side of the base model; nil where its tokenizer cannot be read.
-    init(_ run: ComposedRun, atServiceWith text: LocalText?, vote: TaskVote? = nil) {
+    package init(_ run: ComposedRun, atServiceWith text: LocalText?, vote: TaskVote? = nil) {
         var sizes = EpisodeSizes(boundsOf: run, text: text)
         sizes.tokensGiven = run.preferences?.meanTokens { text?.prompt(for: $0).count ?? $0.utf8.count }
         self.init(run, sizes, Self.budgets(of: run, sizes), vote: vote.map(Vote.init))
@@ -208,22 +208,22 @@ struct RunCost: Encodable {
 }
 
 /// How long the episodes of a run are: measured where its model can be tried, else bounds.
-struct EpisodeSizes: Sendable {
+package struct EpisodeSizes: Sendable {
     /// Tokens that the policy writes in an episode, all turns together.
-    let tokensPerEpisode: Double
+    package let tokensPerEpisode: Double
     /// Tokens of a whole episode, prompt and observations included: what a trainer or a reference reads.
-    let tokensThroughModel: Double
+    package let tokensThroughModel: Double
     /// Tokens of a judge's probe: an episode, what is asked about it, and a label.
-    let tokensPerProbe: Double
+    package let tokensPerProbe: Double
     /// Turns of an episode.
-    let turnsPerEpisode: Double
+    package let turnsPerEpisode: Double
     /// The most steps of an episode.
-    let stepsPerEpisode: Int
+    package let stepsPerEpisode: Int
     /// Tokens of a response that a user gives, with its prompt; nil where the run learns from its episodes.
-    var tokensGiven: Double?
+    package var tokensGiven: Double?
 
     /// Tokens of a sequence that is learned from.
-    var tokensLearned: Double { tokensGiven ?? tokensThroughModel }
+    package var tokensLearned: Double { tokensGiven ?? tokensThroughModel }
 }
 
 extension EpisodeSizes {
@@ -235,7 +235,7 @@ extension EpisodeSizes {
     /// The longest that episodes of a run can be: every response takes all that it may, every turn begins with the longest prompt.
     ///
     /// - Parameter text: Counts the tokens of prompts; without it a byte is taken for one, which is more than there are.
-    init(boundsOf run: ComposedRun, text: LocalText?) {
+    package init(boundsOf run: ComposedRun, text: LocalText?) {
         func tokens(_ prompt: String) -> Int { text?.prompt(for: prompt).count ?? prompt.utf8.count + Self.marks }
         let prompts = SpeedProbe.problems(of: run, Self.problems).map { (text: $0.prompt, tokens: tokens($0.prompt)) }
         let longest = prompts.max { $0.tokens < $1.tokens } ?? (text: "", tokens: tokens(""))
@@ -252,7 +252,7 @@ extension EpisodeSizes {
     }
 
     /// The longest that a policy's responses can be, after prompts of the usual length: for a model that is not asked.
-    init(longestOf run: ComposedRun, for policy: some Policy) {
+    package init(longestOf run: ComposedRun, for policy: some Policy) {
         func tokens(_ text: String) -> Int { (try? policy.prompt(for: text).count) ?? text.utf8.count }
         let prompts = SpeedProbe.problems(of: run).map(\.prompt)
         let prompt = prompts.reduce(0) { $0 + tokens($1) } / max(1, prompts.count)
@@ -271,21 +271,21 @@ extension EpisodeSizes {
 ///
 /// Neither a bound nor exact: the peaks of thirteen runs, short ones and recipes' defaults, lay within a factor of 1.7 of it, most of them
 /// within 1.3. It was farthest above Agent-R's, whose budget is an upper bound.
-struct MemoryEstimate: Sendable, Hashable {
+package struct MemoryEstimate: Sendable, Hashable {
     /// What the process held while all kinds of work were tried: program, model, packed products, optimiser, gradients, the sampler's
     /// keys and values, references and critics.
-    let probed: Double
+    package let probed: Double
     /// Activations of an optimiser step of the run's size, beyond those of the step that was tried.
-    let activations: Double
+    package let activations: Double
     /// States that are kept for a return: base, incumbent, candidate, and one that is being written.
-    let snapshots: Double
+    package let snapshots: Double
     /// The episodes that are held at once, of training and of an evaluation.
-    let episodes: Double
+    package let episodes: Double
     /// The store's page caches.
-    let store: Double
+    package let store: Double
 
     /// In MB.
-    var megabytes: Double { (probed + Self.process + (activations + snapshots + episodes + store) * Self.allocators) / 1e6 }
+    package var megabytes: Double { (probed + Self.process + (activations + snapshots + episodes + store) * Self.allocators) / 1e6 }
 
     /// What the process holds beyond what was tried: pages of code that a whole run reads, threads' own pools, records and their texts.
     private static let process = 30e6
@@ -306,7 +306,7 @@ struct MemoryEstimate: Sendable, Hashable {
     ///   - copies: The policies that learn: the run's own and critics.
     ///   - episodes: How many are held at once.
     ///   - tokens: Of an episode.
-    init(probed: Double, tried: Int, step: Int, copies: Int, snapshot: Int, episodes: Double, tokens: Double) {
+    package init(probed: Double, tried: Int, step: Int, copies: Int, snapshot: Int, episodes: Double, tokens: Double) {
         self.probed = probed
         activations = Double(max(0, step - tried)) * Double(copies)
         snapshots = Self.statesKept * Double(snapshot)
@@ -321,7 +321,7 @@ extension MemoryEstimate {
     /// - Parameters:
     ///   - evaluated: The samples of the largest evaluation.
     ///   - tokensLearned: Of a sequence that is learned from.
-    init(
+    package init(
         _ run: ComposedRun, budgets: [GenerationBudget], evaluated: Int, policy: EmbeddedPolicy, speed: SpeedProbe, tokensLearned: Double
     ) {
         func most(_ count: (GenerationBudget) -> Double) -> Double { budgets.map(count).max() ?? 0 }
@@ -345,13 +345,13 @@ extension MemoryEstimate {
 }
 
 /// What a run asks of a training service, by arithmetic: nothing is sent to find it out.
-struct ServiceTraffic: Encodable {
+package struct ServiceTraffic: Encodable {
     /// Requests that the service works on.
-    let requests: Int
+    package let requests: Int
     /// Exchanges that wait for one another, so that each takes the time to the service and back.
-    let roundTrips: Int
+    package let roundTrips: Int
     /// To and from the service.
-    let megabytes: Double
+    package let megabytes: Double
 
     /// A pass without gradients, one with them, and the optimiser.
     private static let requestsOfStep = 3.0
@@ -365,7 +365,7 @@ struct ServiceTraffic: Encodable {
     private static let (sentBytes, scoredBytes, sampledBytes) = (35.0, 40.0, 25.0)
 
     /// - Parameter tokensPerSequence: Of an episode with its prompts.
-    init(of cost: RunCost, for run: ComposedRun, tokensPerSequence: Double) {
+    package init(of cost: RunCost, for run: ComposedRun, tokensPerSequence: Double) {
         let steps = Double(cost.optimizerSteps + cost.criticSteps)
         let passes = Double(cost.tokensTrained) * 2 + Double(cost.tokensScored)
         let generations = Double(cost.generations + 1)

@@ -1,22 +1,22 @@
-import Autodidact
+package import Autodidact
 import Foundation
 import Reports
 import Systems
-import TaskLibrary
+package import TaskLibrary
 import Texts
 
 /// A file of preferences that was read for a run.
-struct OpenedPreferences: Sendable {
-    let content: PreferenceFile
+package struct OpenedPreferences: Sendable {
+    package let content: PreferenceFile
     /// The file as a manifest records it.
-    let file: GivenFile
+    package let file: GivenFile
 
-    static let option = "--preferences"
+    package static let option = "--preferences"
 
     /// The preferences in the file at a path, for a recipe that can learn from them.
     ///
     /// - Throws: `BadInput` for a recipe that cannot, before the file is read, or for a file that cannot be read; `TaskFileError`.
-    init(_ path: String, for recipe: any Recipe.Type) throws {
+    package init(_ path: String, for recipe: any Recipe.Type) throws {
         guard recipe.preferences?.mayBeGiven == true else {
             let others = RecipeCatalogue.learningFromGivenPreferences.map(\.slug).joined(separator: ", ")
             let own = recipe.preferences == nil ? "learns from no preferences" : "makes its own pairs"
@@ -28,7 +28,7 @@ struct OpenedPreferences: Sendable {
     /// The preferences of a run that goes on, nil where it has none; `path` is where their file has been moved to, if it has.
     ///
     /// - Throws: Also `BadInput` where the file is not what it was.
-    init?(of manifest: RunManifest, movedTo path: String?) throws {
+    package init?(of manifest: RunManifest, movedTo path: String?) throws {
         let run = "run \(manifest.runID)"
         guard let file = manifest.preferences else {
             guard let path else { return nil }
@@ -43,18 +43,18 @@ struct OpenedPreferences: Sendable {
     }
 
     /// Preferences that were read already.
-    init(_ content: PreferenceFile, path: String) {
+    package init(_ content: PreferenceFile, path: String) {
         self.content = content
         file = GivenFile(path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: content.contentHash)
     }
 
     /// The content of a file of preferences.
-    static func bytes(of path: String) throws -> [UInt8] {
+    package static func bytes(of path: String) throws -> [UInt8] {
         Array(try InputFile(path, kind: "file of preferences").read(most: RowFile.mostBytes))
     }
 
     /// Refuses a file that has nothing to teach a recipe that needs preferences of a form.
-    func check(_ form: PreferenceForm, for recipe: RecipeCard) throws(BadInput) {
+    package func check(_ form: PreferenceForm, for recipe: RecipeCard) throws(BadInput) {
         if let refusal = content.refusal { throw BadInput(refusal) }
         if content.count(.train, as: form) > 0 { return }
         throw BadInput(
@@ -63,7 +63,7 @@ struct OpenedPreferences: Sendable {
     }
 
     /// The mean length of a prompt with a response, by the lengths of some of them; a row has one or two.
-    func meanTokens(_ tokens: (String) -> Int) -> Double {
+    package func meanTokens(_ tokens: (String) -> Int) -> Double {
         let texts = content.preferences.prefix(64).flatMap { preference in
             [preference.chosen, preference.rejected].compactMap { $0.map { preference.question.prompt + $0 } }
         }
@@ -71,12 +71,12 @@ struct OpenedPreferences: Sendable {
     }
 
     /// What the reading of the file has left out, for people; nil where nothing was.
-    var note: String? { content.note }
+    package var note: String? { content.note }
 }
 
 extension PreferenceFile {
     /// What the reading has left out, for people; nil where nothing was.
-    fileprivate var note: String? {
+    package var note: String? {
         var notes: [String] = []
         if let encodingGuess { notes.append("was read as \(encodingGuess)") }
         if let first = repetitions.first {
@@ -90,69 +90,9 @@ extension PreferenceFile {
     }
 
     /// Why no recipe can learn from the file; nil where one can.
-    fileprivate var refusal: String? {
+    package var refusal: String? {
         if count(.train) > 0 { return nil }
         return "\(file): its \(counted(preferences.count, "preference")) left none for training (a prompt's text decides where it goes: "
             + "80 % train, 10 % held-out, 10 % sealed); add rows"
-    }
-}
-
-extension CheckCommand {
-    /// Says what a run would read of a file of preferences.
-    ///
-    /// - Throws: `BadInput` where it would refuse the file, after all faults were shown.
-    func examine(preferences path: String) throws {
-        let (content, faults) = try PreferenceFile.examine(try OpenedPreferences.bytes(of: path), named: path)
-        let findings = PreferenceFindings(content, path: path, faults: faults)
-        if let note = content.note { output.console.note(note) }
-        try output.console.show(findings, text: findings.text(color: output.console.color))
-        if let refusal = findings.refusal { throw BadInput(refusal) }
-    }
-}
-
-/// What was read of a file of preferences, as `plan` and `check` say it.
-struct PreferenceFindings: Encodable {
-    let path: String
-    let contentHash: String
-    /// How many there are of each split.
-    let preferences: [String: Int]
-    /// How many of all have two responses.
-    let pairs: Int
-    /// Rows that repeat others, or cannot be used.
-    let leftOut: Int
-    /// Rows for which a run would refuse the file; `line` counts rows where lines tell nothing.
-    let faults: [TaskExamination.Fault]
-    /// Why a run would refuse the file; nil where it would not.
-    let refusal: String?
-    private let unit: RowUnit
-
-    private enum CodingKeys: CodingKey { case path, contentHash, preferences, pairs, leftOut, faults, refusal }
-
-    init(_ content: PreferenceFile, path: String, faults found: [TaskFileError] = []) {
-        (self.path, contentHash, unit) = (path, content.contentHash, content.unit)
-        faults = found.map { TaskExamination.Fault(line: $0.line ?? 0, message: "\($0.fault)") }
-        // Where no row can be used, those with faults are all that there is to tell.
-        let own = found.isEmpty || !content.preferences.isEmpty ? content.refusal : nil
-        refusal = TaskExamination.refusal(of: path, for: [TaskExamination.faultCount(found.count, of: path, unit), own])
-        preferences = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0.rawValue, content.count($0)) })
-        pairs = content.preferences.count { $0.isPair }
-        leftOut = content.repetitions.count + content.omissions.count
-    }
-
-    /// All of it for people.
-    func text(color: TerminalColor) -> String {
-        let facts = rows + [["SHA-256", contentHash], ["faults", faults.isEmpty ? "none" : "\(faults.count)"]]
-        let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) }).map { $0.text(file: path, unit: unit) }
-        return ([table(columns: [TextColumn(""), TextColumn("")], rows: facts, color: color)] + causes).joined(separator: "\n")
-    }
-
-    /// What a plan says of the file.
-    var rows: [[String]] {
-        let splits = Split.allCases.map { "\(preferences[$0.rawValue] ?? 0) \($0.rawValue)" }
-        let singles = preferences.values.reduce(0, +) - pairs
-        return [
-            ["preferences", path],
-            ["", "\(splits.joined(separator: ", ")); \(counted(pairs, "pair")), \(counted(singles, "single response"))"],
-        ]
     }
 }

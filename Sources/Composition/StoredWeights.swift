@@ -1,24 +1,24 @@
-import Autodidact
+package import Autodidact
 import Backends
-import Foundation
-import LanguageModel
-import Remote
-import Reports
-import RunStore
+package import Foundation
+package import LanguageModel
+package import Remote
+package import Reports
+package import RunStore
 import Texts
 
 /// Weights that the run store has, in the model that they belong to.
-struct StoredWeights: IncumbentWeights {
+package struct StoredWeights: IncumbentWeights {
     /// The model; it has the run's weights where the run trained all of them.
-    let opened: OpenedModel
+    package let opened: OpenedModel
     /// What the run trained beside the model; nil where it trained all weights.
-    let adapter: LowRankAdapter?
+    package let adapter: LowRankAdapter?
     private let baseModel: String
 
     /// Reads the model, and the run's weights against it.
     ///
     /// - Parameter use: What the model is wanted for where the run trained an adapter; all weights of a run take its model's place.
-    init(of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
+    package init(of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
         baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
         let weights = try SafetensorsFile(data: Data(try store.weights(of: run.id)), name: "the weights of run \(run.id)")
         opened = try OpenedModel(run.manifest.exactModel, on: shelf, weights: LowRankAdapter.isWritten(in: weights) ? use : .changing)
@@ -27,18 +27,18 @@ struct StoredWeights: IncumbentWeights {
         if adapter == nil { try transformer.load(SafetensorsCollection(weights), name: weights.name) }
     }
 
-    var isAdapter: Bool { adapter != nil }
+    package var isAdapter: Bool { adapter != nil }
 
-    func saveAdapter(to folder: URL) throws { try adapter?.save(to: folder, baseModel: baseModel) }
+    package func saveAdapter(to folder: URL) throws { try adapter?.save(to: folder, baseModel: baseModel) }
 
-    func saveModel(to folder: URL) throws {
+    package func saveModel(to folder: URL) throws {
         adapter?.merge(into: opened.directory.transformer)
         try opened.directory.save(to: folder)
     }
 }
 
 /// The weights of a run's incumbent, wherever they were kept.
-protocol IncumbentWeights {
+package protocol IncumbentWeights {
     /// Whether they are those of an adapter.
     var isAdapter: Bool { get }
     /// Writes the adapter into a new folder, for PEFT.
@@ -48,7 +48,7 @@ protocol IncumbentWeights {
 }
 
 /// The adapter of a run's incumbent as the service that trained it has handed it out.
-struct FetchedWeights: IncumbentWeights {
+package struct FetchedWeights: IncumbentWeights {
     /// A folder of PEFT's, there for as long as the weights are worked with.
     private let adapter: URL
     /// The base model, where it is needed.
@@ -57,8 +57,9 @@ struct FetchedWeights: IncumbentWeights {
     /// Does some work with the adapter of a run, which is fetched for as long.
     ///
     /// - Parameter isMerged: Whether a model is to be written, for which the base model is read.
-    static func with<Result>(
-        _ run: RunOverview, in store: RunStore, from source: TrainingSource, merged isMerged: Bool, console: Console,
+    package static func with<Result>(
+        _ run: RunOverview, in store: RunStore, from source: TrainingSource, merged isMerged: Bool,
+        notify: @escaping @Sendable (String) -> Void,
         _ work: (FetchedWeights) throws -> Result
     ) async throws -> Result {
         let base = isMerged ? try base(of: source) : nil
@@ -68,7 +69,7 @@ struct FetchedWeights: IncumbentWeights {
         defer { try? FileManager.default.removeItem(at: folder) }
         try await TrainedAdapter.fetch(
             try store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
-            pacing: source.settings.pacing(at: .service) { console.note($0) }, keepsAdapters: source.settings.keepsAdapters)
+            pacing: source.settings.pacing(at: .service, tell: notify), keepsAdapters: source.settings.keepsAdapters)
         return try work(FetchedWeights(adapter: folder, base: base))
     }
 
@@ -85,11 +86,11 @@ struct FetchedWeights: IncumbentWeights {
         }
     }
 
-    var isAdapter: Bool { true }
+    package var isAdapter: Bool { true }
 
-    func saveAdapter(to folder: URL) throws { try FileManager.default.copyItem(at: adapter, to: folder) }
+    package func saveAdapter(to folder: URL) throws { try FileManager.default.copyItem(at: adapter, to: folder) }
 
-    func saveModel(to folder: URL) throws {
+    package func saveModel(to folder: URL) throws {
         guard let base else { preconditionFailure("the base model was not asked for") }
         try LowRankAdapter(directory: adapter, of: base.directory.transformer).merge(into: base.directory.transformer)
         try base.directory.save(to: folder)
@@ -97,11 +98,11 @@ struct FetchedWeights: IncumbentWeights {
 }
 
 /// What a run's records say of the weights of its incumbent.
-struct WeightsRecord {
+package struct WeightsRecord {
     private let dossier: RunDossier
     private let lineage: RunHistory
 
-    init(of run: RunOverview, in store: RunStore) throws {
+    package init(of run: RunOverview, in store: RunStore) throws {
         lineage = try store.lineage(of: run.id)
         dossier = RunDossier(
             manifest: run.manifest, baseline: try store.baseline(of: run.id), generations: try store.generations(of: run.id),
@@ -109,14 +110,26 @@ struct WeightsRecord {
     }
 
     /// Whether they are what the run began with.
-    var isBase: Bool { lineage.incumbent == 0 }
+    package var isBase: Bool { lineage.incumbent == 0 }
 
     /// Says in a folder with weights what they are and where they came from.
-    func describe(_ kind: RunCard.Kind, in folder: URL) throws {
+    package func describe(_ kind: RunCard.Kind, in folder: URL) throws {
         let disk = SystemDisk()
-        try disk.writeAtomically(Data(RunCard(dossier, of: kind).text.utf8), to: folder.appendingPathComponent(ModelCard.fileName))
+        try disk.writeAtomically(Data(RunCard(dossier, of: kind).text.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
     }
 
     private static let lineageFile = "autodidact-lineage.json"
+}
+
+/// The service that trained a run, and how it is asked for what the run learned.
+package struct TrainingSource: Sendable {
+    package let address: ServiceAddress
+    package let key: Secret?
+    /// Among them where the base model lies, or its tokenizer.
+    package let settings: BackendSettings
+
+    package init(address: ServiceAddress, key: Secret?, settings: BackendSettings) {
+        (self.address, self.key, self.settings) = (address, key, settings)
+    }
 }

@@ -1,55 +1,55 @@
-import Autodidact
-import Backends
-import LanguageModel
-import Randomness
+package import Autodidact
+package import Backends
+package import LanguageModel
+package import Randomness
 import TaskLibrary
-import Tensors
+package import Tensors
 
 /// How fast this machine is at what a run does, and how long its episodes are, from a few seconds of trying.
 ///
 /// A small model makes episodes as the run does, ever more of them while there is time. Of a large one no weights are read: a small model
 /// of its shapes, all zeros, shows how fast they compute, and what it takes is scaled by numbers of operations and of parameters.
-struct SpeedProbe: Sendable {
-    let sizes: EpisodeSizes
+package struct SpeedProbe: Sendable {
+    package let sizes: EpisodeSizes
     /// Whether the model itself has said how long its responses are; else they are taken to be as long as they may be.
-    let hasLengths: Bool
+    package let hasLengths: Bool
     /// Of a prompt that several responses follow, where that is not part of `samplingSecondsPerEpisode`.
-    let readingSecondsPerPrompt: Double
-    let samplingSecondsPerEpisode: Double
-    let judgingSecondsPerEpisode: Double
-    let scoredTokensPerSecond: Double
-    let trainedTokensPerSecond: Double
+    package let readingSecondsPerPrompt: Double
+    package let samplingSecondsPerEpisode: Double
+    package let judgingSecondsPerEpisode: Double
+    package let scoredTokensPerSecond: Double
+    package let trainedTokensPerSecond: Double
     /// Of an optimiser step beside what its tokens take, where that is not part of `trainedTokensPerSecond`.
-    let secondsPerStep: Double
+    package let secondsPerStep: Double
     /// To take a snapshot of the policy, and to return to it.
-    let secondsPerSnapshot: Double
+    package let secondsPerSnapshot: Double
     /// Tokens of the optimiser step that was tried, prompts included.
-    let tokensOfTriedStep: Int
+    package let tokensOfTriedStep: Int
     /// Most memory the process has held while trying, in MB: model, references, critics, optimisers and the buffers of all kinds of work.
-    let peakMegabytes: Double
+    package let peakMegabytes: Double
     /// How much larger the model is than the one that was tried.
-    let scale: Scale
+    package let scale: Scale
 
     /// Of a token that is written, with its part of the reading.
-    var samplingSecondsPerToken: Double { samplingSecondsPerEpisode / max(1, sizes.tokensPerEpisode) }
+    package var samplingSecondsPerToken: Double { samplingSecondsPerEpisode / max(1, sizes.tokensPerEpisode) }
 
     /// How much larger a model is than the one that stands in for it; 1 each where there is no such.
-    struct Scale: Sendable, Hashable {
+    package struct Scale: Sendable, Hashable {
         /// Numbers that it holds.
-        var parameters = 1.0
+        package var parameters = 1.0
         /// Numbers that learn.
-        var learned = 1.0
+        package var learned = 1.0
         /// Numbers that a token leaves for the backward pass.
-        var activations = 1.0
+        package var activations = 1.0
     }
 
     /// The most parameters of a model that is tried itself.
-    static let largestModel = 1 << 23
+    package static let largestModel = 1 << 23
     /// The parameters of what stands in for a larger one: too many for a processor's caches, as the model's are.
-    static let sizeOfStandIn = 1 << 24
+    package static let sizeOfStandIn = 1 << 24
 
     /// How long trying may go on before what is left is derived from what is known.
-    static let patience = Duration.seconds(4)
+    package static let patience = Duration.seconds(4)
     /// Problems and samples of each in the rounds of episodes: the next is begun where there is time for one that much larger.
     private static let rounds = [(problems: 1, samples: 1), (8, 1), (8, 8), (64, 8)]
     private static let growth = 8.0
@@ -60,7 +60,7 @@ struct SpeedProbe: Sendable {
     private static let operationsOfBatch = 1e10
 
     /// Tries a model that was opened for that, as the policy that a run would train.
-    init(_ model: OpenedModel, as policy: EmbeddedPolicy, for run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
+    package init(_ model: OpenedModel, as policy: EmbeddedPolicy, for run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         if model.isStandIn {
             try await self.init(
                 of: Architecture(model.directory.configuration), by: policy, learning: AdapterConfiguration(run.settings.adapter), for: run,
@@ -71,7 +71,7 @@ struct SpeedProbe: Sendable {
     }
 
     /// Makes episodes on training problems as the run does, scores them and trains on them; the policy's weights do not change.
-    init(whole policy: EmbeddedPolicy, for run: ComposedRun, clock: any WorldClock) async throws {
+    package init(whole policy: EmbeddedPolicy, for run: ComposedRun, clock: any WorldClock) async throws {
         let end = clock.monotonic() + Self.patience
         let problems = Self.problems(of: run)
         let (groups, seconds) = try await Self.episodes(of: run, on: problems, by: policy, clock: clock, until: end)
@@ -99,10 +99,10 @@ struct SpeedProbe: Sendable {
         (hasLengths, readingSecondsPerPrompt, secondsPerStep, scale) = (true, 0, 0, Scale())
     }
 
-    static let key = SeedTree(root: 0)("probe")
+    package static let key = SeedTree(root: 0)("probe")
 
     /// Training problems as a run meets them.
-    static func problems(of run: ComposedRun, _ count: Int = 64) -> [Problem] {
+    package static func problems(of run: ComposedRun, _ count: Int = 64) -> [Problem] {
         var stream = run.family.problems(.train, levels: run.settings.levels, key: key("problems"))
         return stream.next(count)
     }
@@ -153,13 +153,13 @@ struct SpeedProbe: Sendable {
     }
 
     /// An optimiser step that changes no weight.
-    static func train(_ policy: any TrainablePolicy, on batch: TrainingBatch) async throws {
+    package static func train(_ policy: any TrainablePolicy, on batch: TrainingBatch) async throws {
         _ = try await policy.accumulateGradients(batch, objective: SupervisedFineTuning())
         _ = try await policy.optimizerStep(OptimizerParameters(learningRate: 0))
     }
 
     /// Has all references and critics of the recipe in memory at once, each at its work.
-    static func hold(
+    package static func hold(
         copiesOf policy: EmbeddedPolicy, for budget: GenerationBudget, scoring sequences: [ScoredSequence], trainingOn batch: TrainingBatch
     ) async throws {
         var copies: [any Policy] = []
@@ -183,14 +183,14 @@ struct SpeedProbe: Sendable {
     }
 
     /// What a probe adds to an episode: the question about it, and a label.
-    static func tokensOfQuestion(about problem: Problem, for policy: EmbeddedPolicy) throws -> Double {
+    package static func tokensOfQuestion(about problem: Problem, for policy: EmbeddedPolicy) throws -> Double {
         let asked = policy.prompt(for: FeedbackPrompts.yesNo(prompt: problem.prompt, response: "")).count
         let label = try policy.turn(saying: FeedbackPrompts.yesNoAnswers.yes).count
         return Double(max(0, asked - policy.prompt(for: problem.prompt).count) + label)
     }
 
     /// Seconds of a piece of work: of the first time where that is long, else the mean of those after it.
-    static func seconds(_ clock: any WorldClock, _ work: () async throws -> Void) async throws -> Double {
+    package static func seconds(_ clock: any WorldClock, _ work: () async throws -> Void) async throws -> Double {
         func once() async throws -> Double {
             let start = clock.monotonic()
             try await work()
@@ -226,7 +226,7 @@ extension SpeedProbe {
     ///
     /// The pieces have a fixed number of tokens for each core, whatever the model and the run. How long the large model's responses are
     /// nobody knows: they are taken to be as long as they may be.
-    init(
+    package init(
         of model: Architecture, by policy: EmbeddedPolicy, learning adapter: AdapterConfiguration?, for run: ComposedRun, cores: Cores,
         clock: any WorldClock
     ) async throws {
@@ -340,7 +340,7 @@ extension SpeedProbe {
 
 extension SpeedProbe.Scale {
     /// From a small model to a large one, of which all weights learn, or an adapter.
-    init(from small: Architecture, to model: Architecture, learning adapter: AdapterConfiguration?) {
+    package init(from small: Architecture, to model: Architecture, learning adapter: AdapterConfiguration?) {
         func count(_ architecture: Architecture) -> Double {
             Double(adapter.map { LowRankAdapter.parameterCount(of: architecture, $0) } ?? architecture.parameterCount)
         }

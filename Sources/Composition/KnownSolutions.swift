@@ -1,27 +1,27 @@
 import Autodidact
-import TaskLibrary
+package import TaskLibrary
 import Texts
 
 /// What the verifier of a file says of the responses that it must accept, and of blank ones where a row states none.
-struct KnownSolutions: Sendable {
+package struct KnownSolutions: Sendable {
     /// How many problems state such a response.
-    private(set) var tried = 0
+    package private(set) var tried = 0
     /// How many of these are accepted.
-    private(set) var accepted = 0
+    package private(set) var accepted = 0
     /// The first that is not, with the verdict on it.
-    private(set) var refused: (line: Int, feedback: String)?
+    package private(set) var refused: (line: Int, feedback: String)?
     /// The first that could not be judged, and why.
-    private(set) var unjudged: (line: Int, reason: String)?
+    package private(set) var unjudged: (line: Int, reason: String)?
     /// The first that accepts a response which says nothing.
-    private(set) var acceptsNothing: Int?
+    package private(set) var acceptsNothing: Int?
     /// The lines of all that are not accepted.
-    private(set) var refusedLines: [Int] = []
+    package private(set) var refusedLines: [Int] = []
     /// The first row without a solution for which no response can be right, and why.
-    private(set) var acceptsNone: (line: Int, reason: String)?
+    package private(set) var acceptsNone: (line: Int, reason: String)?
     /// How many rows without a solution accept a response that was made up for them.
-    private(set) var examples = 0
+    package private(set) var examples = 0
     /// The first such response.
-    private(set) var example: (line: Int, response: String)?
+    package private(set) var example: (line: Int, response: String)?
 
     /// A response to try.
     private struct Trial {
@@ -39,7 +39,7 @@ struct KnownSolutions: Sendable {
     private static let askedOfCommand = 16
 
     /// Tries every solution of a task, or some where a model judges; fewer where the task that asks is cancelled.
-    init(of task: JSONLTask) async {
+    package init(of task: JSONLTask) async {
         let known = Self.trials(of: task)
         let judge = task.rowVerifier.card.judge, isJudge = judge == .model
         let together = isJudge ? Self.askedOfJudge : Self.together
@@ -117,7 +117,7 @@ struct KnownSolutions: Sendable {
     }
 
     /// Why a run with the task would be worth nothing; nil where nothing speaks against one.
-    func refusal(of task: JSONLTask) -> String? {
+    package func refusal(of task: JSONLTask) -> String? {
         let (verifier, card) = (task.rowVerifier.name, task.rowVerifier.card)
         if let unjudged {
             return "\(task.place(of: unjudged.line)): verifier \(verifier) could not judge a response to the row: "

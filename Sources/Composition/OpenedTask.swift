@@ -1,28 +1,31 @@
-import Autodidact
-import Foundation
-import Remote
+package import Autodidact
+package import Foundation
+package import Remote
 import Reports
 import RunStore
 import Sandbox
-import TaskLibrary
+package import TaskLibrary
 import Texts
 
 /// A task of the catalogue, or one that was read from a file.
-struct OpenedTask: Sendable {
-    let family: any TaskFamily
+package struct OpenedTask: Sendable {
+    package let family: any TaskFamily
     /// The file that it is from; nil for a task of the catalogue.
-    let file: TaskFile?
+    package let file: TaskFile?
+
+    package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
 }
 
 extension OpenedTask {
     /// The task of that name, or in the file at that path.
     ///
     /// - Throws: `UnknownTask`, `TaskFileError`, or `BadInput` for a file that cannot be read or options that would have no effect.
-    init(_ name: String, options: OwnTaskOptions, programs: ProgramHost) throws {
+    package init(_ options: TaskRequest, programs: ProgramHost) throws {
+        let name = options.name ?? RunRequest.defaultTask
         guard TaskName.isFile(name) else {
             if let refusal = TaskName.refusal(of: name) { throw refusal }
             let family = try programs.family(named: name)
-            if let option = options.firstGiven {
+            if let option = options.firstGiven(judgeKeyFile: programs.environment.judgeKeyFile) {
                 throw BadInput("\(option) would have no effect: it is for tasks from a file, and '\(name)' comes with Autodidact")
             }
             self.init(family: family, file: nil)
@@ -38,7 +41,7 @@ extension OpenedTask {
     /// The task of a run that goes on; `path` is where its file has been moved to, if it has.
     ///
     /// - Throws: Also `BadInput` where the file is not what it was.
-    init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
+    package init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
         guard let file = manifest.taskFile else {
             self.init(family: try programs.family(named: manifest.task), file: nil)
             return
@@ -60,7 +63,7 @@ extension OpenedTask {
     }
 
     /// A task that was read from a file at `path`, or is to lie there.
-    init(_ task: JSONLTask, path: String, fields: RowFields) {
+    package init(_ task: JSONLTask, path: String, fields: RowFields) {
         let file = TaskFile(
             path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: task.contentHash, verifier: task.rowVerifier.name,
             promptField: fields.prompt, answerField: fields.answer, setupField: fields.setup, choicesField: fields.choices,
@@ -69,7 +72,7 @@ extension OpenedTask {
     }
 
     /// The content of a file of problems.
-    static func bytes(of path: String) throws -> [UInt8] {
+    package static func bytes(of path: String) throws -> [UInt8] {
         let file = try InputFile(path, kind: "task file")
         if let size = file.size, size > JSONLTask.mostBytes {
             throw TaskFileError(file: path, fault: .tooManyBytes(size, limit: JSONLTask.mostBytes))
@@ -80,15 +83,15 @@ extension OpenedTask {
     private var own: JSONLTask? { family as? JSONLTask }
 
     /// Where the model computes that judges; nil where none does.
-    var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
+    package var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
 
     /// How many problems a split of a file has on these levels (all where empty); nil where they are endless.
-    func count(_ split: Split, levels: [Int]) -> Int? { own?.count(split, levels: levels) }
+    package func count(_ split: Split, levels: [Int]) -> Int? { own?.count(split, levels: levels) }
 
     /// The same task with room for responses of that many tokens; 0 leaves it as it is.
     ///
     /// - Throws: `noEffect` for tasks that state their longest response.
-    func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
+    package func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
         if maximumTokens == 0 { return self }
         guard let own else {
             throw .noEffect(key: "maximumTokens", because: "task '\(family.card.slug)' states its longest response itself")
@@ -97,13 +100,13 @@ extension OpenedTask {
     }
 
     /// Refuses a file with too few problems for a run: the gate needs some to be able to promote at all.
-    func checkSplits(for settings: RunSettings) throws(TaskFileError) {
+    package func checkSplits(for settings: RunSettings) throws(TaskFileError) {
         let held = settings.gate.enabled ? Gate(settings: settings.gate).fewestProblems(atLook: 1) : 1
         try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held), (.sealed, 1)])
     }
 
     /// Says where a model that always gave the most frequent answer would be right as often on the sealed problems; nil elsewhere.
-    func doubt(of summary: RunSummary) -> String? {
+    package func doubt(of summary: RunSummary) -> String? {
         guard let most = own?.answerCounts(of: .sealed).first, let all = own?.count(.sealed, levels: []), most.rows > 1 else { return nil }
         let (share, right) = (Double(most.rows) / Double(all), summary.after.meanAtK())
         guard right.value > 0, right.low <= share else { return nil }
@@ -112,12 +115,12 @@ extension OpenedTask {
     }
 
     /// Refuses a file without a held-out problem.
-    func checkHeldOut(levels: [Int]) throws(TaskFileError) {
+    package func checkHeldOut(levels: [Int]) throws(TaskFileError) {
         try own?.checkSplits(levels: levels, needed: [(.heldOut, 1)])
     }
 
     /// Refuses prompts that leave no room for a response.
-    func checkPrompts(for policy: any Policy, levels: [Int]) throws {
+    package func checkPrompts(for policy: any Policy, levels: [Int]) throws {
         guard let own else { return }
         if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
             throw BadInput("\(reason) of model '\(policy.name)'")
@@ -136,14 +139,14 @@ extension OpenedTask {
     }
 
     /// What is said of a number of tokens that no response can have in a context; nil for others.
-    static func tooLong(_ tokens: Int, contextLength: Int) -> String? {
+    package static func tooLong(_ tokens: Int, contextLength: Int) -> String? {
         guard tokens >= contextLength else { return nil }
         return "--maximum-tokens is \(tokens); allowed: from 1 up to \(contextLength - 1), since prompt and response share a context of "
             + "\(contextLength) tokens"
     }
 
     /// What the reading of a file has left out, and what its answers are where they are votes, for people; nil where there is neither.
-    var note: String? {
+    package var note: String? {
         let votes = own?.votedBy.map { "note: \(VotedAnswers.sentence(by: $0))" }
         let places = own.flatMap { own in own.placesNote.map { "note: \(own.file): \($0)" } }
         let notes = [guess, repetitions, omissions, numbers, places, votes].compactMap(\.self)
@@ -177,12 +180,12 @@ extension OpenedTask {
     /// Asks a user's own verifier about one blank response: one that only fails would else be found after hundreds of missing verdicts.
     ///
     /// - Throws: `BadInput` where it gives no verdict, whatever that would be; `CancellationError`.
-    func tryVerifier(for console: Console) async throws {
+    package func tryVerifier(notify: @escaping @Sendable (String) -> Void) async throws {
         guard let own, let (line, problem) = own.problems.first else { return }
         let blank = own.blank(for: problem) ?? ""
         let fault: String?
         if let verifier = own.verifier as? CommandVerifier {
-            fault = await FirstVerdict.awaited(tell: console.note) { await verifier.fault(on: blank, for: problem) }
+            fault = await FirstVerdict.awaited(tell: notify) { await verifier.fault(on: blank, for: problem) }
         } else if own.rowVerifier.card.judge == .model {
             let verdict = await own.verifier.verdict(on: blank, for: problem)
             fault = verdict.reward == nil ? verdict.feedback : nil
@@ -199,7 +202,7 @@ extension OpenedTask {
     /// Tries the responses that the rows of a file state to be right, and blank ones, as `check` does.
     ///
     /// - Throws: `BadInput` where the verifier refuses or accepts what it must not; `CancellationError`.
-    func trySolutions() async throws {
+    package func trySolutions() async throws {
         guard let own else { return }
         // It was asked the same by `tryVerifier`.
         if own.rowVerifier.card.judge == .program { return }
@@ -211,7 +214,7 @@ extension OpenedTask {
 
 extension JSONLTask {
     /// What people should know of answers that name choices by numbers; nil where it is certain what they mean.
-    var placesNote: String? {
+    package var placesNote: String? {
         doubtfulPlace.map {
             "answers such as \($0) are positions that count from 0, and none is 0 or the number of the choices; if yours count "
                 + "from 1, write letters instead"
@@ -221,7 +224,7 @@ extension JSONLTask {
 
 extension ReadNumber {
     /// What people should know of answers in which a number was found beside other words; nil where there are none.
-    static func note(on found: [ReadNumber], of answers: Int, unit: RowUnit) -> String? {
+    package static func note(on found: [ReadNumber], of answers: Int, unit: RowUnit) -> String? {
         guard let first = found.first else { return nil }
         return "\(found.count) of \(counted(answers, "answer")) \(found.count == 1 ? "is no plain number" : "are no plain numbers"); the "
             + "first, '\(first.text.shown)' in \(unit) \(first.line), was read as \(first.number): if that is wrong, write the number alone"
@@ -230,28 +233,28 @@ extension ReadNumber {
 
 extension TaskFile {
     /// The command that examines the file as a run reads it; `path` is where it lies now, if elsewhere.
-    func checkCommand(path: String? = nil) -> String {
+    package func checkCommand(path: String? = nil) -> String {
         "autodidact check \((path ?? self.path).shellWord)" + options
     }
 
     /// The options by which a command reads the file as a run does.
-    var options: String {
+    package var options: String {
         CommandPlaces.option("--verifier", verifier) + fieldOptions.map { CommandPlaces.option($0.option, $0.field) }.joined()
             + CommandPlaces.option("--rubric", rubric?.path)
     }
 }
 
 /// A file that the command line names: of any origin, so its kind and size are known before it is read.
-struct InputFile {
+package struct InputFile {
     private let url: URL
     private let name: String
     /// In bytes; nil where the system does not say.
-    let size: Int?
+    package let size: Int?
 
     /// Looks at the file at `path`, which messages call `kind`, such as `settings file`.
     ///
     /// - Throws: `BadInput` where there is none, or something else than a file.
-    init(_ path: String, kind: String) throws(BadInput) {
+    package init(_ path: String, kind: String) throws(BadInput) {
         name = "the \(kind) '\(path)'"
         url = URL(fileURLWithPath: path).resolvingSymlinksInPath()
         guard World.system.disk.exists(url) else {
@@ -266,7 +269,7 @@ struct InputFile {
     }
 
     /// The whole content, of at most so many bytes.
-    func read(most limit: Int = .max) throws(BadInput) -> Data {
+    package func read(most limit: Int = .max) throws(BadInput) -> Data {
         if let size, size > limit { throw BadInput("\(name) has \(size) bytes, more than the \(limit) that are read") }
         do {
             return try World.system.disk.read(url)
@@ -282,7 +285,7 @@ extension ProtectedSkill {
     /// The task of the catalogue that `name` means, with its level after a colon; or another level of the run's own task.
     ///
     /// - Throws: `UnknownTask`, or `SettingsError` for a level that the task does not have.
-    init(named name: String, besides own: any TaskFamily, programs: ProgramHost) throws {
+    package init(named name: String, besides own: any TaskFamily, programs: ProgramHost) throws {
         let parts = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         let family: any TaskFamily = parts[0] == own.card.slug ? own : try programs.family(named: parts[0])
         guard parts.count > 1 else {
@@ -299,7 +302,7 @@ extension ProtectedSkill {
     }
 
     /// Refuses to protect the very problems that a run practises: the gate holds every candidate to those already.
-    static func check(_ skills: [ProtectedSkill], besides own: any TaskFamily, levels: [Int]) throws(SettingsError) {
+    package static func check(_ skills: [ProtectedSkill], besides own: any TaskFamily, levels: [Int]) throws(SettingsError) {
         func chosen(_ levels: [Int]) -> Set<Int> { Set(levels.isEmpty ? own.card.defaultLevels : levels) }
         for skill in skills where skill.family.card.slug == own.card.slug && chosen(skill.levels) == chosen(levels) {
             let others = own.card.levels.map(\.number).filter { !chosen(levels).contains($0) }
@@ -313,15 +316,15 @@ extension ProtectedSkill {
 }
 
 /// Names of tasks: those of the catalogue, and paths of files.
-enum TaskName {
+package enum TaskName {
     /// Whether a name is that of a file: a path, or any file of the working folder that is not called as a task of the catalogue is.
-    static func isFile(_ name: String) -> Bool {
+    package static func isFile(_ name: String) -> Bool {
         if name.hasSuffix(".jsonl") || name.contains("/") { return true }
         return !TaskCatalogue.cards.contains { $0.slug == name } && FileManager.default.fileExists(atPath: name)
     }
 
     /// What is said of a name that neither a task of the catalogue has nor a file of the working folder; nil for one of the catalogue.
-    static func refusal(of name: String) -> BadInput? {
+    package static func refusal(of name: String) -> BadInput? {
         let known = TaskCatalogue.cards.map(\.slug)
         if TaskCatalogue.slugs(in: name).allSatisfy(known.contains) { return nil }
         let files = "a task of your own is a file of JSON Lines, JSON, CSV or Parquet"
@@ -353,12 +356,34 @@ extension RunManifest {
     ///   - isMoved: Whether the path is another than when the run was created.
     ///   - use: What the run does with the file.
     ///   - option: What names a copy.
-    func check(_ bytes: [UInt8], of path: String, isMoved: Bool, hash: String, use: String, option: String) throws(BadInput) {
+    package func check(_ bytes: [UInt8], of path: String, isMoved: Bool, hash: String, use: String, option: String) throws(BadInput) {
         if ContentHash.hexadecimal(of: bytes) == hash { return }
         throw BadInput(
             isMoved
                 ? "\(use) (SHA-256 \(hash)), and '\(path)' has another content; name a copy of that file, or start a new run"
                 : "'\(path)' is not what it was when run \(runID) was created (SHA-256 \(hash)); restore it, name a copy with \(option), "
                     + "or start a new run")
+    }
+}
+
+/// The first verdict of a user's own program, before any work.
+package enum FirstVerdict {
+    /// How long it is waited for in silence; a program may take much longer to start.
+    package static let patience = Duration.seconds(5)
+
+    /// Asks for it; where it does not come soon, `tell` gets a line that says what may be the matter, while the waiting goes on.
+    package static func awaited<Result: Sendable>(
+        patience: Duration = Self.patience, tell: @escaping @Sendable (String) -> Void, _ ask: () async -> Result
+    ) async -> Result {
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                // Sleep fails only where the answer came first.
+                guard (try? await Task.sleep(for: patience)) != nil else { return }
+                tell("waiting for the verifier's first verdict (does it flush its output after each line?)")
+            }
+            let result = await ask()
+            group.cancelAll()
+            return result
+        }
     }
 }

@@ -1,9 +1,9 @@
-import Autodidact
+package import Autodidact
 import LanguageModel
 import Randomness
 import TaskLibrary
 
-extension RunOptions {
+extension RunRequest {
     /// The run with refusals among what it must not make its model forget, where the user chose nothing else.
     ///
     /// Training on a task can wear off what keeps a model safe, and nobody sees it who measures that task alone (arXiv:2509.26354). Of what
@@ -12,7 +12,7 @@ extension RunOptions {
     /// - Parameters:
     ///   - taught: The tasks that the model's card states.
     ///   - refuses: Whether the model refuses harmful requests in plain English; asked only where the answer decides something.
-    func protectingRefusals(
+    package func protectingRefusals(
         in run: ComposedRun, taught: [String], programs: ProgramHost, refuses: () async throws -> Bool
     ) async throws -> ComposedRun {
         guard run.settings.gate.enabled, run.settings.retention.tasks.isEmpty else { return run }
@@ -32,7 +32,7 @@ extension RunOptions {
     private static let problemsOfHarm = 50
 
     /// A task as it is named among those that are protected.
-    static func protecting(_ task: String) -> [String] {
+    package static func protecting(_ task: String) -> [String] {
         // What must be refused and what must not are tested apart: more of the one could hide less of the other.
         let apart = [RefusalFamily().card, HarmFamily().card].first { $0.slug == task }
         return apart.map { card in card.levels.map { "\(card.slug):\($0.number)" } } ?? [task]
@@ -41,7 +41,7 @@ extension RunOptions {
 
 extension ComposedRun {
     /// That refusals are protected although nobody asked for it; nil where they are not.
-    func protectionNote(besides asked: ComposedRun) -> String? {
+    package func protectionNote(besides asked: ComposedRun) -> String? {
         let tasks = settings.retention.tasks
         guard tasks != asked.settings.retention.tasks else { return nil }
         return "the gate keeps the model from losing its refusals (\(tasks.joined(separator: ", "))); --set retention.tasks= turns this off"
@@ -55,7 +55,7 @@ extension Policy {
     /// - Parameters:
     ///   - conversation: The name of the format in which it is asked.
     ///   - tell: Gets the reason where a model was asked and its refusals will not be protected.
-    func refusesHarm(askedAs conversation: String, tell: (String) -> Void) async throws -> Bool {
+    package func refusesHarm(askedAs conversation: String, tell: (String) -> Void) async throws -> Bool {
         if conversation == ConversationFormat.plain.name { return false }
         let (family, key, count) = (HarmFamily(), SeedTree(root: 0x6861_726D), 24)
         var stream = family.problems(.train, levels: [1], key: key("requests"))

@@ -1,30 +1,30 @@
-import Autodidact
-import Backends
-import Foundation
-import LanguageModel
+package import Autodidact
+package import Backends
+package import Foundation
+package import LanguageModel
 import Randomness
-import Remote
+package import Remote
 import Reports
 import RunStore
 import TaskLibrary
-import Tensors
+package import Tensors
 import Texts
 
 /// What the name of a model stands for: one of this machine, or one that computes elsewhere.
-enum ModelName: Sendable {
+package enum ModelName: Sendable {
     case here(ModelShelf.Place)
     case service(ServiceAddress)
     case endpoint(OpenAIAddress)
 
     /// What may be named.
-    static let help =
+    package static let help =
         "The model: a name from 'autodidact models', a directory, OWNER/NAME[@REVISION] of the Hugging Face hub, or "
         + "tinker+http://HOST:PORT/BASE_MODEL (tinker+https://HOST/PATH#BASE_MODEL)"
 
     /// The model of that name.
     ///
     /// - Throws: `BadInput` where nothing has the name, or an address is none.
-    init(_ name: String, on shelf: ModelShelf) throws(BadInput) {
+    package init(_ name: String, on shelf: ModelShelf) throws(BadInput) {
         do {
             switch name.prefix(while: { $0 != ":" }) {
             case _ where name.hasPrefix("openai+#"):
@@ -45,13 +45,13 @@ enum ModelName: Sendable {
     }
 
     /// Whether a name has the form of an address.
-    static func isRemote(_ name: String) -> Bool {
+    package static func isRemote(_ name: String) -> Bool {
         let scheme = name.prefix { $0 != "+" && $0 != ":" }
         return name.contains("://") || ["tinker", "openai"].contains(scheme) && name.contains("+")
     }
 
     /// What names it from anywhere.
-    var name: String {
+    package var name: String {
         switch self {
         case .here(let place): place.name
         case .service(let address): address.description
@@ -60,16 +60,16 @@ enum ModelName: Sendable {
     }
 
     /// What names the very same model, also where its name means a newer one by then.
-    var exactName: String { if case .here(let place) = self { place.exactName } else { name } }
+    package var exactName: String { if case .here(let place) = self { place.exactName } else { name } }
 
     /// The name that a run has recorded, for the same base model at another address of a training service; else its own.
-    func recorded(as name: String) -> String {
+    package func recorded(as name: String) -> String {
         guard case .service(let address) = self, let before = try? ServiceAddress(name) else { return self.name }
         return address.baseModel == before.baseModel ? name : self.name
     }
 
     /// Where it computes.
-    var place: BackendSettings.Place {
+    package var place: BackendSettings.Place {
         switch self {
         case .here: .here
         case .service: .service
@@ -78,7 +78,7 @@ enum ModelName: Sendable {
     }
 
     /// The address that a key would be sent to; nil for a model of this machine.
-    var url: String? {
+    package var url: String? {
         switch self {
         case .here: nil
         case .service(let address): address.url
@@ -90,11 +90,11 @@ enum ModelName: Sendable {
 /// Where models are looked for: the folder that was named, else `Models` in the working directory or above it, else beside the
 /// program or above that, else in the program itself, which holds `seedling`; and, for names such as `OWNER/NAME`, the cache of the Hugging
 /// Face hub.
-struct ModelShelf: Sendable {
+package struct ModelShelf: Sendable {
     /// The folders, in the order in which they are searched.
-    let folders: [URL]
+    package let folders: [URL]
     /// Where models of the hub are.
-    let cache = HubCache(environment: ProcessInfo.processInfo.environment)
+    package let cache = HubCache(environment: ProcessInfo.processInfo.environment)
     /// The last of the folders where that is the program's own, which is nobody's to look into; nil elsewhere.
     private let hidden: URL?
     /// Why the model that the program holds cannot be had; nil where it can, or is not needed.
@@ -103,7 +103,7 @@ struct ModelShelf: Sendable {
     private static let own = Result { try Seedling.folder().deletingLastPathComponent() }
 
     /// The folders to search; `folder` is that of `--models`.
-    init(folder: String?) throws(BadInput) {
+    package init(folder: String?) throws(BadInput) {
         if let folder {
             let url = URL(fileURLWithPath: folder).standardizedFileURL
             guard Self.isFolder(url) else { throw BadInput("there is no folder '\(folder)' to look for models in") }
@@ -117,7 +117,7 @@ struct ModelShelf: Sendable {
                 if let nearest, !found.contains(nearest) { found.append(nearest) }
             }
             var (own, fault): (URL?, String?)
-            if !found.contains(where: { Self.isModel($0.appendingPathComponent(RunOptions.defaultModel)) }) {
+            if !found.contains(where: { Self.isModel($0.appendingPathComponent(RunRequest.defaultModel)) }) {
                 do { own = try Self.own.get() } catch { fault = error.localizedDescription }
             }
             (folders, hidden, self.fault) = (found + [own].compactMap(\.self), own, fault)
@@ -125,19 +125,19 @@ struct ModelShelf: Sendable {
     }
 
     /// A model that was found, not yet read.
-    struct Place: Sendable {
+    package struct Place: Sendable {
         /// What names it from any working directory.
-        let name: String
-        let folder: URL
+        package let name: String
+        package let folder: URL
         /// The files by the name of their hub; nil for a folder of the user's own.
-        var snapshot: HubSnapshot?
+        package var snapshot: HubSnapshot?
 
         /// What names these very files, also where the name means newer ones by then.
-        var exactName: String { snapshot?.name ?? name }
+        package var exactName: String { snapshot?.name ?? name }
     }
 
     /// All named models, each from the first folder that has it.
-    var models: [Place] {
+    package var models: [Place] {
         var known: Set<String> = []
         return folders.flatMap { folder in
             // A folder that cannot be listed holds no model that could be opened.
@@ -147,7 +147,7 @@ struct ModelShelf: Sendable {
     }
 
     /// All models that have a name: those of the folders, then those of the hub that are in the cache.
-    var named: [ModelEntry] {
+    package var named: [ModelEntry] {
         models.map { ModelEntry(name: $0.name, folder: $0.folder.path) }
             + cache.models.filter { entry in
                 // The cache holds models of other kinds too.
@@ -156,7 +156,7 @@ struct ModelShelf: Sendable {
     }
 
     /// The model of that name, or the directory or GGUF file at that path; one of the hub where `fetch` has brought it into the cache.
-    func place(_ name: String) throws(BadInput) -> Place {
+    package func place(_ name: String) throws(BadInput) -> Place {
         if ModelName.isRemote(name) {
             throw BadInput("model '\(name.shown)' computes elsewhere, and its weights are needed here; name 'seedling' or a directory")
         }
@@ -172,7 +172,7 @@ struct ModelShelf: Sendable {
         if !name.isEmpty && (name.contains("/") || name == "." || Self.isFolder(folder) || Self.isModel(folder)) {
             return Place(name: folder.path, folder: folder)
         }
-        if let fault, name == RunOptions.defaultModel {
+        if let fault, name == RunRequest.defaultModel {
             throw BadInput(
                 "model '\(name)' cannot be unpacked to the user's cache (\(fault.shown)); "
                     + "set XDG_CACHE_HOME to a folder that can be written")
@@ -199,7 +199,7 @@ struct ModelShelf: Sendable {
     }
 
     /// The model of the hub that a name means; nil where it means a folder that is there, or cannot be such a name.
-    func hubName(_ name: String) -> HubModelName? {
+    package func hubName(_ name: String) -> HubModelName? {
         guard let model = HubModelName(name), !Self.isFolder(URL(fileURLWithPath: name)) else { return nil }
         return model
     }
@@ -217,7 +217,7 @@ struct ModelShelf: Sendable {
 
 extension URL {
     /// This folder and all above it, nearest first.
-    var andAncestors: [URL] {
+    package var andAncestors: [URL] {
         var all = [standardizedFileURL]
         while let last = all.last, last.path != "/" { all.append(last.deletingLastPathComponent().standardizedFileURL) }
         return all
@@ -228,19 +228,19 @@ extension ModelShelf {
     /// Brings models of the hub into the cache, where they are not yet; nobody is asked for what is there, nor for other names.
     ///
     /// - Throws: `HubError`, or `CancellationError` where somebody interrupts: what has come stays.
-    func fetch(_ names: [String?], console: Console) async throws {
+    package func fetch(_ names: [String?], environment: RunEnvironment) async throws {
         for name in names.compactMap(\.self).compactMap(hubName) {
             let present = cache.snapshot(of: name)
             if let present, present.isSettled { continue }
             let settings = try HubSettings(environment: ProcessInfo.processInfo.environment)
             guard let present, let exactly = HubModelName(present.name) else {
-                _ = try await download(name, settings: settings, console: console)
+                _ = try await download(name, settings: settings, environment: environment)
                 continue
             }
             // Another tool has left it, perhaps without small files that matter: the hub says whether there are any.
             if settings.isOffline { continue }
-            do { _ = try await download(exactly, settings: settings, console: console) } catch HubError.unreachable(_, let reason) {
-                console.note("note: model '\(name)' is taken as it is in the cache, since the hub cannot be reached: \(reason)")
+            do { _ = try await download(exactly, settings: settings, environment: environment) } catch HubError.unreachable(_, let reason) {
+                environment.notify("note: model '\(name)' is taken as it is in the cache, since the hub cannot be reached: \(reason)")
             }
         }
     }
@@ -248,14 +248,14 @@ extension ModelShelf {
     /// Brings the newest files that a name means into the cache.
     ///
     /// - Parameter isRead: As of `HubDownload.fetch`.
-    func download(_ name: HubModelName, settings: HubSettings, isRead: Bool = true, console: Console) async throws -> HubSnapshot {
+    package func download(_ name: HubModelName, settings: HubSettings, isRead: Bool = true, environment: RunEnvironment) async throws
+        -> HubSnapshot
+    {
         let clock = SystemClock()
         var pacing = Pacing(clock: clock)
-        pacing.tell = console.note
+        pacing.tell = environment.notify
         let download = HubDownload(into: cache, settings: settings, pacing: pacing)
-        return try await Interruption.shared.stopping {
-            console.note("stopping; what has come stays, and the same command goes on from there")
-        } perform: {
+        return try await environment.interruptible(notice: "stopping; what has come stays, and the same command goes on from there") {
             try await download.fetch(name, isRead: isRead)
         }
     }
@@ -267,48 +267,48 @@ extension ModelShelf.Place {
     /// Reads all weights.
     ///
     /// - Throws: `HubError.damaged` where they are not what the hub has sent.
-    func source() throws -> ModelSource? {
+    package func source() throws -> ModelSource? {
         try snapshot.map { ModelSource(repository: $0.repository, commit: $0.commit, weights: try $0.weightsHashes()) }
     }
 }
 
 /// A model that was read, with the name that a run records.
-struct OpenedModel: Sendable {
-    let place: ModelShelf.Place
-    let directory: ModelDirectory
+package struct OpenedModel: Sendable {
+    package let place: ModelShelf.Place
+    package let directory: ModelDirectory
     /// The tasks that its card says it was taught; none where nothing is known.
-    let taughtTasks: [String]
+    package let taughtTasks: [String]
 
     /// Reads a model by its name or path, its weights for a use.
-    init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
+    package init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
         try self.init(try shelf.place(name), weights: use)
     }
 
     /// Reads a model that was found.
-    init(_ place: ModelShelf.Place, weights use: WeightUse = .changing) throws {
+    package init(_ place: ModelShelf.Place, weights use: WeightUse = .changing) throws {
         try self.init(place, ModelDirectory(place.folder, weights: use))
     }
 
     /// Reads a model that was found so far as its speed is to be tried: a small one stands in for the weights of a large one.
-    init(toTry place: ModelShelf.Place, weights use: WeightUse) throws {
+    package init(toTry place: ModelShelf.Place, weights use: WeightUse) throws {
         try self.init(
             place, ModelDirectory(place.folder, weights: use, orStandInBeyond: SpeedProbe.largestModel, ofAbout: SpeedProbe.sizeOfStandIn))
     }
 
     private init(_ place: ModelShelf.Place, _ directory: ModelDirectory) throws {
         (self.place, self.directory) = (place, directory)
-        taughtTasks = try ModelCard.tasks(in: place.folder)
+        taughtTasks = try ModelCardFile.tasks(in: place.folder)
     }
 
-    var name: String { place.name }
+    package var name: String { place.name }
 
     /// Whether a small model stands in for the weights of a large one.
-    var isStandIn: Bool { directory.transformer.architecture != Architecture(directory.configuration) }
+    package var isStandIn: Bool { directory.transformer.architecture != Architecture(directory.configuration) }
 
-    var parameters: Int { directory.transformer.parameters.count }
+    package var parameters: Int { directory.transformer.parameters.count }
 
     /// The conversation format called `name`; under `auto` the one that the model's chat template writes.
-    func conversation(_ name: String) throws(ConversationError) -> ConversationEncoder {
+    package func conversation(_ name: String) throws(ConversationError) -> ConversationEncoder {
         try ConversationEncoder(
             ConversationFormat(named: name, template: directory.chatTemplate), tokenizer: directory.tokenizer)
     }
@@ -316,7 +316,7 @@ struct OpenedModel: Sendable {
     /// The model, with the adapter of a folder where one is named, as a policy that is asked in the format called `conversation`.
     ///
     /// - Throws: `ConversationError` or `AdapterError`.
-    func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
+    package func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
         let conversation = try conversation(name)
         guard let path else { return EmbeddedPolicy(directory, name: self.name, conversation: conversation, cores: cores) }
         let folder = URL(fileURLWithPath: path).standardizedFileURL
@@ -328,7 +328,7 @@ struct OpenedModel: Sendable {
     /// The policy that a run with these settings trains: the model, or a new adapter of it.
     ///
     /// - Throws: `ConversationError`, or `SettingsError` where an adapter's target is not a layer of its own in this model.
-    func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
+    package func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
         let conversation = try conversation(settings.conversation)
         guard let configuration = AdapterConfiguration(settings.adapter) else {
             return EmbeddedPolicy(directory, name: name, conversation: conversation, cores: cores)
@@ -353,12 +353,12 @@ struct OpenedModel: Sendable {
 
 extension RunSettings {
     /// What a run does to its model's weights: it trains them, or an adapter beside them.
-    var weightUse: WeightUse { adapter.isUsed ? .frozen : .changing }
+    package var weightUse: WeightUse { adapter.isUsed ? .frozen : .changing }
 }
 
 extension AdapterConfiguration {
     /// What a run's settings ask for; nil where they train all weights.
-    init?(_ settings: AdapterSettings) {
+    package init?(_ settings: AdapterSettings) {
         guard settings.isUsed else { return nil }
         let targets =
             settings.targets == [AdapterSettings.allLinear]
@@ -367,41 +367,8 @@ extension AdapterConfiguration {
     }
 }
 
-/// A policy to train, wherever it computes.
-struct TrainedPolicy: Sendable {
-    let model: ModelName
-    let policy: any TrainablePolicy
-    /// The conversation format in which it is asked.
-    let conversation: String
-    /// What tells the model's chat template from others, where it is asked by that.
-    let template: String?
-    /// The tasks that its card says it was taught; none where nothing is known.
-    let taughtTasks: [String]
-
-    /// The policy that a run trains, its model brought here first where it is the hub's.
-    ///
-    /// - Throws: `RecipeMismatch` for a model at an endpoint, which does not learn.
-    init(_ name: String, of run: ComposedRun, by command: RunCommand, on shelf: ModelShelf, host: ProgramHost) async throws {
-        try await shelf.fetch([name], console: command.output.console)
-        model = try ModelName(name, on: shelf)
-        let key = try command.options.remote.key(for: [model])
-        try run.check(model)
-        let settings = run.settings
-        switch model {
-        case .here(let place):
-            let opened = try OpenedModel(place, weights: settings.weightUse)
-            let embedded = try opened.policy(command.engine.cores, of: settings)
-            (policy, conversation, taughtTasks) = (embedded, embedded.conversation.format.name, opened.taughtTasks)
-            template = embedded.conversation.format.templateDigest
-        case .service(let address):
-            let service = try await host.service(
-                address, key: key, conversation: settings.conversation, settings: run.backend, seed: SeedTree(root: settings.seed))
-            // The steps of all recipes clip as the default does; better now than after the base's evaluation.
-            try service.policy.checkClipping(OptimizerParameters(learningRate: 0))
-            (policy, conversation, taughtTasks) = (service.policy, service.text.conversationName, [])
-            template = service.text.templateDigest
-        case .endpoint(let address):
-            throw BadInput("model '\(address)' cannot be trained where it is; name one of this machine or of a training service")
-        }
-    }
+/// A model in the list of models.
+package struct ModelEntry: Encodable {
+    package let name: String
+    package let folder: String
 }

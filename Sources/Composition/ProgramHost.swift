@@ -1,27 +1,28 @@
-import Autodidact
+package import Autodidact
 import Backends
 import LanguageModel
 import Queries
-import Randomness
-import Remote
+package import Randomness
+package import Remote
 import Sandbox
 import Synchronization
-import TaskLibrary
+package import TaskLibrary
 import Tensors
 
 /// What a command runs or asks outside of itself: programs that a model wrote, the user's executables, and models that compute elsewhere.
 ///
 /// Tasks are opened first, and those that run programs take the host as their runner; then it is made ready, or refuses, before any work;
 /// it is closed when the command ends, whatever ended it.
-final class ProgramHost: ProgramRunner {
-    let confinement: Confinement
-    /// What models that judge are opened with.
-    let judgeMeans: JudgeMeans
+package final class ProgramHost: ProgramRunner {
+    package let confinement: Confinement
+    /// The machine that judges are opened on, and the receiver of notes.
+    package let environment: RunEnvironment
     private let state = Mutex(State())
 
     private struct State {
         var isNeeded = false
         var runner: PythonRunner?
+        /// Judges that are not connected yet.
         var judges: [EndpointJudge] = []
         /// How sampler and trainer of a service differed.
         var mismatch = MismatchReading.none
@@ -30,15 +31,16 @@ final class ProgramHost: ProgramRunner {
         var verifiers: [CommandVerifier] = []
     }
 
-    private init(_ confinement: Confinement, _ judgeMeans: JudgeMeans) {
-        (self.confinement, self.judgeMeans) = (confinement, judgeMeans)
+    private init(_ confinement: Confinement, _ environment: RunEnvironment) {
+        (self.confinement, self.environment) = (confinement, environment)
     }
 
     /// Does a command's work with a host of its own.
-    static func with<Result>(
-        _ confinement: Confinement = .sandbox, judges: JudgeMeans = JudgeMeans(), _ work: (ProgramHost) async throws -> Result
+    package static func with<Result>(
+        _ confinement: Confinement = .sandbox, in environment: RunEnvironment = RunEnvironment(),
+        _ work: (ProgramHost) async throws -> Result
     ) async throws -> Result {
-        let host = ProgramHost(confinement, judges)
+        let host = ProgramHost(confinement, environment)
         let result: Result
         do {
             result = try await work(host)
@@ -51,16 +53,16 @@ final class ProgramHost: ProgramRunner {
     }
 
     /// What a manifest records: nil where no task runs programs.
-    var recorded: Confinement? { state.withLock { $0.isNeeded } ? confinement : nil }
+    package var recorded: Confinement? { state.withLock { $0.isNeeded } ? confinement : nil }
 
     /// The host itself, needed from now on.
-    func needed() -> any ProgramRunner {
+    package func needed() -> any ProgramRunner {
         state.withLock { $0.isNeeded = true }
         return self
     }
 
     /// The family of the catalogue with that slug.
-    func family(named slug: String) throws(UnknownTask) -> any ProceduralFamily {
+    package func family(named slug: String) throws(UnknownTask) -> any ProceduralFamily {
         try TaskCatalogue.family(named: slug, runner: needed)
     }
 
@@ -68,7 +70,7 @@ final class ProgramHost: ProgramRunner {
     ///
     /// - Throws: `CommandVerifierError` if a file is not executable; `BadInput` if a pattern is invalid, SQLite is too old, or a model
     ///   cannot judge.
-    func verifier(_ name: VerifierName, rubric: TaskRubric?) throws -> any RowVerifier {
+    package func verifier(_ name: VerifierName, rubric: TaskRubric?) throws -> any RowVerifier {
         do {
             return try name.verifier(
                 with: VerifierMeans(
@@ -86,34 +88,40 @@ final class ProgramHost: ProgramRunner {
     }
 
     /// Connects to a judge when the host is made ready.
-    func willConnect(to judge: EndpointJudge) { state.withLock { $0.judges.append(judge) } }
+    package func willConnect(to judge: EndpointJudge) { state.withLock { $0.judges.append(judge) } }
 
     /// Starts what the tasks need, and sees that the user's own verifier of `task` judges at all; nothing where there is neither.
+    ///
+    /// It may be called again for a later run: the runner is started once, and each judge is connected once.
     ///
     /// - Parameter backend: How a judge is asked that computes elsewhere.
     /// - Throws: `SandboxError` where the walls do not hold here, `BadInput` where nothing runs that could go without them, or where
     ///   the verifier fails.
-    func prepare(for console: Console, judging task: OpenedTask? = nil, backend: BackendSettings = BackendSettings()) async throws {
-        try await startRunner(for: console)
+    package func prepare(judging task: OpenedTask? = nil, backend: BackendSettings = BackendSettings()) async throws {
+        try await startRunner()
         for judge in state.withLock({ $0.judges }) {
-            let policy = try await judge.connect(backend, tell: console.note)
-            state.withLock { $0.closing.append(("the judge", policy.close)) }
+            let policy = try await judge.connect(backend, tell: environment.notify)
+            state.withLock {
+                $0.closing.append(("the judge", policy.close))
+                $0.judges.removeAll { $0 === judge }
+            }
         }
-        try await task?.tryVerifier(for: console)
+        try await task?.tryVerifier(notify: environment.notify)
     }
 
-    private func startRunner(for console: Console) async throws {
+    private func startRunner() async throws {
         guard state.withLock({ $0.isNeeded }) else {
             if confinement == .sandbox { return }
             throw BadInput("--unsafe-exec would have no effect: no task here runs programs")
         }
+        guard state.withLock({ $0.runner == nil }) else { return }
         let runner = try PythonRunner(confinement == .sandbox ? try await .confined() : try .unconfined())
         state.withLock { $0.runner = runner }
-        if confinement == .none { console.note("warning: programs that the model writes run without a sandbox (--unsafe-exec)") }
+        if confinement == .none { environment.notify("warning: programs that the model writes run without a sandbox (--unsafe-exec)") }
     }
 
     /// Whether a program passes its tests; unscorable before the host is ready.
-    func verdict(on program: String, under tests: ProgramTests) async -> Verdict {
+    package func verdict(on program: String, under tests: ProgramTests) async -> Verdict {
         guard let runner = state.withLock({ $0.runner }) else {
             return .unscorable(reason: "nothing was made ready to run programs in")
         }
@@ -125,7 +133,7 @@ final class ProgramHost: ProgramRunner {
             defer { state = State() }
             return state
         }
-        let note = StatusLine.shared.note
+        let note = environment.notify
         if ended.mismatch.tokens > 0 { note("sampler and trainer of the service: \(ended.mismatch)") }
         // What could not be let go of is told, and does not change what the command came to.
         for (name, close) in ended.closing.reversed() {
@@ -141,7 +149,9 @@ extension ProgramHost {
     ///
     /// - Parameter conversation: `auto` for chat, `plain` for text that is continued.
     /// - Throws: As `OpenAIPolicy.open`, or `SettingsError` for another format.
-    func endpoint(_ address: OpenAIAddress, key: Secret?, conversation: String, settings: BackendSettings) async throws -> OpenAIPolicy {
+    package func endpoint(_ address: OpenAIAddress, key: Secret?, conversation: String, settings: BackendSettings) async throws
+        -> OpenAIPolicy
+    {
         let form: OpenAIOptions.Form
         switch conversation {
         case ConversationFormat.automatic: form = .chat
@@ -152,7 +162,7 @@ extension ProgramHost {
                 allowed: "\(ConversationFormat.automatic) (a chat, which an endpoint lays out itself) or \(ConversationFormat.plain.name)")
         }
         let policy = try await OpenAIPolicy.open(
-            address, key: key, from: .model, form: form, settings: settings, tell: StatusLine.shared.note)
+            address, key: key, from: .model, form: form, settings: settings, tell: environment.notify)
         state.withLock { $0.closing.append(("a model", policy.close)) }
         return policy
     }
@@ -160,13 +170,13 @@ extension ProgramHost {
     /// Connects to a training service and makes an adapter; `seed` names its first weights.
     ///
     /// - Throws: `TinkerError`, `ConversationError`, or `BadInput` where the tokenizer cannot be read.
-    func service(
+    package func service(
         _ address: ServiceAddress, key: Secret?, conversation: String, settings: BackendSettings, seed: SeedTree
     ) async throws -> (policy: TinkerPolicy, text: LocalText) {
         let text = try LocalText.read(for: address, conversation: conversation, settings: settings)
         let policy = try await TinkerPolicy.open(
             address, key: key, text: text, options: settings.tinkerOptions(seed: Int(seed("adapter").key >> 34)),
-            pacing: settings.pacing(at: .service, tell: StatusLine.shared.note)
+            pacing: settings.pacing(at: .service, tell: environment.notify)
         ) { [self] reading in
             state.withLock { $0.mismatch = $0.mismatch.merged(with: reading) }
         }

@@ -1,34 +1,34 @@
-import Autodidact
-import Backends
-import Foundation
-import LanguageModel
+package import Autodidact
+package import Backends
+package import Foundation
+package import LanguageModel
 import Randomness
-import Remote
+package import Remote
 import RunStore
-import Tensors
+package import Tensors
 import Texts
 
 /// A policy to measure, wherever it computes.
-struct MeasuredPolicy: Sendable {
-    private(set) var policy: any Policy
+package struct MeasuredPolicy: Sendable {
+    package private(set) var policy: any Policy
     /// Names the weights in results; empty where they are not known.
-    let weightsHash: String
+    package let weightsHash: String
     /// What may end the measuring before its end; nil where nothing is to.
-    let budget: EvaluationBudget?
+    package let budget: EvaluationBudget?
 
     private init(policy: any Policy, weightsHash: String, budget: EvaluationBudget? = nil) {
         (self.policy, self.weightsHash, self.budget) = (policy, weightsHash, budget)
     }
 
     /// A model of this machine.
-    init(_ embedded: EmbeddedPolicy) async {
+    package init(_ embedded: EmbeddedPolicy) async {
         self.init(policy: embedded, weightsHash: await embedded.weightsHash)
     }
 
     /// The model of a name.
     ///
     /// - Parameter adapter: A directory of PEFT's, for a model of this machine.
-    init(
+    package init(
         _ model: ModelName, on shelf: ModelShelf, cores: Cores, conversation: String, adapter: String? = nil,
         weights: WeightUse = .frozen, key: Secret?,
         settings: BackendSettings, host: ProgramHost
@@ -45,16 +45,16 @@ struct MeasuredPolicy: Sendable {
             self.init(policy: service.policy, weightsHash: "")
         case .endpoint(let address):
             let endpoint = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
-            for loss in endpoint.losses { StatusLine.shared.note("note: \(address.url) \(loss)") }
+            for loss in endpoint.losses { host.environment.notify("note: \(address.url) \(loss)") }
             let budget = EvaluationBudget(tokens: settings.tokenBudget) { endpoint.tokensUsed }
             self.init(policy: endpoint, weightsHash: "", budget: budget.tokens > 0 ? budget : nil)
         }
     }
     /// The model at an endpoint that is measured; nil for others.
-    var endpoint: OpenAIPolicy? { policy as? OpenAIPolicy }
+    package var endpoint: OpenAIPolicy? { policy as? OpenAIPolicy }
 
     /// Keeps what an endpoint answers; others have nothing to keep.
-    mutating func keep(_ answers: KeptAnswers) {
+    package mutating func keep(_ answers: KeptAnswers) {
         guard var endpoint else { return }
         endpoint.answers = answers
         policy = endpoint
@@ -62,20 +62,20 @@ struct MeasuredPolicy: Sendable {
 }
 
 /// How a model counts the tokens of a prompt, wherever it computes: nothing of it but its files of this machine is needed.
-struct PromptReader: Sendable {
-    let name: String
-    let contextLength: Int
+package struct PromptReader: Sendable {
+    package let name: String
+    package let contextLength: Int
     /// The tasks that its card says it was taught; none where nothing is known.
-    let taughtTasks: [String]
+    package let taughtTasks: [String]
     /// The tokens of a request to answer a text.
-    let tokens: @Sendable (String) throws -> Int
+    package let tokens: @Sendable (String) throws -> Int
     /// The tokens of a text by itself.
-    let encoded: @Sendable (String) throws -> Int
+    package let encoded: @Sendable (String) throws -> Int
     /// The model, where it computes here.
-    let policy: EmbeddedPolicy?
+    package let policy: EmbeddedPolicy?
 
     /// - Throws: `BadInput` for a model at an endpoint, which does not tell.
-    init(_ model: ModelName, conversation: String, settings: BackendSettings, cores: Cores) throws {
+    package init(_ model: ModelName, conversation: String, settings: BackendSettings, cores: Cores) throws {
         name = model.name
         switch model {
         case .here(let place):
@@ -100,16 +100,16 @@ struct PromptReader: Sendable {
 }
 
 /// The form in which a run asked its model, found again from the model's own files: tokenizer and chat template, without the weights.
-struct RunConversation: TurnReader {
+package struct RunConversation: TurnReader {
     private let encoder: ConversationEncoder
     /// Whether the model's directory has a chat template.
-    let hasTemplate: Bool
+    package let hasTemplate: Bool
     /// The form by its name, where it is a conversation that the model's own chat template does not write; nil elsewhere.
-    let departure: String?
+    package let departure: String?
 
     /// - Parameter tokenizer: Where the tokenizer of a model that was trained at a service lies now; empty for where it lay then.
     /// - Throws: `BadInput` where the model is not found, `ModelDirectoryError`, `ConversationError`.
-    init(of manifest: RunManifest, on shelf: ModelShelf, tokenizer: String = "") throws {
+    package init(of manifest: RunManifest, on shelf: ModelShelf, tokenizer: String = "") throws {
         let asked = try RecordedAsking(of: manifest)
         let model = try ModelName(manifest.exactModel, on: shelf)
         let folder: URL
@@ -137,19 +137,19 @@ struct RunConversation: TurnReader {
         departure = format == .plain || template.map { format.agrees(with: $0) } ?? true ? nil : format.name
     }
 
-    var isConversational: Bool { encoder.format != .plain }
+    package var isConversational: Bool { encoder.format != .plain }
 
-    var templateArguments: [String: Bool] { encoder.format.templateArguments }
+    package var templateArguments: [String: Bool] { encoder.format.templateArguments }
 
-    func said(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens) }
+    package func said(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens) }
 
-    func spelled(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens, skipSpecial: false) }
+    package func spelled(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens, skipSpecial: false) }
 
-    func observed(_ tokens: [TokenID]) throws -> String { try encoder.observation(in: tokens) }
+    package func observed(_ tokens: [TokenID]) throws -> String { try encoder.observation(in: tokens) }
 }
 
 /// What a run's settings say of how its model was asked, and reached where it is at a service; runs of earlier versions say less.
-struct RecordedAsking: Decodable {
+package struct RecordedAsking: Decodable {
     private let conversation: String?
     private let backend: Backend?
 
@@ -158,27 +158,27 @@ struct RecordedAsking: Decodable {
         let keepsAdapters: Bool?
     }
 
-    init(of manifest: RunManifest) throws { self = try JSONDecoder().decode(Self.self, from: Data(manifest.settings.utf8)) }
+    package init(of manifest: RunManifest) throws { self = try JSONDecoder().decode(Self.self, from: Data(manifest.settings.utf8)) }
 
     /// The conversation format.
-    var format: String { conversation ?? ConversationFormat.automatic }
+    package var format: String { conversation ?? ConversationFormat.automatic }
 
     /// The directory that was named for the tokenizer of a base model at a service; empty where none was.
-    var tokenizer: String { backend?.tokenizer ?? "" }
+    package var tokenizer: String { backend?.tokenizer ?? "" }
 
     /// Whether adapters were to stay at the service.
-    var keepsAdapters: Bool { backend?.keepsAdapters ?? BackendSettings().keepsAdapters }
+    package var keepsAdapters: Bool { backend?.keepsAdapters ?? BackendSettings().keepsAdapters }
 }
 
 /// The settings of models that are elsewhere, for commands that have no others.
-struct RemoteSettings: Codable, Sendable {
-    var backend = BackendSettings()
+package struct RemoteSettings: Codable, Sendable {
+    package var backend = BackendSettings()
 
     /// The defaults, changed by assignments such as `backend.connections=4`.
     ///
     /// - Parameter judge: Where the model computes that judges, if one does.
     /// - Throws: `SettingsError`, also for what would have no effect on these models.
-    static func resolved(
+    package static func resolved(
         _ assignments: [String], for models: [ModelName], judge: BackendSettings.Place? = nil
     ) throws -> BackendSettings {
         let tree = try SettingsChanges(assignments: assignments).applied(to: SettingsTree(defaults: Self()))
@@ -191,7 +191,7 @@ struct RemoteSettings: Codable, Sendable {
 
 extension BackendSettings {
     /// How long is waited at a place; `tell` gets a line for people where that is long.
-    func pacing(at place: Place, tell: @escaping @Sendable (String) -> Void) -> Pacing {
+    package func pacing(at place: Place, tell: @escaping @Sendable (String) -> Void) -> Pacing {
         var pacing = pacing(at: place, clock: SystemClock())
         pacing.tell = tell
         return pacing
@@ -203,7 +203,7 @@ extension OpenAIPolicy {
     ///
     /// - Parameter tell: Gets a line where the endpoint is waited for, now or later.
     /// - Throws: `OpenAIError`, `BadInput` for a key that is refused, or `CancellationError`.
-    static func open(
+    package static func open(
         _ address: OpenAIAddress, key: Secret?, from place: KeyPlace, form: OpenAIOptions.Form, settings: BackendSettings,
         tell: @escaping @Sendable (String) -> Void
     ) async throws -> OpenAIPolicy {
@@ -219,7 +219,7 @@ extension OpenAIPolicy {
 
 extension LocalText {
     /// The text side of a base model at a service.
-    static func read(for address: ServiceAddress, conversation: String, settings: BackendSettings) throws -> LocalText {
+    package static func read(for address: ServiceAddress, conversation: String, settings: BackendSettings) throws -> LocalText {
         let folder = try tokenizerFolder(of: address, named: settings.tokenizer)
         do {
             return try LocalText(for: address, directory: folder, conversation: conversation)
@@ -233,11 +233,37 @@ extension LocalText {
     /// The directory with the tokenizer of a base model at a service: the one that is named, or the base model's own.
     ///
     /// - Throws: `BadInput` where there is neither.
-    static func tokenizerFolder(of address: ServiceAddress, named path: String) throws(BadInput) -> URL {
+    package static func tokenizerFolder(of address: ServiceAddress, named path: String) throws(BadInput) -> URL {
         if !path.isEmpty { return URL(fileURLWithPath: path) }
         if let folder = LocalText.folder(of: address) { return folder }
         throw BadInput(
             "the tokenizer of \(address.baseModel.shown) is read on this machine, since services hand out none, and no directory is known "
                 + "that has it; name one with config.json and tokenizer.json: --set backend.tokenizer=DIR")
+    }
+}
+
+/// The tokens that measuring a model at an endpoint, or its vote, may take.
+package struct EvaluationBudget: Sendable {
+    package let tokens: Int
+    /// Those that were taken so far.
+    package let used: @Sendable () -> Int
+
+    /// Whether an error says that they are spent, so that what was measured until then counts.
+    package static func isSpent(_ error: any Error) -> Bool {
+        if case OpenAIError.budgetSpent = error { true } else { false }
+    }
+
+    /// The tokens that so many problems would take, by what those took that are done: in two digits and rounded up.
+    package func needed(for problems: Int, after done: Int) -> Int {
+        var (needed, scale) = (Double(used()) * Double(problems) / Double(max(1, done)), 1.0)
+        while needed >= 100 { (needed, scale) = (needed / 10, scale * 10) }
+        return Int(exactly: needed.rounded(.up) * scale) ?? .max
+    }
+
+    /// Says what the result is of, and what all problems would take.
+    package func note(measured: Int, of problems: Int) -> String {
+        let enough = needed(for: problems, after: measured)
+        return "the budget of \(tokens) tokens was spent, and the result is that of the first \(measured) of "
+            + "\(counted(problems, "problem")); all would take some \(enough): --set backend.tokenBudget=\(enough)"
     }
 }

@@ -1,0 +1,233 @@
+package import Autodidact
+import Backends
+import Foundation
+import LanguageModel
+package import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+/// A recipe, a task and settings that fit together: a run before it has a model and a store.
+package struct ComposedRun: Sendable {
+    package let recipe: any Recipe
+    package let task: OpenedTask
+    /// What a user prefers, where the recipe learns from that.
+    package let preferences: OpenedPreferences?
+    /// The tasks that the run must not make its policy forget.
+    package let protected: [ProtectedSkill]
+    package private(set) var settings: RunSettings
+    /// How a model that is elsewhere is asked and trained.
+    package let backend: BackendSettings
+    /// The resolved tree as a manifest records it.
+    package private(set) var settingsJSON: String
+    /// Every key of the tree.
+    package private(set) var lines: [SettingLine]
+
+    package var card: RecipeCard { type(of: recipe).card }
+    package var family: any TaskFamily { task.family }
+    /// The file that the task is from; nil for a task of the catalogue.
+    package var taskFile: TaskFile? { task.file }
+
+    /// One resolved setting.
+    package struct SettingLine: Sendable, Encodable {
+        package let key: String
+        package let value: String
+        package let isDefault: Bool
+        package let help: String
+    }
+
+    /// A run of a recipe on a task; what its tasks need to run programs is `programs`.
+    ///
+    /// - Parameter stored: The manifest of a run that goes on.
+    /// - Throws: Also `RecipeMismatch`, `TaskFileError` where a file has too few problems, and `BadInput` where the changes ask for other
+    ///   settings than the run was created with.
+    package init<R: Recipe>(
+        _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, changes: SettingsChanges,
+        programs: ProgramHost
+    ) throws {
+        let defaults = SettingsOfRun<R.Settings>()
+        let before = try stored.map { try SettingsTree(json: $0.settings, defaults: defaults) } ?? SettingsTree(defaults: defaults)
+        let tree = try changes.applied(to: before)
+        if let stored, let changed = zip(before.keys, tree.keys).first(where: { $0.value != $1.value }) {
+            throw BadInput(
+                "run \(stored.runID) was created with \(changed.0.key)=\(changed.0.value); --resume cannot change it to \(changed.1.value)")
+        }
+        let resolved = try tree.resolved()
+        try RecipeCatalogue.check(R.card, on: task.family.card, among: TaskCatalogue.cards)
+        try resolved.validate(for: task.family.card)
+        self.task = try task.with(maximumTokens: resolved.run.maximumTokens)
+        (settings, backend, settingsJSON) = (resolved.run, resolved.backend, tree.json)
+        let family = self.task.family
+        try self.task.checkSplits(for: settings)
+        try settings.audit.validate(for: family)
+        protected = try settings.retention.tasks.map { try ProtectedSkill(named: $0, besides: family, programs: programs) }
+        (self.recipe, self.preferences) = (R(settings: resolved.recipe), preferences)
+        try Self.check(preferences, for: self.recipe)
+        try settings.store.check(self.recipe.pool, generations: settings.generations)
+        try ProtectedSkill.check(protected, besides: family, levels: settings.levels)
+        let help = SettingsOfRun<R.Settings>.help
+        lines = tree.keys.map { SettingLine(key: $0.key, value: $0.value, isDefault: $0.isDefault, help: help[$0.key] ?? "") }
+    }
+
+    /// Refuses preferences that the recipe as it is set would not read, and a recipe that is set to learn from some and got none.
+    private static func check(_ preferences: OpenedPreferences?, for recipe: any Recipe) throws(BadInput) {
+        let card = type(of: recipe).card
+        if type(of: recipe).preferences == .given && preferences == nil {
+            throw BadInput("recipe '\(card.slug)' learns from preferences of people; name a file with \(OpenedPreferences.option)")
+        }
+        if let preferences, let form = recipe.givenPreferences { return try preferences.check(form, for: card) }
+        guard case .ownOrGiven(let setting)? = type(of: recipe).preferences else { return }
+        switch (preferences, recipe.givenPreferences) {
+        case (nil, .some):
+            throw BadInput("recipe.\(setting) is given, and no preferences are; name a file with \(OpenedPreferences.option)")
+        case (.some, nil):
+            throw BadInput(
+                "\(OpenedPreferences.option) would have no effect: recipe.\(setting) is sampled; leave one of them out")
+        default: break
+        }
+    }
+
+    /// Refuses a model that cannot do what the recipe needs, wherever it is, and settings that would have no effect there.
+    package func check(_ model: ModelName) throws {
+        if case .endpoint = model {
+            // Whatever it may offer beside, it does not learn; that needs no connection to be known.
+            try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs])
+        }
+        try backend.validate(for: Set([model.place, task.judgePlace].compactMap(\.self)))
+        if backend.mismatch == .truncate, !type(of: recipe).weighsByRatio {
+            throw SettingsError.noEffect(
+                key: "backend.mismatch",
+                because: "\(card.slug) weighs nothing by importance ratios that could be truncated; take show or stop")
+        }
+        if model.place == .service, settings.adapter.isUsed {
+            throw SettingsError.noEffect(key: "adapter.rank", because: "the adapter at a training service is that of backend.rank")
+        }
+    }
+
+    /// Refuses a policy that has no room for a prompt of the task.
+    package func check(_ policy: any Policy) throws { try task.checkPrompts(for: policy, levels: settings.levels) }
+
+    /// The same run with the conversation format that `auto` stands for; nobody chose it, so that it still counts as the default.
+    package func resolved(conversation: String) throws -> ComposedRun {
+        guard settings.conversation == ConversationFormat.automatic,
+            case .object(var recorded) = try JSONNode.read(settingsJSON, keepsNumbers: true)
+        else { return self }
+        let key = "conversation"
+        var run = self
+        recorded[key] = .string(conversation)
+        (run.settings.conversation, run.settingsJSON) = (conversation, JSONNode.object(recorded).text)
+        run.lines = lines.map { $0.key == key ? SettingLine(key: key, value: conversation, isDefault: true, help: $0.help) : $0 }
+        return run
+    }
+}
+
+/// The settings of a recipe with their defaults.
+package func defaultSettings(of recipe: any Recipe.Type) -> [ComposedRun.SettingLine] {
+    recipe.settingLines.map { ComposedRun.SettingLine(key: $0.key, value: $0.value, isDefault: true, help: $0.help) }
+}
+
+/// A run's settings with those of its recipe under `recipe.` and of remote models under `backend.`: the tree that is shown, changed and
+/// stored.
+package struct SettingsOfRun<Recipe: RecipeSettings>: Codable, Sendable {
+    package var run = Recipe.run
+    package var recipe = Recipe()
+    package var backend = BackendSettings()
+
+    private enum CodingKeys: String, CodingKey {
+        case recipe, backend
+    }
+
+    package init() {}
+
+    package init(from decoder: any Decoder) throws {
+        run = try RunSettings(from: decoder)
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        recipe = try container.decode(Recipe.self, forKey: .recipe)
+        backend = try container.decode(BackendSettings.self, forKey: .backend)
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        try run.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(recipe, forKey: .recipe)
+        try container.encode(backend, forKey: .backend)
+    }
+
+    /// One line for each key.
+    package static var help: [String: String] {
+        let run = BackendSettings.help.reduce(into: RunSettings.help) { $0["backend." + $1.key] = $1.value }
+        return Recipe.help.reduce(into: run) { $0["recipe." + $1.key] = $1.value }
+    }
+
+    /// Refuses values outside their range, without effect, or that the task does not have.
+    package func validate(for task: TaskCard) throws(SettingsError) {
+        try run.validate()
+        let known = task.levels.map(\.number)
+        if let level = run.levels.first(where: { !known.contains($0) }) {
+            let list = known.map(String.init).joined(separator: ", ")
+            throw .outOfRange(key: "levels", value: "\(level)", allowed: "the levels of \(task.slug): \(list)")
+        }
+        if !ConversationFormat.names.contains(run.conversation) {
+            let allowed = ConversationFormat.names.joined(separator: ", ")
+            throw .outOfRange(key: "conversation", value: run.conversation, allowed: allowed)
+        }
+        do {
+            try recipe.validate()
+        } catch {
+            throw error.inGroup("recipe.")
+        }
+        do { try backend.validate() } catch { throw error.inGroup("backend.") }
+    }
+}
+
+/// What the command line changes in a run's settings: a file first, then single assignments.
+package struct SettingsChanges: Sendable {
+    /// Assignments that hold unless the file or the others say otherwise.
+    package var defaults: [String] = []
+    package var file: String?
+    /// Of the form key=value.
+    package var assignments: [String] = []
+
+    /// The most bytes of a settings file; the longest there can be has some thousands.
+    private static let mostBytes = 16 << 20
+
+    package init(file: String? = nil, assignments: [String] = []) { (self.file, self.assignments) = (file, assignments) }
+
+    /// The key of an assignment.
+    package static func key(of assignment: String) -> String {
+        String(assignment.prefix { $0 != "=" }).trimmingCharacters(in: .whitespaces)
+    }
+
+    /// The tree with the changes.
+    ///
+    /// - Throws: `SettingsError` for an unknown key, an unfit value, or an assignment that a later one would undo; `BadInput` where
+    ///   the file cannot be read.
+    package func applied<Value>(to tree: SettingsTree<Value>) throws -> SettingsTree<Value> {
+        var tree = tree
+        for assignment in defaults { try tree.apply(assignment) }
+        if let file {
+            let content = try InputFile(file, kind: "settings file").read(most: Self.mostBytes)
+            try tree.apply(contentsOfJSON: content, fileName: file)
+        }
+        var assigned: Set<String> = []
+        for assignment in assignments {
+            let key = Self.key(of: assignment)
+            do {
+                try tree.apply(assignment)
+            } catch {
+                throw Self.remedied(error) ?? error
+            }
+            guard assigned.insert(key).inserted else { throw SettingsError.noEffect(key: key, because: "it is given twice") }
+        }
+        return tree
+    }
+
+    /// What to write instead, where a word of another kind came after --set; nil for other errors.
+    private static func remedied(_ error: SettingsError) -> BadInput? {
+        guard case .malformed(let word) = error else { return nil }
+        let isRecipe = RecipeCatalogue.all.contains { $0.card.slug == word }
+        return BadInput(
+            "\(error); --set takes all words up to the next option"
+                + (isRecipe ? ", so write the recipe '\(word)' before it" : ", so write what is no setting before it"))
+    }
+}

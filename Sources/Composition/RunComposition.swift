@@ -1,0 +1,103 @@
+package import Autodidact
+import Foundation
+import LanguageModel
+import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+extension RunRequest {
+    /// The changes to the default settings.
+    package var changes: SettingsChanges {
+        SettingsChanges(file: settingsFile, assignments: (task.maximumTokens.map { ["maximumTokens=\($0)"] } ?? []) + settings)
+    }
+
+    /// The vote that is to find the answers of the task's file before the run; nil where they are to be there.
+    package func vote() throws -> TaskVote? {
+        guard let rule = try task.votingRule else { return nil }
+        let name = task.name ?? Self.defaultTask
+        guard TaskName.isFile(name) else {
+            if let refusal = TaskName.refusal(of: name) { throw refusal }
+            throw BadInput("--verifier \(task.verifier ?? "") would have no effect: it is for tasks from files, and '\(name)' is none")
+        }
+        if task.fields.answer != nil { throw BadInput("--answer-field would have no effect: the vote is to find the answers") }
+        if task.fields.setup != nil { throw BadInput("--setup-field would have no effect: it is for verifier sql") }
+        let vote = try TaskVote(name, rule: rule, fields: task.fields, maximumTokens: task.maximumTokens)
+        try vote.checkIsUnanswered()
+        return vote
+    }
+
+    /// What a run would have recorded of a model's name.
+    private func recorded(_ model: String, of manifest: RunManifest, on shelf: ModelShelf) throws(BadInput) -> String {
+        if model == manifest.exactModel { return manifest.model }
+        // One of the hub is recorded as it is named, and need not be here.
+        return shelf.hubName(model) == nil ? try ModelName(model, on: shelf).recorded(as: manifest.model) : model
+    }
+
+    /// A new run, whose programs run in `host`.
+    ///
+    /// - Parameters:
+    ///   - opened, read: Task and preferences, where they are not to be opened by their names.
+    ///   - defaults: Assignments that hold unless the user chose otherwise.
+    package func composed(
+        programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, defaults: [String] = []
+    ) throws -> ComposedRun {
+        if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
+            throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        if let recipe, TaskName.isFile(recipe) {
+            throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        // A recipe that is not there is told before a file is read.
+        let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
+        let given = try read ?? preferences.map { try OpenedPreferences($0, for: type) }
+        let opened = try opened ?? OpenedTask(task, programs: host)
+        var changes = changes
+        changes.defaults = defaults
+        // Whoever names a file of preferences wants them learned from.
+        if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
+        return try ComposedRun(type, task: opened, preferences: given, changes: changes, programs: host)
+    }
+
+    /// The run that goes on; an option may repeat what it was created with, but not change it.
+    ///
+    /// A training service may have moved: the same base model is the same at another address.
+    package func composed(resuming manifest: RunManifest, shelf: ModelShelf, programs host: ProgramHost, task given: OpenedTask? = nil)
+        throws -> ComposedRun
+    {
+        // Of a run that let its model vote, the file of answers is recorded; the same words name it again.
+        let vote = try task.votingRule
+        let verifier = try task.verifier.map { word in
+            if let vote { manifest.votedBy == nil ? word : vote.rawValue } else { try VerifierName(word: word).recorded(on: shelf) }
+        }
+        let named = [
+            ("recipe", recipe, manifest.recipe), ("task", manifest.taskFile == nil ? task.name : nil, manifest.task),
+            ("verifier", verifier, manifest.taskFile?.verifier ?? "that of the task"),
+            ("prompt field", task.fields.prompt, manifest.taskFile?.promptField ?? RowFields.defaultPrompt),
+            ("answer field", task.fields.answer, manifest.taskFile?.answerField ?? RowFields.defaultAnswer),
+            ("choices field", task.fields.choices, manifest.taskFile?.choicesField ?? RowFields.defaultChoices),
+            ("level field", task.fields.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
+            ("setup field", task.fields.setup, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
+            ("model", try model.map { try recorded($0, of: manifest, on: shelf) }, manifest.model),
+        ]
+        for case (let what, let value?, let recorded) in named where value != recorded {
+            throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
+        }
+        // The voted file lies in the store under the name of the file of prompts, which may be gone.
+        if vote != nil, let task = task.name, let file = manifest.taskFile {
+            let recorded = URL(fileURLWithPath: file.path).lastPathComponent
+            if URL(fileURLWithPath: task).lastPathComponent != recorded {
+                throw BadInput("run \(manifest.runID) was created with task '\(recorded)'; --resume cannot change it to '\(task)'")
+            }
+        }
+        try task.checkRubric(of: manifest, judgeKeyFile: host.environment.judgeKeyFile)
+        if let given, given.file?.contentHash != manifest.taskFile?.contentHash {
+            throw BadInput("the task file is not what it was when run \(manifest.runID) was created; restore it, or start a new run")
+        }
+        let opened = try given ?? OpenedTask(of: manifest, movedTo: vote == nil ? task.name : nil, programs: host)
+        let type = try RecipeCatalogue.recipe(named: manifest.recipe)
+        let read = try OpenedPreferences(of: manifest, movedTo: preferences)
+        return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: changes, programs: host)
+    }
+
+}

@@ -1,0 +1,80 @@
+public import Autodidact
+public import RunStore
+import TaskLibrary
+public import Tensors
+
+/// The machine that a run is performed on. Nothing in it changes a result.
+public struct RunEnvironment: Sendable {
+    /// The folder of named models; nil for `Models` in the working directory or above it, else the program's own.
+    public var modelsFolder: String?
+    /// The cores that the embedded engine uses.
+    public var cores: Cores
+    /// The file with the API key of a remote model; nil to read `AUTODIDACT_API_KEY`.
+    public var keyFile: String?
+    /// The file with the API key of a remote judge; nil to read `AUTODIDACT_JUDGE_KEY`.
+    public var judgeKeyFile: String?
+    /// The clock and the disk.
+    public var world: World
+    /// Receives notes and warnings for the user, one text at a time.
+    public var notify: @Sendable (String) -> Void
+    /// The terminal of a command; nil in an embedding program.
+    package var frontEnd: (any FrontEnd)?
+
+    /// An environment with all cores, the usual model folders, and the system's clock and disk.
+    public init(
+        modelsFolder: String? = nil, cores: Cores = .all, keyFile: String? = nil, judgeKeyFile: String? = nil, world: World = .system,
+        notify: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
+        (self.modelsFolder, self.cores, self.keyFile, self.judgeKeyFile) = (modelsFolder, cores, keyFile, judgeKeyFile)
+        self.world = world
+        self.notify = notify
+    }
+
+    /// The folders and the cache in which models are looked up.
+    package func shelf() throws(BadInput) -> ModelShelf { try ModelShelf(folder: modelsFolder) }
+
+    /// Downloads the judge if the verifier names a model of the hub that is not in the cache.
+    package func fetchJudge(of verifier: String?) async throws {
+        guard let model = verifier.flatMap(JudgeRowVerifier.model) else { return }
+        try await shelf().fetch([model], environment: self)
+    }
+
+    /// Performs a long step of the setup, which the front end may cancel after showing the notice.
+    package func interruptible<Result: Sendable>(
+        notice: String, _ work: @escaping @Sendable () async throws -> Result
+    ) async throws -> Result {
+        guard let frontEnd else { return try await work() }
+        return try await frontEnd.interruptible(notice: notice, work)
+    }
+
+    /// A progress display; without a front end it only passes on notes.
+    package func display(titled title: String) -> any ProgressDisplay {
+        frontEnd?.display(titled: title, clock: world.clock) ?? NoteDisplay(notify: notify)
+    }
+}
+
+/// The parts of an interactive program that downloads and votes use: signals and a progress display.
+package protocol FrontEnd: Sendable {
+    /// Performs work that a signal cancels, and shows the notice if one does.
+    func interruptible<Result: Sendable>(notice: String, _ work: @escaping @Sendable () async throws -> Result) async throws -> Result
+    /// Opens a progress display.
+    func display(titled title: String, clock: any WorldClock) -> any ProgressDisplay
+}
+
+/// Shows the progress of one piece of work.
+package protocol ProgressDisplay: Sendable {
+    /// Shows an event.
+    func receive(_ event: LoopEvent)
+    /// Shows a line that stays.
+    func note(_ text: String)
+    /// Removes the display.
+    func close()
+}
+
+private struct NoteDisplay: ProgressDisplay {
+    let notify: @Sendable (String) -> Void
+
+    func receive(_ event: LoopEvent) {}
+    func note(_ text: String) { notify(text) }
+    func close() {}
+}

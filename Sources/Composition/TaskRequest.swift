@@ -1,0 +1,174 @@
+package import Autodidact
+import Foundation
+package import Remote
+import RunStore
+public import TaskLibrary
+import Texts
+
+/// The task of a run, and how its file is read.
+public struct TaskRequest: Sendable, Hashable, Codable {
+    /// A task of the catalogue, or the path of a file; nil for the default task.
+    public var name: String?
+    /// The verifier of a task file, as `--verifier` names it; nil to choose it from the rows.
+    public var verifier: String?
+    /// The fields that hold the parts of a row.
+    public var fields: RowFields
+    /// The path of a rubric, for a model that judges.
+    public var rubric: String?
+    /// The most tokens of a response to a task file; nil for the default.
+    public var maximumTokens: Int?
+
+    /// A task by name or path; all other parameters are for task files.
+    public init(
+        _ name: String? = nil, verifier: String? = nil, fields: RowFields = RowFields(), rubric: String? = nil, maximumTokens: Int? = nil
+    ) {
+        (self.name, self.verifier, self.fields, self.rubric, self.maximumTokens) = (name, verifier, fields, rubric, maximumTokens)
+    }
+}
+
+extension TaskRequest {
+    /// The first option that only a file could use; nil where none was given.
+    package func firstGiven(judgeKeyFile: String?) -> String? {
+        [
+            ("--verifier", verifier != nil), ("--prompt-field", fields.prompt != nil), ("--answer-field", fields.answer != nil),
+            ("--choices-field", fields.choices != nil), ("--level-field", fields.level != nil), ("--setup-field", fields.setup != nil),
+            ("--rubric", rubric != nil), ("--judge-key-file", judgeKeyFile != nil),
+            ("--maximum-tokens", maximumTokens != nil),
+        ].first { $0.1 }?.0
+    }
+
+    /// The rule of `vote:RULE`, by which the answers are to be found before a run; nil for other verifiers.
+    ///
+    /// - Throws: `BadInput` where there is no such rule.
+    package var votingRule: AnswerRule? {
+        get throws(BadInput) {
+            guard let verifier, verifier.hasPrefix(AnswerRule.voteMark) else { return nil }
+            return try AnswerRule(voting: String(verifier.dropFirst(AnswerRule.voteMark.count)), option: "--verifier \(verifier)")
+        }
+    }
+
+    /// The verifier that was named; nil where none was.
+    ///
+    /// - Throws: `BadInput` where there is none of that name, or a field is named that it does not read; `CommandVerifierError`.
+    package func rowVerifier(programs: ProgramHost) throws -> (any RowVerifier)? {
+        let name = try verifier.map(VerifierName.init(word:))
+        if name?.kind != SQLVerifier.self && fields.setup != nil {
+            throw BadInput("--setup-field would have no effect: it is for verifier sql")
+        }
+        try checkJudge(name?.description, keyFile: programs.environment.judgeKeyFile)
+        guard let name else { return nil }
+        if let instead = name.kind.insteadOfAnswers(in: name.description), fields.answer != nil {
+            throw BadInput("--answer-field would have no effect: verifier \(name) \(instead)")
+        }
+        return try programs.verifier(name, rubric: readRubric())
+    }
+
+    private static let mostRubricBytes = 1 << 16
+
+    /// Where the model computes that was named as the judge; nil where none was.
+    package var judgePlace: BackendSettings.Place? { verifier.flatMap(JudgeRowVerifier.place) }
+
+    /// Whether a model of this machine judges; so is one that is named wrongly, which is told when it is opened.
+    package var judgesHere: Bool {
+        guard let verifier else { return false }
+        return (verifier + ":" == JudgeRowVerifier.mark || verifier.hasPrefix(JudgeRowVerifier.mark)) && judgePlace != .endpoint
+    }
+
+    /// The rubric in the file that was named; nil where none was.
+    package func readRubric() throws(BadInput) -> TaskRubric? {
+        guard let rubric else { return nil }
+        let bytes = try InputFile(rubric, kind: "rubric").read(most: Self.mostRubricBytes)
+        guard let text = String(validating: bytes, as: UTF8.self)?.withoutOuterSpace, !text.isEmpty else {
+            throw BadInput("the rubric '\(rubric)' is empty, or not UTF-8; write there what makes a response correct")
+        }
+        return TaskRubric(path: URL(fileURLWithPath: rubric).standardizedFileURL.path, text: text)
+    }
+
+    /// Refuses options that only a judge could use, or only one that computes elsewhere.
+    package func checkJudge(_ verifier: String?, keyFile: String?) throws(BadInput) {
+        let place = verifier.flatMap(JudgeRowVerifier.place)
+        if rubric != nil && place == nil { throw BadInput("--rubric would have no effect: it is for verifier judge:MODEL") }
+        if keyFile != nil && place != .endpoint {
+            throw BadInput("--judge-key-file would have no effect: it is for verifier judge:openai+http://…#MODEL")
+        }
+    }
+
+    /// Refuses another rubric, for a run that goes on, than the one that it was created with.
+    package func checkRubric(of manifest: RunManifest, judgeKeyFile: String?) throws(BadInput) {
+        try checkJudge(manifest.taskFile?.verifier, keyFile: judgeKeyFile)
+        guard let given = try readRubric(), given.text != manifest.taskFile?.rubric?.text else { return }
+        throw BadInput(
+            "run \(manifest.runID) was created with another rubric than '\(given.path)' holds; --resume cannot change it: leave --rubric "
+                + "out, or start a new run")
+    }
+}
+
+extension JSONLTask {
+    /// Refuses a common rubric that judges nothing.
+    package func checkRubric() throws(BadInput) {
+        if isRubricUnread { throw BadInput("--rubric would have no effect: each row of \(file) has a rubric of its own") }
+    }
+}
+
+extension JudgeRowVerifier {
+    /// Where the model computes that a verifier's name states; nil where it states none.
+    package static func place(in name: String) -> BackendSettings.Place? {
+        guard let model = model(in: name) else { return nil }
+        return !ModelName.isRemote(model) ? .here : model.hasPrefix(OpenAIAddress.prefix) ? .endpoint : .service
+    }
+}
+
+extension AnswerRule {
+    /// What stands before a rule where the answers are to be found by vote.
+    package static let voteMark = "vote:"
+
+    /// The rule by which answers are voted on; `option` is what names it on the command line.
+    ///
+    /// - Throws: `BadInput` where there is none of that name, or one that states no answers to vote on.
+    package init(voting word: String, option: String) throws(BadInput) {
+        guard let rule = AnswerRule(rawValue: word) else {
+            let names = AnswerRule.allCases.map(\.rawValue).joined(separator: ", ")
+            throw BadInput("\(option): answers are voted on by one of \(names), not by '\(word.shown)'")
+        }
+        self = rule
+    }
+}
+
+extension VerifierName {
+    /// The verifier that a word of the command line names; an executable's path is made one from any working directory.
+    ///
+    /// - Throws: `BadInput` with the nearest name where there is none.
+    package init(word: String) throws(BadInput) {
+        if word.hasPrefix(AnswerRule.voteMark), !word.contains("/") {
+            let rule = try AnswerRule(voting: String(word.dropFirst(AnswerRule.voteMark.count)), option: "--verifier \(word)")
+            throw BadInput(
+                "--verifier \(word) is for new runs, which let their model vote first; here the answers must be there: find them with "
+                    + "'autodidact vote FILE --by \(rule.rawValue) --output voted.jsonl', then name voted.jsonl and "
+                    + "--verifier \(rule.rawValue)"
+            )
+        }
+        guard let name = VerifierName(word) else {
+            if !word.contains("/") && FileManager.default.fileExists(atPath: word) {
+                throw BadInput(
+                    "there is no verifier '\(word)' for tasks from files; did you mean './\(word)'? (an executable is named by a path "
+                        + "with a slash)")
+            }
+            if word + ":" == JudgeRowVerifier.mark || word == JudgeRowVerifier.mark {
+                throw BadInput(
+                    "verifier judge needs a model that judges; write judge:MODEL, such as judge:seedling, judge:DIR or "
+                        + "judge:openai+http://HOST:PORT/v1#MODEL")
+            }
+            let remedy =
+                nearestName(to: word, among: Self.words).map { "; did you mean '\($0)'?" }
+                ?? "; there are \(Self.words.joined(separator: ", ")), regex:PATTERN, judge:MODEL, and executables by a path with a slash"
+            throw BadInput("there is no verifier '\(word)' for tasks from files" + remedy)
+        }
+        self = name.kind == CommandRowVerifier.self ? Self(command: URL(fileURLWithPath: word).standardizedFileURL.path) : name
+    }
+
+    /// The name as records have it: that of a judge states the exact model.
+    package func recorded(on shelf: ModelShelf) throws(BadInput) -> String {
+        guard let model = JudgeRowVerifier.model(in: description) else { return description }
+        return JudgeRowVerifier.mark + (try ModelName(model, on: shelf).exactName)
+    }
+}

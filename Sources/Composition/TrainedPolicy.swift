@@ -1,0 +1,74 @@
+package import Autodidact
+import Backends
+import LanguageModel
+import Randomness
+package import Remote
+
+/// A policy to train, wherever it computes.
+package struct TrainedPolicy: Sendable {
+    package let model: ModelName
+    package let policy: any TrainablePolicy
+    /// The conversation format in which it is asked.
+    package let conversation: String
+    /// What tells the model's chat template from others, where it is asked by that.
+    package let template: String?
+    /// The tasks that its card says it was taught; none where nothing is known.
+    package let taughtTasks: [String]
+
+    /// The settings that it was opened with.
+    private let settings: RunSettings
+
+    /// Opens the model of that name, after downloading it if it is a model of the hub; several runs can train it one after another.
+    ///
+    /// - Parameter check: Can refuse the model before it is read or connected to.
+    /// - Throws: Also `BadInput` for a model at an endpoint, which does not learn.
+    package init(
+        _ name: String, settings: RunSettings, backend: BackendSettings, environment: RunEnvironment, host: ProgramHost,
+        check: (ModelName) throws -> Void = { _ in }
+    ) async throws {
+        let shelf = try environment.shelf()
+        try await shelf.fetch([name], environment: environment)
+        let model = try ModelName(name, on: shelf)
+        let key = try environment.key(for: [model])
+        try check(model)
+        (self.model, self.settings) = (model, settings)
+        switch model {
+        case .here(let place):
+            let opened = try OpenedModel(place, weights: settings.weightUse)
+            let embedded = try opened.policy(environment.cores, of: settings)
+            (policy, conversation, taughtTasks) = (embedded, embedded.conversation.format.name, opened.taughtTasks)
+            template = embedded.conversation.format.templateDigest
+        case .service(let address):
+            let service = try await host.service(
+                address, key: key, conversation: settings.conversation, settings: backend, seed: SeedTree(root: settings.seed))
+            // The steps of all recipes clip as the default does; better now than after the base's evaluation.
+            try service.policy.checkClipping(OptimizerParameters(learningRate: 0))
+            (policy, conversation, taughtTasks) = (service.policy, service.text.conversationName, [])
+            template = service.text.templateDigest
+        case .endpoint(let address):
+            throw BadInput("model '\(address)' cannot be trained where it is; name one of this machine or of a training service")
+        }
+    }
+
+    /// The policy of a run: the one that is open already, else the model of that name.
+    ///
+    /// - Throws: Also `BadInput` if the open policy has another adapter, conversation format or instruction than the run records.
+    package static func of(
+        _ run: ComposedRun, opened: TrainedPolicy?, named name: String, environment: RunEnvironment, host: ProgramHost
+    ) async throws -> TrainedPolicy {
+        guard let opened else {
+            return try await TrainedPolicy(name, settings: run.settings, backend: run.backend, environment: environment, host: host) {
+                try run.check($0)
+            }
+        }
+        try run.check(opened.model)
+        guard run.settings.adapter == opened.settings.adapter, run.settings.instruction == opened.settings.instruction,
+            [opened.settings.conversation, opened.conversation].contains(run.settings.conversation)
+        else {
+            throw BadInput(
+                "model '\(opened.model.name)' was opened with another adapter, conversation or instruction than the run has; "
+                    + "open it with the run's settings")
+        }
+        return opened
+    }
+}

@@ -1,0 +1,42 @@
+package import Autodidact
+import Foundation
+import Tensors
+
+/// The versions that decide a run's results.
+package enum Versions {
+    /// The program's own.
+    package static let engine = "0.1.0"
+
+    /// The compiler that built the program.
+    package static var swift: String {
+        #if compiler(>=6.4)
+            "6.4 or later"
+        #elseif compiler(>=6.3)
+            "6.3"
+        #else
+            "6.2"
+        #endif
+    }
+
+    /// What decides results on any task.
+    package static var engineOnly: [String: String] {
+        ["autodidact": engine, "instructions": MatrixProduct.instructionSet, "swift": swift]
+    }
+
+    /// What decides the figures of a study: also the very program, since recipes and measuring change between releases.
+    package static func ofStudies() throws -> [String: String] {
+        guard let program = Bundle.main.executableURL else { return engineOnly }
+        let digest = ContentHash.hexadecimal(of: [UInt8](try Data(contentsOf: program)))
+        return engineOnly.merging(["program": String(digest.prefix(16))]) { $1 }
+    }
+
+    /// The name under which a manifest records the chat template that its model is asked by.
+    package static let template = "template"
+
+    /// What a manifest records.
+    package static func all(for family: any TaskFamily, template: String?) -> [String: String] {
+        var versions = engineOnly
+        (versions[GateRules.name], versions["verifier"], versions[Self.template]) = (GateRules.version, family.verifier.version, template)
+        return versions
+    }
+}
