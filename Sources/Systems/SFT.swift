@@ -36,7 +36,9 @@ public struct SFT: Recipe {
 
     public func improve(in workshop: Workshop) async throws {
         var given = try await workshop.solvedProblems(settings.problems)
-        try await workshop.fineTune(by: settings.plan) { _ in try await workshop.givenAnswers(to: given.next(settings.sequencesPerStep)) }
+        try await workshop.fineTune(by: settings.plan, isOffline: true) { _ in
+            try await workshop.givenAnswers(to: given.next(settings.sequencesPerStep))
+        }
     }
 }
 

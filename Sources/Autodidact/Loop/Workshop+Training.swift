@@ -13,6 +13,13 @@ extension Workshop {
     public func step(
         _ critic: Critic? = nil, on examples: [TrainingExample], objective: any Objective, optimizer: OptimizerParameters
     ) async throws {
+        _ = try await update(critic, on: examples, objective: objective, optimizer: optimizer)
+    }
+
+    /// The same, returning the objective's report.
+    func update(
+        _ critic: Critic?, on examples: [TrainingExample], objective: any Objective, optimizer: OptimizerParameters
+    ) async throws -> ObjectiveReport {
         precondition(!examples.isEmpty, "a step needs at least one example")
         try Task.checkCancellation()
         for example in examples {
@@ -31,6 +38,7 @@ extension Workshop {
         } else {
             try tally.addCritic(report, outcome, sequences: examples.count)
         }
+        return report
     }
 
     /// Passes over all examples in steps, as planned; each epoch in an order of its own.

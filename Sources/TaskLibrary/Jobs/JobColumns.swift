@@ -1,5 +1,5 @@
 import Autodidact
-import Texts
+package import Texts
 
 /// The columns that hold a job's prompts and answers; names are matched without regard to case, spaces or hyphens.
 package struct JobColumns: Sendable, Hashable, Codable {
@@ -11,6 +11,9 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var solution: String?
     /// The system message that all rows share. It becomes the system turn, so it is not repeated in the prompt.
     package var system: String?
+
+    /// Columns with this prompt, and no others known.
+    package init(prompt: [String] = []) { self.prompt = prompt }
 
     /// The usual names of columns, by which a table's header is told from a title.
     package static let usualNames = Set(promptNames + answerNames + solutionNames + ["chosen", "rejected"])
@@ -130,12 +133,21 @@ extension JobColumns {
         if answer == nil { answer = Self.queryNames.first(where: table.holdsSQL) }
         if hasDatabase { solution = Self.resultNames.first { table.has($0) && $0 != answer } }
         let needsAnswer = answer == nil && !isProgram && !(hasDatabase && solution != nil)
-        let hasShape = prompt.isEmpty && rows.contains { (try? TaskRow.prompt(in: $0.members, fields: RowFields())) != nil }
+        let hasShape = prompt.isEmpty && table.hasShape
         if prompt.isEmpty && !hasShape { prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self)) }
         if needsAnswer { try findAnswer(in: table, hasShape: hasShape) }
         if prompt.isEmpty && !hasShape { try findPrompt(in: table) }
         if !hasDatabase && !isProgram { solution = Self.solutionNames.first { table.has($0) && $0 != answer } }
         system = table.sharedSystem
+    }
+
+    /// Finds the prompt's columns anew, in rows that may have no answer.
+    package mutating func findPrompt(in rows: [[String: JSONNode]], file: String) throws(JobError) {
+        let table = Table(rows: rows.map(JobFields.init), file: file)
+        prompt = []
+        if table.hasShape { return }
+        prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self))
+        if prompt.isEmpty { try findPrompt(in: table) }
     }
 
     /// The prompt's columns by their usual names; empty if none has one.
@@ -203,6 +215,9 @@ extension JobColumns {
             (self.rows, self.file) = (rows, file)
             names = rows.reduce(into: Set<String>()) { $0.formUnion($1.members.keys) }.sorted()
         }
+
+        /// Whether rows have their prompt in a place that task files know.
+        var hasShape: Bool { rows.contains { (try? TaskRow.prompt(in: $0.members, fields: RowFields())) != nil } }
 
         var listed: String { names.prefix(12).map { "'\($0.shown)'" }.joined(separator: ", ") }
 

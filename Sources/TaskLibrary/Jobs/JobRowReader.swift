@@ -30,7 +30,8 @@ struct JobRowReader {
         }
         if hasDatabase {
             row.response = columns.answer.flatMap { fields[$0] }?.anything.withoutOuterSpace
-            let query = try row.response ?? columns.solution.flatMap { column throws(TaskFileFault) in try Self.query(returning: column, of: source, fields) }
+            var query = row.response
+            if query == nil, let column = columns.solution { query = try Self.query(returning: column, of: source, fields) }
             row.reference = query.map { QueryReference(setup: "", query: $0).text }
             return row
         }

@@ -34,10 +34,11 @@ struct JobSplits {
             contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
         }
         let answered = ordered.indices.filter { ordered[$0].contains { $0.reference != nil } }
-        let (heldOutCount, sealedCount) = (Self.size(of: answered.count, atMost: Self.mostHeldOut), Self.size(of: answered.count, atMost: Self.mostSealed))
-        let measuredCount = heldOutCount + (test == nil ? sealedCount : 0)
+        
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = answered.filter { ordered[$0].allSatisfy { $0.response == nil } }
+        let heldOutCount = min(Self.mostHeldOut, max(Self.size(of: answered.count), resultsOnly.count / 5))
+        let measuredCount = heldOutCount + (test == nil ? min(Self.mostSealed, Self.size(of: answered.count)) : 0)
         let measured = (resultsOnly.count >= 2 * measuredCount ? resultsOnly : answered).prefix(measuredCount)
         for (place, index) in measured.enumerated() {
             ordered[index].removeAll { $0.reference == nil }
@@ -47,8 +48,8 @@ struct JobSplits {
         contradictions.sort { $0.row.line < $1.row.line }
     }
 
-    /// An eighth of the rows, within the limits.
-    private static func size(of rows: Int, atMost most: Int) -> Int { min(most, max(fewestMeasured, min(40, rows / 5), rows / 8)) }
+    /// An eighth of the rows; of a small file up to a fifth.
+    private static func size(of rows: Int) -> Int { max(fewestMeasured, min(40, rows / 5), rows / 8) }
 
     private static func agree(_ first: Job.Row, _ second: Job.Row) -> Bool { first.reference == second.reference }
 

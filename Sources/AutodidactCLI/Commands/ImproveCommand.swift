@@ -1,0 +1,158 @@
+import ArgumentParser
+import Autodidact
+import Composition
+import Improvement
+import Reports
+import Synchronization
+import TaskLibrary
+
+struct ImproveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "improve", abstract: "Make a model better at the rows of a file, within a time limit. Start here.",
+        discussion: """
+            It recognises the job from the rows, trains in stages that each have to pass a test on held-out rows, and ends with the \
+            accuracy on rows that it never trained on, beside the base model and cheap baselines. 'autodidact apply' then answers new rows.
+            """)
+
+    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook; or a folder with a train file and a test file.")
+    var file: String?
+    @Option(help: "\(ModelName.help). (default: a SmolLM2 whose size suits the time and the cores)")
+    var model: String?
+    @Option(help: ArgumentHelp("The time for everything, such as 90s, 20m or 1h30m. (default: 20m)", valueName: "time"), transform: seconds)
+    var time: Double?
+    @Option(help: ArgumentHelp("Rows for the final test, in place of a part of the file.", valueName: "file"))
+    var test: String?
+    @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
+    var database: String?
+    @Option(help: ArgumentHelp("Says what the task is; it becomes the system message.", valueName: "text"))
+    var instruction: String?
+    @Option(help: ArgumentHelp("The kind of job, if the rows were taken for another: \(kinds).", valueName: "kind"), transform: kind)
+    var kind: JobKind?
+    @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
+    var promptField: String?
+    @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
+    var answerField: String?
+    @Option(help: "Root of all random draws. (default: 1)", transform: WholeNumber.seed)
+    var seed: UInt64?
+    @Option(
+        name: .customLong("set"), parsing: .upToNextOption,
+        help: ArgumentHelp("Replace a planned setting in each stage that has it.", valueName: "key=value"))
+    var assignments: [String] = []
+    @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, the beginning of it, or 'last'.", valueName: "id"))
+    var resume: String?
+    @OptionGroup var remote: RemoteOptions
+    @OptionGroup var programs: ProgramOptions
+    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "This machine") var engine: EngineOptions
+    @OptionGroup(title: "Output") var output: OutputOptions
+
+    private static var kinds: String { JobKind.allCases.map(\.rawValue).joined(separator: ", ") }
+
+    private static func kind(_ text: String) throws -> JobKind {
+        guard let kind = JobKind(rawValue: text) else { throw ValidationError("allowed: \(kinds)") }
+        return kind
+    }
+
+    private static func seconds(_ text: String) throws -> Double {
+        guard let seconds = ImprovementRequest.seconds(in: text) else { throw ValidationError("write a number with its unit, such as 90s, 20m or 1h30m") }
+        return seconds
+    }
+
+    func validate() throws {
+        guard resume != nil else {
+            if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
+            return
+        }
+        let texts = [file, model, test, database, instruction, promptField, answerField]
+        if texts.contains(where: { $0 != nil }) || time != nil || kind != nil || seed != nil || !assignments.isEmpty || programs.isUnconfined {
+            throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
+        }
+    }
+
+    private var request: ImprovementRequest {
+        var request = ImprovementRequest(file: file ?? "", seconds: time ?? ImprovementRequest.defaultSeconds, model: model)
+        (request.test, request.database, request.instruction, request.kind) = (test, database, instruction, kind)
+        (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
+        (request.settings, request.isUnconfined) = (assignments, programs.isUnconfined)
+        return request
+    }
+
+    mutating func run() async throws {
+        let (command, console, id) = (self, output.console, ImprovementName(resume))
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        let options = CommandPlaces.option("--api-key-file", remote.keyFile) + store.repeated + models.repeated
+        let tellOfEnd: @Sendable () -> Void = {
+            console.note(id.value.map { "stopped; go on with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
+        }
+        do {
+            let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
+                if let resume = command.resume {
+                    return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment)
+                }
+                return try await command.request.run(environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
+            }
+            try console.show(result, text: result.text(places: CommandPlaces(store: store.repeated, models: models.repeated), color: console.color))
+        } catch is CancellationError {
+            tellOfEnd()
+            throw ExitCode(Ending.interrupted)
+        }
+    }
+}
+
+/// The id of the improvement under way, for the message after a signal.
+private final class ImprovementName: Sendable {
+    private let name: Mutex<String?>
+
+    init(_ name: String?) { self.name = Mutex(name) }
+
+    var value: String? {
+        get { name.withLock { $0 } }
+        set { name.withLock { $0 = newValue } }
+    }
+}
+
+struct ApplyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "apply", abstract: "Answer the rows of a file with the model that a run or an improvement made.",
+        discussion: """
+            Each row is written as it was, with 'response' and 'confidence', the chance that the response is right. If it is interrupted, \
+            the same command continues.
+            """)
+
+    @Argument(help: ArgumentHelp("The id of a run or an improvement, the beginning of one, or 'last'.", valueName: "run"))
+    var name: String
+    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
+    var file: String
+    @Option(name: .customLong("output"), help: ArgumentHelp("A new file that ends in .jsonl, .csv or .tsv.", valueName: "file"))
+    var path: String
+    @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
+    var promptField: String?
+    @OptionGroup var remote: RemoteOptions
+    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "This machine") var engine: EngineOptions
+    @OptionGroup(title: "Output") var output: OutputOptions
+
+    mutating func run() async throws {
+        let (console, store) = (output.console, try store.openExisting())
+        let request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
+        do {
+            let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) { try await request.run(in: store, environment: environment) }
+            let unanswered = summary.unanswered > 0 ? "; \(summary.unanswered) have no response, because their prompt is empty or too long" : ""
+            try console.show(summary, text: "\(counted(summary.rows, "row")) answered by run \(summary.runID): \(summary.output)\(unanswered)")
+        } catch is CancellationError {
+            tellOfEnd()
+            throw ExitCode(Ending.interrupted)
+        }
+    }
+}
+
+extension RunEnvironment {
+    /// The environment that a command's options describe.
+    fileprivate init(_ console: Console, models: ModelsOptions, engine: EngineOptions, remote: RemoteOptions) {
+        self.init(modelsFolder: models.folder, cores: engine.cores, keyFile: remote.keyFile, notify: console.note)
+    }
+}

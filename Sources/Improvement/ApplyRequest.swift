@@ -1,0 +1,164 @@
+import Autodidact
+public import Composition
+import Foundation
+import Randomness
+public import RunStore
+import TaskLibrary
+import Texts
+
+/// Answers the rows of a file with the weights of a run: everything that `autodidact apply` is asked.
+///
+/// ```swift
+/// let summary = try await ApplyRequest(run: "last", file: "new.csv", output: "answered.csv").run(in: store)
+/// print(summary.rows, "rows are in", summary.output)
+/// ```
+public struct ApplyRequest: Sendable, Hashable, Codable {
+    /// A run or an improvement: its id, a prefix of the id, or `last`.
+    public var run: String
+    /// The path of the rows.
+    public var file: String
+    /// The path of a new file; its extension chooses between JSON lines (`.jsonl`), CSV (`.csv`) and tab-separated values (`.tsv`).
+    public var output: String
+    /// The prompt's column, or several with commas between them, if the file's differ from those that the model learned from.
+    public var promptField: String?
+
+    /// A request.
+    public init(run: String, file: String, output: String, promptField: String? = nil) {
+        (self.run, self.file, self.output, self.promptField) = (run, file, output, promptField)
+    }
+
+    /// The outcome of `apply`.
+    public struct Summary: Sendable, Hashable, Codable {
+        /// The run whose weights answered.
+        public let runID: String
+        /// The file that was written.
+        public let output: String
+        /// All rows in it.
+        public let rows: Int
+        /// The rows that an interrupted call had answered before.
+        public let resumed: Int
+        /// The rows without a response, because their prompt is empty or too long for the model.
+        public let unanswered: Int
+    }
+
+    /// Writes each row as it was, with the model's `response` and its calibrated `confidence`.
+    ///
+    /// The output appears only when it is complete. If the work is interrupted, the same request continues it.
+    ///
+    /// - Throws: `BadInput` or `TaskFileError` before any row is answered; later `CancellationError`, or the errors of disk and model.
+    public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
+        let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
+        let source = try AnswerSource(named: run, in: store)
+        let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
+        return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
+            let answerer = try await Answerer(source, in: store, host: host)
+            let format: RowOutput = separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
+            let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
+            if (response, confidence) != ("response", "confidence") {
+                environment.notify("note: \(file) has such a column already, so the new ones are '\(response)' and '\(confidence)'")
+            }
+            let key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
+            var partial = try PartialOutput(destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
+            let (resumed, work) = (partial.state.rows, LongWork("answering", of: survey.rows - partial.state.rows, "rows", isCountedBelow: false))
+            defer { work.end() }
+            if resumed > 0 { environment.notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
+            var (stream, skipped) = (try survey.stream(), 0)
+            while skipped < resumed { skipped += max(1, try stream.next(min(4_096, resumed - skipped)).count) }
+            while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
+                let answers = try await answerer.answers(to: try rows.map(survey.prompt))
+                let lines = zip(rows, answers).map { format.line($0, response: (response, $1?.text), confidence: (confidence, $1?.confidence)) }
+                try partial.append(lines, unanswered: answers.count { $0 == nil })
+                work.advance(by: rows.count)
+            }
+            try partial.complete()
+            return Summary(runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered)
+        }
+    }
+
+    /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
+    private static let rowsAtOnce = 128
+
+    /// The separator of a table; nil for JSON lines.
+    private static func separator(of path: String) throws(BadInput) -> Character? {
+        switch URL(fileURLWithPath: path).pathExtension.lowercased() {
+        case "csv": ","
+        case "tsv": "\t"
+        case "jsonl", "ndjson": nil
+        default: throw BadInput("--output: the name '\(path)' does not tell the format; let it end in .jsonl, .csv or .tsv")
+        }
+    }
+}
+
+/// The run that `apply` names, with the improvement that it belongs to, if any.
+private struct AnswerSource {
+    let run: RunOverview
+    let record: ImprovementRecord?
+
+    init(named name: String, in store: RunStore) throws {
+        let improvement = name.contains("-improve-") ? try ImprovementFolder(named: name, in: store).record() : nil
+        if let improvement, improvement.result == nil {
+            throw BadInput("improvement \(improvement.id) is not finished; finish it with 'autodidact improve --resume \(improvement.id)'")
+        }
+        run = try store.run(improvement?.result?.runID ?? name)
+        record = try improvement ?? ImprovementFolder.record(ofRun: run.manifest, in: store)
+    }
+
+    /// The columns and the kind of the rows that the run learned from.
+    var header: (columns: JobColumns, kind: JobKind) {
+        if let record { return (record.header.columns, record.header.kind) }
+        let file = run.manifest.taskFile
+        return (JobColumns(prompt: file?.promptField.map { [$0] } ?? []), JobKind.allCases.first { $0.verifier == file?.verifier } ?? .shortAnswers)
+    }
+}
+
+/// A run's incumbent, ready to answer prompts as its evaluation did.
+private struct Answerer {
+    private let policy: any Policy
+    private let decoding: Decoding
+    private let maximumTokens: Int
+    private let calibration: Calibration?
+
+    /// The held-out problems on which a run without a recorded calibration is calibrated.
+    private static let calibrationProblems = 200
+
+    init(_ source: AnswerSource, in store: RunStore, host: ProgramHost) async throws {
+        let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
+        let trained = try await TrainedPolicy(manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
+        try await trained.restoreIncumbent(of: manifest.runID, in: store)
+        policy = trained.policy
+        let space: ResponseSpace
+        if let record = source.record, record.result?.weightsHash == source.run.weightsHash {
+            (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
+        } else {
+            let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
+            guard task.family.card.maximumTurns == 1 else { throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn") }
+            try await host.prepare(judging: task, backend: settings.backend)
+            (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
+            let answers = GreedyAnswers(family: task.family, policy: policy)
+            let heldOut = space == .ranking ? [] : try answers.problems(.heldOut, atMost: Self.calibrationProblems)
+            if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
+            calibration = Calibration(of: try await answers.episodes(on: heldOut))
+        }
+        // A model that learned preferences writes freely.
+        decoding = Decoding(space == .ranking ? .open : space)
+        if calibration == nil { notify("note: confidence stays empty, because this run's task has no right answers to calibrate it on") }
+    }
+
+    /// The greedy response to each prompt; nil for a prompt that is absent, or leaves no room for a response.
+    func answers(to prompts: [String?]) async throws -> [(text: String, confidence: Double?)?] {
+        // Equal prompts are answered once.
+        var (places, requests) = ([String: Int](), [SamplingRequest]())
+        for case let prompt? in prompts where places[prompt] == nil {
+            let tokens = try policy.prompt(for: prompt)
+            guard tokens.count + maximumTokens <= policy.contextLength else { continue }
+            places[prompt] = requests.count
+            requests.append(SamplingRequest(prompt: tokens, count: 1, key: SeedTree(root: 0)))
+        }
+        let completions = try await decoding.completions(of: requests, asking: [], options: .greedy(maximumTokens: maximumTokens), by: policy)
+        return prompts.map { prompt in
+            prompt.flatMap { places[$0] }.map { completions[$0][0] }.map {
+                (policy.decode($0.tokens).withoutOuterSpace, calibration?.confidence(ofLogprob: $0.logprobs.sum))
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+import Autodidact
+import Randomness
+import Reports
+import TaskLibrary
+
+/// Ways of answering that need no language model, fitted to a job's training rows.
+struct Baselines {
+    /// Each baseline's name, and its response to a row.
+    private(set) var responders: [(name: String, respond: (Job.Row) -> String)] = []
+    /// Training rows whose label a classifier that has not seen them confidently contradicts.
+    private(set) var suspects: [ImprovementResult.Row] = []
+
+    /// The most rows that a baseline is fitted to for each second of the time limit, and at all.
+    private static let rowsPerSecond = 40.0, mostRows = 30_000.0
+    private static let folds = 3
+
+    /// The baselines of a job whose time limit is `limit` seconds.
+    init(of job: Job, files: JobFiles, within limit: Double, clock: any WorldClock) {
+        let all = job.answered(.train).filter { $0.response != nil }
+        let rows = all.drawn(Int(max(2_000, min(Self.mostRows, Self.rowsPerSecond * limit))), key: SeedTree(root: 0)("baselines"))
+        let part = rows.count < all.count ? " (from \(rows.count) rows)" : ""
+        guard !rows.isEmpty else { return }
+        if job.header.kind == .preferences {
+            rankPreferences(by: rows, part: part)
+            return
+        }
+        let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0].response
+        responders = [("commonest answer", { _ in commonest ?? "" })]
+        guard job.header.kind == .labels else {
+            let index = NearestNeighbor(texts: rows.map(\.prompt))
+            responders.append(("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
+            return
+        }
+        let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)
+        responders.append(("linear model on words" + part, { linear.best(for: $0).label }))
+        // Cross-validation takes about twice as long again.
+        if 2 * watch.seconds < 0.015 * limit { findSuspects(among: rows, labels: job.header.labels, files: files) }
+    }
+
+    private mutating func rankPreferences(by rows: [Job.Row], part: String) {
+        func pair(_ row: Job.Row) -> (chosen: String, rejected: String) { (row.response ?? "", row.rejected ?? "") }
+        let pairs = rows.map(pair), prefersLong = 2 * pairs.count { $0.chosen.count > $0.rejected.count } >= pairs.count
+        let linear = WordClassifier(texts: pairs.flatMap { [$0.rejected, $0.chosen] }, classes: pairs.flatMap { _ in [0, 1] }, classCount: 2)
+        func picker(_ score: @escaping (String) -> Double) -> (Job.Row) -> String {
+            { score(pair($0).chosen) > score(pair($0).rejected) ? pair($0).chosen : pair($0).rejected }
+        }
+        responders = [
+            (prefersLong ? "longer response" : "shorter response", picker { Double(prefersLong ? $0.count : -$0.count) }),
+            ("linear model on words" + part, picker { linear.probabilities(of: $0)[1] }),
+        ]
+    }
+
+    private mutating func findSuspects(among rows: [Job.Row], labels: [String], files: JobFiles) {
+        var found: [(odds: Double, row: ImprovementResult.Row)] = []
+        for fold in 0..<Self.folds {
+            let classifier = LabelClassifier(rows.indices.filter { $0 % Self.folds != fold }.map { rows[$0] }, labels: labels)
+            for row in stride(from: fold, to: rows.count, by: Self.folds).map({ rows[$0] }) {
+                let best = classifier.best(for: row)
+                guard best.probability >= 0.8, best.label != row.response else { continue }
+                let remark = "a linear model that has not seen this row gives the other label \(Figures.percent(best.probability))"
+                found.append(
+                    (best.probability, .init(place: files.place(of: row), prompt: row.prompt, given: row.shownAnswer, answered: best.label, remark: remark)))
+            }
+        }
+        suspects = found.sorted { $0.odds > $1.odds }.prefix(20).map(\.row)
+    }
+}
+
+/// A `WordClassifier` over the labels of a job.
+private struct LabelClassifier {
+    private let labels: [String]
+    private let classifier: WordClassifier
+
+    init(_ rows: [Job.Row], labels: [String]) {
+        let places = Dictionary(zip(labels, 0...)) { first, _ in first }
+        self.labels = labels
+        classifier = WordClassifier(texts: rows.map(\.prompt), classes: rows.map { places[$0.shownAnswer, default: 0] }, classCount: labels.count)
+    }
+
+    func best(for row: Job.Row) -> (label: String, probability: Double) {
+        zip(labels, classifier.probabilities(of: row.prompt)).max { $0.1 < $1.1 } ?? ("", 0)
+    }
+}

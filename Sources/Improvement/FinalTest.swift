@@ -1,0 +1,104 @@
+import Autodidact
+import Foundation
+import Randomness
+import TaskLibrary
+import Texts
+
+/// Greedy answers of a policy, as its user will get them: constrained to the task's labels if it has a fixed set.
+struct GreedyAnswers {
+    let family: any TaskFamily
+    let policy: any Policy
+
+    /// The judged answer to each problem.
+    func episodes(on problems: [Problem]) async throws -> [Episode] {
+        let usage = PolicyUsage(of: family)
+        let rollouts = Rollouts(
+            policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
+            decoding: Decoding(of: family))
+        let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
+        return try await rollouts.episodes(
+            on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)
+        ).flatMap(\.self)
+    }
+
+    /// The problems of a split in the order in which evaluations read them, which is random.
+    func problems(_ split: Split, atMost count: Int) throws -> [Problem] {
+        let settings = EvaluationSettings(problems: count, sealedProblems: count)
+        return try Evaluator(family: family, settings: settings, meter: PhaseMeter(clock: World.system.clock)).problems(split)
+    }
+}
+
+/// The one reading of the test rows, by the improved model and by the base, and the calibration of confidence on held-out rows.
+struct FinalTest {
+    let job: JobTask
+    let policy: any TrainablePolicy
+    let clock: any WorldClock
+
+    /// The episodes of a test.
+    struct Measurement {
+        /// The improved model on a random part of the test rows, or on all.
+        let after: [Episode]
+        /// The base on the first of those.
+        let before: [Episode]
+        /// The improved model on held-out rows.
+        let heldOut: [Episode]
+        let calibration: Calibration?
+    }
+
+    /// The rows that are answered however short the time is.
+    private static let fewestRows = 16
+
+    /// Answers as many rows as `seconds` allow. The number depends on the clock alone, never on the verdicts.
+    func run(of weights: PolicySnapshot, base: PolicySnapshot, known: EvaluationCache, seconds: Double) async throws -> Measurement {
+        let (answers, watch) = (GreedyAnswers(family: job, policy: policy), Stopwatch(clock: clock))
+        try await policy.restore(weights)
+        let tested = try answers.problems(.sealed, atMost: CountLimits.items)
+        let after = try await episodes(on: tested, "testing", until: 0.62 * seconds, of: watch, atLeast: Self.fewestRows)
+
+        let heldOut = job.responseSpace == .ranking ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
+        var calibrating = heldOut.compactMap { known.greedy(of: weights.weightsHash, on: $0) }
+        let missing = heldOut.filter { known.greedy(of: weights.weightsHash, on: $0) == nil }.prefix(max(0, StagePlanner.calibrationRows - calibrating.count))
+        let deadline = watch.seconds + 0.55 * (seconds - watch.seconds)
+        calibrating += try await episodes(on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
+
+        var before = after
+        if base.weightsHash != weights.weightsHash {
+            try await policy.restore(base)
+            before = try await episodes(on: after.map(\.problem), "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
+        }
+        return Measurement(after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating))
+    }
+
+    /// Answers problems in their order, in blocks that are expected to end before the deadline.
+    private func episodes(
+        on problems: [Problem], _ activity: String, until deadline: Double, of watch: Stopwatch, atLeast fewest: Int
+    ) async throws -> [Episode] {
+        let (began, work) = (watch.seconds, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
+        defer { work.end() }
+        var episodes: [Episode] = []
+        var block = fewest > 0 || began < deadline ? Self.fewestRows : 0
+        while block > 0 && episodes.count < problems.count {
+            episodes += try await GreedyAnswers(family: job, policy: policy).episodes(on: Array(problems[episodes.count...].prefix(block)))
+            work.reach(episodes.count)
+            let affordable = (deadline - watch.seconds) * Double(episodes.count) / max(watch.seconds - began, 1e-9)
+            block = affordable < 4 ? 0 : Int(min(affordable, Double(min(256, 4 * episodes.count))))
+        }
+        return episodes
+    }
+}
+
+extension Calibration {
+    /// The calibration of the probability of a whole response; nil if no episode was judged.
+    init?(of episodes: [Episode]) {
+        let judged = episodes.filter { $0.verdict.reward != nil }
+        self.init(Certainty(probabilities: judged.map { exp($0.logprob) }, truths: judged.map(\.verdict.isCorrect)))
+    }
+
+    /// The chance that a response of this logprob is right.
+    ///
+    /// Half a right and half a wrong answer are added to each range, so that a few dozen rows never claim certainty.
+    func confidence(ofLogprob logprob: Double) -> Double {
+        let reached = [steps[0]] + steps.filter { $0.from <= exp(logprob) }
+        return reached.map { (Double($0.right) + 0.5) / (Double($0.answers) + 1) }.max() ?? 0
+    }
+}

@@ -1,0 +1,98 @@
+public import Composition
+import Foundation
+public import Reports
+public import RunStore
+public import TaskLibrary
+
+/// A file, a model and a time limit: everything that `autodidact improve` is asked.
+///
+/// It owns no algorithm. It recognises the job, writes ordinary `RunRequest`s that fit the time, records them, and tests the result.
+///
+/// ```swift
+/// let request = ImprovementRequest(file: "tickets.csv", seconds: 600)
+/// let result = try await request.run(in: store, environment: RunEnvironment(notify: { print($0) }))
+/// print(result.headline, result.after.accuracy.value, "on", result.after.n, "rows")
+/// ```
+public struct ImprovementRequest: Sendable, Hashable, Codable {
+    /// The path of a file of rows, or of a folder with a train file and a test file.
+    public var file: String
+    /// The time limit, from the start to the report; a model's download is not counted.
+    public var seconds: Double
+    /// The model, named as for a run; nil chooses one by the time and the cores.
+    public var model: String?
+    /// The path of a file whose rows take the place of the sealed split.
+    public var test: String?
+    /// The path of the SQLite file that queries run on; it is only read.
+    public var database: String?
+    /// A description of the task, which becomes the system message.
+    public var instruction: String?
+    /// The kind of job; nil recognises it from the rows.
+    public var kind: JobKind?
+    /// The columns of prompt and answer, if their names and content do not tell; several prompt columns have commas between them.
+    public var fields = RowFields()
+    /// The root of all random draws.
+    public var seed: UInt64 = 1
+    /// Assignments `key=value` that replace the planned settings in each stage that has the key.
+    public var settings: [String] = []
+    /// Whether programs that the model writes run without a sandbox.
+    public var isUnconfined = false
+
+    /// The time limit unless another is given: twenty minutes.
+    public static let defaultSeconds = 1_200.0
+
+    /// A request; the other properties can be set afterwards.
+    public init(file: String, seconds: Double = defaultSeconds, model: String? = nil) {
+        (self.file, self.seconds, self.model) = (file, seconds, model)
+    }
+
+    /// Improves the model within the time limit, and records stages, result and report in the store.
+    ///
+    /// Cancelling the task stops it, and `resume` continues it.
+    ///
+    /// - Throws: `BadInput`, `JobError` or `TaskFileError` before any training; later the errors of `RunRequest.run`.
+    public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ImprovementResult {
+        try await run(environment: environment, began: { _ in }, store: { store })
+    }
+
+    /// Continues an improvement that was stopped or killed, with the time that it had left; of a finished one it returns the result.
+    ///
+    /// - Parameter name: The improvement's id, a prefix of it, or `last`.
+    public static func resume(
+        _ name: String, in store: RunStore, environment: RunEnvironment = RunEnvironment()
+    ) async throws -> ImprovementResult {
+        let folder = try ImprovementFolder(named: name, in: store), record = try folder.record()
+        if let result = record.result { return try folder.publish(result) }
+        return try await ProgramHost.with(record.request.isUnconfined ? .none : .sandbox, in: environment) { host in
+            try await Improver(resuming: folder, record: record, in: store, host: host).finish()
+        }
+    }
+
+    /// As `run(in:environment:)`; the store is opened only once the input has been accepted, and `began` then gets the id.
+    package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
+        guard seconds > 0 && seconds <= Self.mostSeconds else { throw BadInput("--time must be above zero and at most 30 days, such as 20m") }
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
+            let improver = try await Improver(starting: self, host: host, store: store)
+            began(improver.id)
+            return try await improver.finish()
+        }
+    }
+
+    private static let mostSeconds = 30 * 86_400.0
+
+    /// The model for a time limit on so many cores: the largest of a family that can train on about 300,000 tokens in that time.
+    ///
+    /// With less compute a smaller model that sees more rows does better. SmolLM2 is licensed under Apache 2.0 and needs no account.
+    public static func defaultModel(seconds: Double, cores: Int) -> String {
+        let coreMinutes = seconds / 60 * Double(cores)
+        return "HuggingFaceTB/SmolLM2-\(coreMinutes >= 600 ? "1.7B" : coreMinutes >= 125 ? "360M" : "135M")-Instruct"
+    }
+
+    /// The seconds of a time such as `90s`, `20m`, `1.5h` or `1h30m`; nil if the text is none, or has no unit.
+    public static func seconds(in text: String) -> Double? {
+        let plain = text.lowercased().filter { !$0.isWhitespace }.replacing(",", with: ".")
+        let parts = plain.matches(of: /([0-9]+(?:\.[0-9]+)?)(days?|d|hours?|hrs?|h|minutes?|mins?|m|seconds?|secs?|s)/)
+        guard !parts.isEmpty, parts.map(\.0).joined() == plain else { return nil }
+        let units: [Character: Double] = ["d": 86_400, "h": 3_600, "m": 60, "s": 1]
+        return parts.reduce(0) { $0 + (Double($1.1) ?? 0) * (units[$1.2.first ?? "s"] ?? 1) }
+    }
+}

@@ -1,0 +1,281 @@
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import Remote
+import Reports
+import RunStore
+import Synchronization
+import Systems
+import TaskLibrary
+import Texts
+
+/// An improvement under way: it runs one planned stage after another, and then tests the result.
+final class Improver {
+    private var record: ImprovementRecord
+    private let folder: ImprovementFolder
+    private let store: RunStore
+    private let host: ProgramHost
+    private let model: StageModel
+    private let task: OpenedTask
+    private let job: JobTask
+    private var planner: StagePlanner
+    private let watch: Stopwatch
+    /// Keeps a second process from continuing the same improvement.
+    private let lock: StoredLedger
+    private let evaluations = EvaluationCache()
+
+    var id: String { record.id }
+    private var environment: RunEnvironment { host.environment }
+
+    /// Prepares a new improvement. Bad input is refused before anything is written.
+    init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
+        let (environment, clock) = (host.environment, host.environment.world.clock)
+        var watch = Stopwatch(clock: clock)
+        try StageModel.check(request.settings)
+        var prepared = try await PreparedJob(request, host: host)
+        environment.notify(prepared.job.summary)
+        var request = request
+        let name = request.model ?? ImprovementRequest.defaultModel(seconds: request.seconds, cores: environment.cores.count)
+        if request.model == nil { environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).") }
+        request.model = name
+        let beforeDownload = watch.seconds
+        try await environment.shelf().fetch([name], environment: environment)
+        watch = Stopwatch(clock: clock, from: beforeDownload)
+
+        model = try await StageModel(name, request: request, instruction: prepared.instruction, host: host)
+        let limit = try prepared.fit(to: model.trained.policy), bytes = try prepared.job.file()
+        for note in prepared.notes { environment.notify("note: " + note) }
+        job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
+        try await host.prepare(backend: model.backend)
+        try await job.trySolutions(files: prepared.files)
+        let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: limit, clock: clock)
+        planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
+        let least = planner.leastLimit(spent: watch.seconds)
+        guard request.seconds >= least else {
+            // The next measurement may come out a little slower.
+            let enough = least < 75 ? "\(Int((1.3 * least / 5).rounded(.up)) * 5)s" : "\(Int((1.3 * least / 60).rounded(.up)))m"
+            throw BadInput(
+                "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows and be tested on this machine; "
+                    + "give it at least --time \(enough), or take a smaller --model")
+        }
+
+        store = try openStore()
+        let now = clock.secondsSince1970()
+        folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
+        lock = try store.ledger(folder.id)
+        try environment.world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
+        if let preferences = prepared.preferences { try environment.world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
+        task = OpenedTask(job, path: folder.jobFile.path, bytes: bytes)
+        record = ImprovementRecord(
+            id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.trained.model.exactName,
+            header: prepared.job.header, instruction: prepared.instruction, maximumTokens: limit, notes: prepared.notes,
+            contradictions: prepared.contradictions)
+        (self.host, self.watch) = (host, watch)
+        try save()
+    }
+
+    /// Reopens an improvement; its clock goes on from its last record.
+    init(resuming folder: ImprovementFolder, record: ImprovementRecord, in store: RunStore, host: ProgramHost) async throws {
+        (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
+        lock = try store.ledger(folder.id)
+        let opened = try OpenedTask(TaskRequest(folder.jobFile.path), programs: host).with(maximumTokens: record.maximumTokens)
+        guard let job = opened.family as? JobTask else { throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew") }
+        (task, self.job) = (opened, job)
+        model = try await StageModel(record.exactModel, request: record.request, instruction: record.instruction, host: host)
+        try await host.prepare(backend: model.backend)
+        let clock = host.environment.world.clock
+        let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: record.maximumTokens, clock: clock)
+        planner = StagePlanner(job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
+        watch = Stopwatch(clock: clock, from: record.seconds)
+        host.environment.notify("Resuming \(record.id) with \(Figures.seconds(record.request.seconds - record.seconds)) left.")
+    }
+
+    /// Runs the remaining stages and the test, and writes the report.
+    func finish() async throws -> ImprovementResult {
+        let beforeBaselines = watch.seconds
+        let baselines = Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
+        record.evaluationSeconds += watch.seconds - beforeBaselines
+        var ending: String?
+        while ending == nil {
+            if let pending = record.pending {
+                try await run(pending)
+                continue
+            }
+            if let measured = record.stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
+            switch planner.next(after: record.stages.map(\.summary), left: record.request.seconds - watch.seconds, gateSpent: record.evaluationSeconds) {
+            case .success(let plan):
+                record.pending = ImprovementRecord.Pending(plan: plan)
+                try save()
+            case .failure(let end): ending = end.reason
+            }
+        }
+        let result = try await test(beside: baselines, ending: ending ?? "")
+        record.result = result
+        try save()
+        return try withExtendedLifetime(lock) { try folder.publish(result) }
+    }
+
+    private func save() throws {
+        record.seconds = watch.seconds
+        try folder.save(record)
+    }
+
+    // MARK: Stages
+
+    /// The request of the next stage; `counts` are those that a time budget has decided.
+    private func request(for plan: StagePlan, counts: [String: Int] = [:]) throws -> RunRequest {
+        var settings = model.defaults.settings.merging(plan.settings) { $1 }.merging([
+            "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
+            "evaluation.stopsEarly": "true", "retention.tasks": "",
+        ]) { $1 }
+        if !record.instruction.isEmpty { settings["instruction"] = record.instruction }
+        let own = try RecipeCatalogue.recipe(named: plan.recipe).settingLines.map(\.key)
+        settings.merge(model.overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
+        settings.merge(counts.mapValues { "\($0)" }) { $1 }
+        var task = TaskRequest(folder.jobFile.path)
+        task.maximumTokens = record.maximumTokens
+        return RunRequest(
+            recipe: plan.recipe, model: record.stages.isEmpty ? record.exactModel : nil, task: task,
+            preferences: plan.recipe == DPO.card.slug ? folder.preferencesFile.path : nil, parentRun: record.stages.last?.summary.runID,
+            settings: settings.map { "\($0)=\($1)" }.sorted(), isUnconfined: record.request.isUnconfined)
+    }
+
+    private func run(_ pending: ImprovementRecord.Pending) async throws {
+        let (plan, clock, earlier) = (pending.plan, environment.world.clock, pending.progress?.seconds ?? 0)
+        let began = watch.seconds - earlier, number = record.stages.count + 1
+        environment.notify("Stage \(number): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
+        let setup = try await RunSetup(try request(for: plan), environment: environment, programs: host, policy: model.trained, task: task) { store }
+        let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
+        let budget = TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
+            [record, folder, watch] checkpoint in
+            var record = record
+            (record.pending?.progress, record.seconds) = (checkpoint.progress, watch.seconds)
+            try folder.save(checkpoint.snapshot, step: checkpoint.progress.step)
+            try folder.save(record)
+            try folder.removeCheckpoints(except: checkpoint.progress.step)
+        }
+        var loop = setup.loop { _ in }
+        (loop.timeBudget, loop.evaluations) = (budget, evaluations)
+        let summary = try await loop.run(setup.manifest), runID = setup.manifest.runID
+        guard let generation = try store.generations(of: runID).first else { preconditionFailure("run \(runID) ended without a generation") }
+
+        let counted = try request(for: plan, counts: budget.counts)
+        var printed = counted
+        // Run ids differ when the commands are repeated, and each stage follows the one before it.
+        if printed.parentRun != nil { printed.parentRun = "last" }
+        let places = CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
+        let stage = ImprovementResult.Stage(
+            recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before, seconds: watch.seconds - began,
+            command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
+        let sequences = (budget.counts["recipe.stopAfter"] ?? budget.counts["recipe.steps"] ?? 1) * model.defaults.batch
+        record.stages.append(
+            ImprovementRecord.Stage(request: counted, summary: stage, secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences)))
+        record.pending = nil
+        record.evaluationSeconds += summary.seconds[.evaluate]
+        try save()
+        try folder.removeCheckpoints()
+        environment.notify(
+            "Stage \(number) was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → \(Figures.percent(stage.after)) "
+                + "of \(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))"))
+    }
+
+    // MARK: The test
+
+    private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
+        let (began, limit, stages) = (watch.seconds, record.request.seconds, record.stages.map(\.summary))
+        let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID, weights = try store.incumbent(of: runID)
+        // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
+        let seconds = max(0, min(limit - began, 0.19 * limit - record.evaluationSeconds))
+        let test = FinalTest(job: job, policy: model.trained.policy, clock: environment.world.clock)
+        let measured = try await test.run(of: weights, base: model.base, known: evaluations, seconds: seconds)
+        record.calibration = measured.calibration
+        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(beside: baselines)
+        (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
+        (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary)
+        (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
+        result.suspects = record.contradictions + result.suspects
+        record.evaluationSeconds += watch.seconds - began
+        result.seconds = ImprovementResult.Seconds(limit: limit, total: watch.seconds, evaluate: record.evaluationSeconds)
+        return result
+    }
+}
+
+/// The seconds that an improvement has spent, over all its resumptions.
+struct Stopwatch: Sendable {
+    private let clock: any WorldClock
+    private let start: Duration
+
+    init(clock: any WorldClock, from seconds: Double = 0) { (self.clock, start) = (clock, clock.monotonic() - .seconds(seconds)) }
+
+    var seconds: Double { (clock.monotonic() - start) / .seconds(1) }
+}
+
+/// The model that all stages train, opened once.
+private struct StageModel {
+    let trained: TrainedPolicy
+    let backend: BackendSettings
+    let defaults: TrainingDefaults
+    /// The user's own settings.
+    let overrides: [String: String]
+    /// The state before any stage.
+    let base: PolicySnapshot
+
+    /// Settings on which the plan, the time limit or the honesty of the result rest.
+    private static let reserved = ["generations", "seed", "instruction", "maximumTokens", "levels", "evaluation.", "gate.enabled", "recipe.steps"]
+
+    /// Refuses assignments that no stage could take, before any work.
+    static func check(_ assignments: [String]) throws {
+        let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
+        for assignment in assignments {
+            let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
+            if reserved.contains(where: key.hasPrefix) {
+                throw BadInput("--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
+            }
+            let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? SFT.self
+            _ = try ResolvedSettings(of: owner, changes: SettingsChanges(assignments: [assignment]), validating: key.hasPrefix("recipe."))
+        }
+    }
+
+    init(_ name: String, request: ImprovementRequest, instruction: String, host: ProgramHost) async throws {
+        let pairs = request.settings.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace } }
+        let overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+        func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
+            let own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
+            let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
+            let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
+            let policy = try await TrainedPolicy(name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host) {
+                if $0.place != .endpoint { try settings.backend.validate(for: [$0.place]) }
+            }
+            return (policy, settings.backend)
+        }
+        var hasAdapter = !ModelName.isRemote(name) && overrides["adapter.rank"] != "0"
+        var model = try await opened(withAdapter: hasAdapter)
+        if hasAdapter, overrides["adapter.rank"] == nil, let embedded = model.policy.policy as? EmbeddedPolicy,
+            embedded.model.transformer.parameters.count < TrainingDefaults.smallestAdapted
+        {
+            hasAdapter = false
+            model = try await opened(withAdapter: false)
+        }
+        (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
+        defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
+        base = try await trained.policy.snapshot()
+    }
+}
+
+extension JobTask {
+    /// Refuses a job of programs whose own solutions fail their tests: then the tests cannot run here, or are read wrongly.
+    fileprivate func trySolutions(files: JobFiles) async throws {
+        guard job.header.kind == .programs else { return }
+        var failures: [(row: Job.Row, feedback: String)] = []
+        let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
+        for (problem, row) in solved {
+            let verdict = await verifier.verdict(on: row.shownAnswer, for: problem)
+            if !verdict.isCorrect { failures.append((row, verdict.feedback)) }
+        }
+        guard let first = failures.first, 2 * failures.count > solved.count else { return }
+        throw BadInput(
+            "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do \(failures.count - 1) more of the "
+                + "first \(solved.count); 'autodidact check \(files.rows.shellWord)' tries all of them")
+    }
+}

@@ -1,0 +1,157 @@
+import Autodidact
+import Composition
+import Foundation
+import Queries
+import Reports
+import TaskLibrary
+import Texts
+
+/// The files of a request, once a folder has been looked into.
+struct JobFiles: Sendable, Codable {
+    private(set) var rows: String
+    private(set) var test: String?
+    private(set) var database: String?
+
+    private static let rowExtensions = [".jsonl", ".json", ".ndjson", ".csv", ".tsv", ".txt", ".parquet", ".xlsx", ".gz"]
+
+    init(of request: ImprovementRequest) throws {
+        (rows, test, database) = (request.file, request.test, request.database)
+        guard FileManager.default.fileExists(atPath: rows + "/") else { return }
+        let folder = rows.hasSuffix("/") ? rows : rows + "/"
+        // Data sets of the hub keep their files in `data`.
+        let inner = FileManager.default.fileExists(atPath: folder + "data/") ? ["", "data/"] : [""]
+        let names = try inner.flatMap { part in try FileManager.default.contentsOfDirectory(atPath: folder + part).map { part + $0 } }
+            .filter { !($0.split(separator: "/").last ?? "").starts(with: /[.~]/) }.sorted()
+        let tables = names.filter { name in Self.rowExtensions.contains { name.lowercased().hasSuffix($0) } }
+        func file(named words: [String]) throws(BadInput) -> String? {
+            let found = tables.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
+            guard found.count <= 1 else {
+                throw BadInput(
+                    "the folder '\(request.file)' has several \(words[0]) files (\(found.prefix(6).joined(separator: ", ").shown)); name the "
+                        + "file to learn from in place of the folder, and the test file with --test")
+            }
+            return found.first.map { folder + $0 }
+        }
+        guard let train = try file(named: ["train", "training"]) else {
+            throw BadInput("the folder '\(request.file)' has no file with 'train' in its name; name the file to learn from")
+        }
+        rows = train
+        test = try test ?? file(named: ["test", "testing"]) ?? file(named: ["validation", "valid", "val", "dev", "eval"])
+    }
+
+    /// The file that a row of a split is in.
+    func place(of row: Job.Row) -> String { "\((row.split == .sealed ? test : nil) ?? rows):\(row.line)" }
+}
+
+/// The user's files as a job, before any model is involved.
+struct PreparedJob {
+    let files: JobFiles
+    private(set) var job: Job
+    private(set) var notes: [String]
+    let contradictions: [ImprovementResult.Row]
+    let preferences: [UInt8]?
+    /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
+    let instruction: String
+
+    /// The most characters of labels that the system message lists, and the most of a schema.
+    private static let longestLabelList = 200, longestSchema = 4_000
+
+    init(_ request: ImprovementRequest, host: ProgramHost) async throws {
+        let files = try JobFiles(of: request)
+        let database = try files.database.map { try OpenedDatabase(path: $0) }
+        let reader = try await JobReader(
+            (files.rows, try OpenedTask.bytes(of: files.rows)), test: try files.test.map { ($0, try OpenedTask.bytes(of: $0)) },
+            fields: request.fields, kind: request.kind, hasDatabase: database != nil
+        ) { try host.verifier(of: $0, database: database) }
+        (self.files, job, notes, preferences) = (files, reader.job, reader.notes, reader.preferences)
+        job.header.database = database?.file
+        contradictions = reader.contradictions.prefix(20).map { row, earlier in
+            ImprovementResult.Row(
+                place: "\(files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
+                remark: "line \(earlier.line) asks the same and gives the other answer")
+        }
+        var parts = [job.header.columns.system, request.instruction?.withoutOuterSpace]
+        let labels = job.header.labels.joined(separator: ", ")
+        if job.header.kind == .labels && labels.count <= Self.longestLabelList { parts.append("Answer with one of: \(labels).") }
+        if let schema = database?.runner.tables.joined(separator: "\n") {
+            let fits = schema.count <= Self.longestSchema
+            parts.append("Answer with one SQLite query." + (fits ? " The tables:\n" + schema : ""))
+            if !fits { notes.append("the schema is too long for the system message; name the tables that matter in --instruction") }
+        }
+        instruction = parts.compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    /// Chooses the token limit from the lengths of the answers, and leaves out rows that do not fit into the model's context.
+    ///
+    /// - Returns: The most tokens of a response.
+    mutating func fit(to policy: any Policy) throws -> Int {
+        let header = job.header
+        let responses = header.labels.isEmpty ? job.answered(.train).compactMap(\.response) : header.labels
+        let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
+        let lengths = try sample.map { try policy.encode($0).count }.sorted()
+        var limit = JSONLTask.defaultMaximumTokens
+        if let longest = lengths.last {
+            // A few outliers are not worth the time that a rambling base model would take up to their length.
+            limit = header.labels.isEmpty ? lengths[(lengths.count - 1) * 99 / 100] * 5 / 4 + 8 : longest
+        }
+        limit = max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
+        let frame = try policy.prompt(for: "").count
+        let tooLong = try job.rows.filter { row in
+            let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
+            // A token stands for at least one byte, so most rows need not be encoded.
+            let bytes = row.prompt.utf8.count + (answers.map(\.utf8.count).max() ?? 0)
+            guard frame + 2 * bytes + limit >= policy.contextLength else { return false }
+            let room = try answers.map { try policy.turn(saying: $0).count }.max() ?? limit + 1
+            return try policy.prompt(for: row.prompt).count + room > policy.contextLength
+        }
+        guard let first = tooLong.first else { return limit }
+        let cause = "do not fit into the model's context of \(policy.contextLength) tokens"
+        guard 5 * tooLong.count <= job.rows.count else {
+            throw BadInput("\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten them, or take another --model")
+        }
+        notes.append("\(counted(tooLong.count, "row")) left out that \(cause) (\(files.place(of: first)))")
+        let prompts = Set(tooLong.map(\.prompt))
+        job.rows.removeAll { prompts.contains($0.prompt) }
+        return limit
+    }
+}
+
+extension Job {
+    /// Whether responses have steps before their answer.
+    var hasWorkedSolutions: Bool {
+        [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
+    }
+
+    /// The job as it was recognised, in one sentence.
+    var summary: String {
+        let (train, columns) = (answered(.train), header.columns)
+        
+        let kind =
+            switch header.kind {
+            case .labels: "labels (\(header.labels.count) different ones)"
+            case .shortAnswers: "short answers"
+            case .objects: "JSON objects"
+            case .numbers: "numbers"
+            case .math: "mathematics"
+            case .choices: "multiple choice"
+            case .queries: "SQL queries"
+            case .programs: "Python programs with tests"
+            case .preferences: "preferences (pairs of a chosen and a rejected response)"
+            }
+        let places = [columns.prompt.isEmpty ? nil : "prompts in \(columns.promptInWords)", columns.answer.map { "answers in '\($0.shown)'" }]
+        let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
+        let counts = [
+            "\(counted(train.count - unsolved, "answer")) to learn from",
+            unsolved > 0 ? "\(counted(unsolved, "row")) with only \(header.kind == .programs ? "tests" : "a result")" : nil,
+            unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil, "\(answered(.heldOut).count) held out for the gate",
+            "\(answered(.sealed).count) for the test",
+        ]
+        return "The rows were taken for " + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")
+            + ": " + counts.compactMap(\.self).joined(separator: ", ") + "."
+    }
+}
+
+extension Job.Row {
+    /// The row's answer, for people.
+    var shownAnswer: String { response ?? reference ?? "" }
+}

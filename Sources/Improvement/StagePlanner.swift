@@ -1,0 +1,258 @@
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import LanguageModel
+import Reports
+import Systems
+import TaskLibrary
+
+/// A stage before it runs. Its counts are upper limits, which the time budget lowers while it runs.
+struct StagePlan: Sendable, Hashable, Codable {
+    let recipe: String
+    /// The source of its training data, for people.
+    let source: String
+    var settings: [String: String]
+    /// Seconds for sampling and training, and for the gate's evaluations.
+    var training = 0.0
+    var evaluation = 0.0
+}
+
+/// The choices that follow from the model: adapter, learning rate and batch.
+struct TrainingDefaults: Sendable, Hashable {
+    /// Settings of every stage.
+    let settings: [String: String]
+    /// The learning rate for imitation.
+    let rate: Double
+    let batch: Int
+
+    /// An adapter on all matrices of the blocks.
+    static let adapter = ["adapter.rank": "16", "adapter.alpha": "32"]
+    /// Below this number of weights an adapter saves nothing, and all weights are trained.
+    static let smallestAdapted = 1 << 24
+
+    /// The defaults for a policy that was opened with an adapter, or without one.
+    init(for policy: any Policy, hasAdapter: Bool) {
+        guard let embedded = policy as? EmbeddedPolicy else {
+            // A training service has its own adapter, and each step costs a round trip.
+            (settings, rate, batch) = ([:], 4e-4, 32)
+            return
+        }
+        let width = Double(embedded.model.transformer.architecture.width)
+        settings = (hasAdapter ? Self.adapter : [:]).merging(["training.sharesPrefixes": "true"]) { $1 }
+        // The form is that of the Tinker cookbook's rule for LoRA, with an exponent between those that it gives for Llama and Qwen.
+        rate = hasAdapter ? 5e-4 * pow(2_000 / width, 0.55) : 1e-3
+        batch = 8
+    }
+}
+
+/// Estimates of the seconds that one row takes, from a timed forward pass over a few of them.
+struct RowCosts: Sendable, Hashable {
+    /// One step of training, forward and backward.
+    var training: Double
+    /// A greedy answer as long as the given ones.
+    let answer: Double
+    /// A greedy answer of the base model, which may go on to the token limit.
+    let baseAnswer: Double
+    /// The part of `answer` that each further sample costs again.
+    let sample: Double
+
+    /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
+    init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
+        // A decoded token costs about 1.6 times a token of a forward pass: it needs the head, and its batch is smaller.
+        let token = seconds / max(1, promptTokens + responseTokens), decoded = space == .ranking ? 2 * token : 1.6 * token
+        training = 2.2 * seconds
+        sample = space == .ranking ? 0 : decoded * responseTokens
+        answer = token * promptTokens + decoded * responseTokens
+        baseAnswer = space == .open ? token * promptTokens + decoded * Double(limit) : answer
+    }
+
+    /// Times a forward pass of the policy over some rows of the task.
+    init(measuring policy: any Policy, on task: JobTask, limit: Int, clock: any WorldClock) async throws {
+        var sequences: [ScoredSequence] = []
+        let train = task.problems.filter { $0.split == .train }
+        let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
+            // Without a given response, half the limit stands in for its length.
+            let response = task.knownTurns(for: train[index]).first
+            let prompt = try policy.prompt(for: train[index].prompt)
+            return ScoredSequence(context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
+        }.filter { $0.context.count + $0.targets.count <= policy.contextLength }
+        guard let first = all.first else { throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model") }
+        let shared = all.map { zip(first.context, $0.context).prefix { $0 == $1 }.count }.min() ?? 0
+        func tokens(_ sequences: [ScoredSequence]) -> Double { Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count }) }
+        for sequence in all where tokens(sequences) < 400 { sequences.append(sequence) }
+        // The first pass also brings the weights into memory, so it is not timed.
+        _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))])
+        let start = clock.monotonic()
+        // Without the shared prefix, which later passes compute only once for many rows.
+        _ = try await policy.logprobs(of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
+        let perToken = max(1e-7, (clock.monotonic() - start) / .seconds(1)) / max(1, tokens(sequences))
+        let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
+        self.init(forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: task.responseSpace)
+    }
+}
+
+/// Decides which stage comes next and how much time it gets: given answers first, then whatever the model can teach itself.
+struct StagePlanner: Sendable {
+    let kind: JobKind
+    /// Training rows with a response, with only a result or tests, and without any answer.
+    let given: Int, unsolved: Int, unlabelled: Int
+    let heldOut: Int, testRows: Int
+    /// Whether responses have steps before their answer, so that there is more than one right response.
+    let isOpenEnded: Bool
+    let defaults: TrainingDefaults
+    var costs: RowCosts
+    /// The whole time limit.
+    let limit: Double
+
+    /// The shares of the time limit for the final test with calibration and baselines, and for all gates together.
+    static let testShare = 0.11, gateShare = 0.07
+    /// The held-out rows on which confidence is calibrated, if the time allows.
+    static let calibrationRows = 300
+    /// The fewest optimiser steps that are worth a stage.
+    private static let fewestSteps = 20.0
+
+    /// The seconds that are kept back for the final test.
+    var testSeconds: Double {
+        let needed = Double(testRows) * (costs.answer + costs.baseAnswer) + Double(min(heldOut, Self.calibrationRows)) * costs.answer
+        return min(Self.testShare * limit, 1.5 * needed + 1)
+    }
+
+    /// The least time limit for one short stage and the smallest evaluations, if preparation has taken `spent` seconds.
+    func leastLimit(spent: Double) -> Double {
+        let gate = 16 * (costs.answer + costs.sample + 2 * costs.baseAnswer), test = 16 * (costs.answer + costs.baseAnswer)
+        let training = Self.fewestSteps * Double(defaults.batch) * costs.training
+        return max((gate + test) / 0.2, spent + training + gate + test + Self.overhead)
+    }
+
+    /// Seconds for snapshots, the store and the report.
+    private static let overhead = 2.0
+
+    /// The next stage, or the reason why there is none.
+    ///
+    /// - Parameters:
+    ///   - left: The seconds until the time limit.
+    ///   - gateSpent: The seconds that the gates of earlier stages took.
+    func next(after stages: [ImprovementResult.Stage], left: Double, gateSpent: Double) -> Result<StagePlan, Ending> {
+        if let kept = stages.last(where: \.isPromoted), kept.after == 1, kept.n == heldOut {
+            return .failure(Ending(reason: "it stopped because every held-out row is answered right"))
+        }
+        let gates = max(0, (Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
+        let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5), training = available - evaluation
+        guard var (plan, share) = candidate(after: stages, seconds: training) else {
+            return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
+        }
+        let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
+        guard stages.isEmpty || training >= least && evaluation >= 16 * (costs.answer + costs.sample) else {
+            return .failure(Ending(reason: "the time was used up"))
+        }
+        if (1 - share) * training < least { share = 1 }
+        (plan.training, plan.evaluation) = (share * training, share * evaluation)
+        // The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
+        let attempt = Double(1 + stages.reversed().prefix { !$0.isPromoted }.count)
+        if attempt > 1 { plan.settings["gate.confidence"] = "\(1 - (1 - GateSettings().confidence) / (attempt * attempt))" }
+        plan.settings["evaluation.problems"] = "\(heldOut)"
+        // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
+        plan.settings["evaluation.samplesPerProblem"] = stages.isEmpty || kind == .preferences ? "1" : "4"
+        return .success(plan)
+    }
+
+    /// The reason why no further stage runs.
+    struct Ending: Error { let reason: String }
+
+    /// The first stage in the order of preference that has not stopped paying, with its share of the time that is left.
+    private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
+        func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
+        func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
+        let (practises, labels) = (unsolved >= 16 || isOpenEnded, unlabelled >= 16)
+        if given > 0 && runs(of: SFT.self).isEmpty {
+            // Given answers teach more than the model's own until it has seen each about three times.
+            let threePasses = 3 * Double(given) * costs.training / max(seconds, 1e-9)
+            let reasons = isOpenEnded && [.numbers, .math].contains(kind)
+            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? min(1, max(0.35, threePasses)) : 1)
+        }
+        if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
+        // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
+        let share = min(1, max(900, limit / 3) / max(seconds, 1e-9))
+        if practises && pays(OnlineRFT.self) && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self)) {
+            return (rejectionSampling(seconds: share * seconds), labels ? min(share, 0.5) : share)
+        }
+        if labels && pays(PseudoLabels.self) { return (pseudoLabels(seconds: share * seconds), share) }
+        if (practises || given == 0) && pays(GRPO.self) { return (reinforcement(), share) }
+        // A refusal of the given answers may be due to the rate.
+        if given > 0 && stages.count == runs(of: SFT.self).count && stages.count == 1 && !stages[0].isPromoted { return (fineTuning(rate: 0.3), 1) }
+        return nil
+    }
+
+    private func rate(_ factor: Double) -> String { String(format: "%.2g", factor * defaults.rate) }
+
+    private func fineTuning(rate factor: Double = 1) -> StagePlan {
+        // Six passes, but enough steps for few rows, within 25 passes.
+        let perPass = Double(given) / Double(defaults.batch), steps = Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items)))
+        return StagePlan(
+            recipe: SFT.card.slug, source: "given answers",
+            settings: [
+                "recipe.problems": "\(given)", "recipe.steps": "\(max(1, steps))", "recipe.sequencesPerStep": "\(defaults.batch)",
+                "recipe.learningRate": rate(factor),
+            ])
+    }
+
+    /// The rows of one batch of a self-teaching stage: so few that the stage has at least twenty batches.
+    private func batch(within range: ClosedRange<Int>, seconds: Double, perRow: Double) -> Int {
+        max(range.lowerBound, Int(min(Double(range.upperBound), seconds / 20 / perRow)))
+    }
+
+    private func rejectionSampling(seconds: Double) -> StagePlan {
+        let onlyUnsolved = unsolved >= 16, pool = onlyUnsolved ? unsolved : given + unsolved
+        let rows = batch(within: 4...32, seconds: seconds, perRow: costs.answer + 4 * costs.sample + costs.training)
+        return StagePlan(
+            recipe: OnlineRFT.card.slug, source: "its own verified answers",
+            settings: [
+                "recipe.steps": "\(min(CountLimits.repetitions, max(4, 6 * pool / rows)))", "recipe.problemsPerStep": "\(rows)",
+                "recipe.practisesSolved": "\(!onlyUnsolved)", "recipe.replayedPerStep": "\(given > 0 ? rows / 4 : 0)",
+                "recipe.sequencesPerStep": "\(defaults.batch)", "recipe.learningRate": rate(0.3),
+            ])
+    }
+
+    private func pseudoLabels(seconds: Double) -> StagePlan {
+        let rows = batch(within: 16...96, seconds: seconds, perRow: costs.answer + costs.sample + costs.training)
+        return StagePlan(
+            recipe: PseudoLabels.card.slug, source: "its own confident labels",
+            settings: [
+                "recipe.steps": "\(min(CountLimits.repetitions, max(4, 3 * unlabelled / rows)))", "recipe.problemsPerStep": "\(rows)",
+                "recipe.replayedPerStep": "\(given > 0 ? rows / 6 : 0)", "recipe.sequencesPerStep": "\(2 * defaults.batch)",
+                "recipe.learningRate": rate(0.5),
+            ])
+    }
+
+    private func reinforcement() -> StagePlan {
+        StagePlan(
+            recipe: GRPO.card.slug, source: "rewards",
+            settings: [
+                "recipe.steps": "\(min(CountLimits.repetitions, max(4, given + unsolved)))", "recipe.problemsPerStep": "4",
+                "recipe.learningRate": rate(0.1),
+            ])
+    }
+
+    private func preferenceLearning(seconds: Double) -> StagePlan {
+        // Both responses of a pair are scored by the reference and then trained on. DPO takes no time budget, hence the margin.
+        let affordable = max(8, Int(min(Double(CountLimits.items), 0.85 * seconds / (3 * costs.training))))
+        return StagePlan(
+            recipe: DPO.card.slug, source: "given preferences",
+            settings: [
+                "recipe.problems": "\(min(affordable, given))", "recipe.epochs": "\(max(1, min(3, affordable / max(1, given))))",
+                "recipe.sequencesPerStep": "\(2 * defaults.batch)", "recipe.beta": "0.1", "recipe.learningRate": rate(0.1),
+            ])
+    }
+}
+
+extension StagePlanner {
+    /// The planner for a job.
+    init(_ job: Job, defaults: TrainingDefaults, costs: RowCosts, limit: Double) {
+        let train = job.answered(.train), given = train.count { $0.response != nil }
+        self.init(
+            kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
+            heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
+            isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions, defaults: defaults, costs: costs, limit: limit)
+    }
+}

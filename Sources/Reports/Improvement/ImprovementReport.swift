@@ -1,0 +1,161 @@
+import Autodidact
+import Texts
+
+extension ImprovementResult {
+    /// The improved model first, then the base and the baselines.
+    var scores: [Score] { [after, before] + baselines }
+
+    /// The sentence that says on which rows the scores were measured.
+    var basis: String {
+        let rows = after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
+        return "Measured on \(rows): \(measure). Brackets hold 95 % intervals."
+    }
+
+    var timeSpent: String {
+        "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), \(Figures.seconds(seconds.evaluate)) of it evaluating; \(ending)"
+    }
+
+    /// The result for a terminal; `places` holds the options that the next commands must repeat.
+    public func text(places: CommandPlaces = CommandPlaces(), color: TerminalColor = .none) -> String {
+        func columns(_ names: [String], figures: Range<Int>) -> [TextColumn] {
+            names.enumerated().map { TextColumn($1, isRightAligned: figures.contains($0)) }
+        }
+        let scoreRows = scores.map { score in
+            [
+                score.name, Figures.percent(score.accuracy.value), Figures.interval(score.accuracy), "\(score.n)",
+                score.difference.map { "\(Figures.signed($0.value)) \(Figures.interval($0))" } ?? "",
+            ]
+        }
+        let stageRows = stages.map { stage in
+            [
+                "\(stage.source) (\(stage.recipe))", Figures.seconds(stage.seconds),
+                "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))", "\(stage.n)", stage.isPromoted ? "kept" : "refused",
+            ]
+        }
+        let options = places.store + places.models
+        let facts = [
+            ["time", timeSpent], ["report", report],
+            ["use it", "autodidact apply \(runID) FILE --output OUT\(options)"], ["", "autodidact export \(runID) --model DIR\(options)"],
+            ["", "autodidact serve \(runID)\(options)"],
+        ]
+        let blocks = [
+            headline, table(columns: columns(["", "accuracy", "", "n", "lead of the improved model"], figures: 1..<4), rows: scoreRows, color: color),
+            ([basis] + baselineVerdicts).joined(separator: "\n"),
+            table(columns: columns(["stage", "time", "held-out accuracy", "n", "gate"], figures: 1..<4), rows: stageRows, color: color),
+            "These commands repeat the stages bit for bit:\n" + stages.map { "  " + visible($0.command) }.joined(separator: "\n"),
+            table(columns: columns(["", ""], figures: 0..<0), rows: facts, color: color),
+        ]
+        return blocks.joined(separator: "\n\n")
+    }
+
+    /// The result as a section of a model card, in Markdown.
+    public var cardSection: String {
+        let rows = scores.map { "| \($0.name) | \(Figures.percent($0.accuracy.value)) \(Figures.interval($0.accuracy)) | \($0.n) |" }
+        return (["## Result of the improvement", "", headline + ". " + basis, "", "| | accuracy | n |", "|---|---|---|"] + rows + [""]
+            + baselineVerdicts).joined(separator: "\n")
+    }
+
+    /// The result as one HTML page that needs no network. Users' and models' text is shown as text, never as markup.
+    public var html: String {
+        let root = tag("html", ["xmlns": "http://www.w3.org/1999/xhtml", "lang": "en"]) {
+            HTMLReport.head(titled: "\(file) · \(id)")
+            tag("body") {
+                tag("main") {
+                    summarySection
+                    stageSection
+                    partSections
+                    Self.rowSection("Errors", note: "Test rows that the improved model got wrong, drawn at random.", errors, other: "model")
+                    Self.rowSection(
+                        "Given answers that look wrong", note: "Check these rows; a wrong answer in the file teaches and measures wrongly.",
+                        suspects, other: "instead")
+                    HTMLReport.section("Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16)).") {
+                        stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
+                    }
+                }
+            }
+        }
+        return Markup.document(root)
+    }
+
+    private var summarySection: Markup {
+        tag("header") {
+            tag("p", class: "kicker") { "Autodidact · \(model) on \(file) · \(id)" }
+            tag("h1") { Markup(text: headline) }
+            tag("p", class: "lead") {
+                "\(Figures.percent(after.accuracy.value)) \(Figures.interval(after.accuracy)) of its answers are right, n = \(after.n)."
+            }
+            baselineVerdicts.map { verdict in tag("p", class: "notice") { Markup(text: verdict) } }
+            HTMLReport.table(
+                [.text(""), .figures("accuracy"), .figures("n"), .figures("lead of the improved model"), .figures("p")],
+                rows: scores.map { score in
+                    [
+                        Markup(text: score.name), HTMLReport.share(score.accuracy), "\(score.n)", score.difference.map(HTMLReport.difference) ?? .empty,
+                        Markup(text: score.pValue.map(Figures.pValue) ?? ""),
+                    ]
+                })
+            tag("p", class: "legend") { Markup(text: basis) }
+            tag("h3") { "The rows" }
+            ([job] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
+            if let calibrationError {
+                tag("p", class: "feedback") {
+                    "On the test rows, the confidence that apply writes is off by \(Figures.fixed(100 * calibrationError, 1)) points on average."
+                }
+            }
+        }
+    }
+
+    private var stageSection: Markup {
+        HTMLReport.section("Stages", note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).") {
+            HTMLReport.table(
+                [.text("learned from"), .figures("time"), .figures("before"), .figures("after"), .figures("n"), .text("gate")],
+                rows: stages.map { stage in
+                    let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") { stage.isPromoted ? "kept" as Markup : "refused" }
+                    return [
+                        "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",
+                        "\(Figures.percent(stage.after))", "\(stage.n)",
+                        Markup([verdict, tag("div", class: "reason") { Markup(text: stage.reason) }]),
+                    ]
+                })
+        }
+    }
+
+    @MarkupBuilder private var partSections: Markup {
+        if !parts.isEmpty {
+            let unit = kind == "objects" ? "field" : "label"
+            HTMLReport.section("Accuracy by \(unit)", note: "The lowest first.") {
+                HTMLReport.table(
+                    [.text("\(unit)"), .figures("accuracy"), .figures("right"), .figures("rows")],
+                    rows: parts.map { ["\($0.name)", "\(Figures.percent(Double($0.right) / Double($0.n)))", "\($0.right)", "\($0.n)"] })
+            }
+        }
+        if !confusions.isEmpty {
+            HTMLReport.section("Commonest confusions") {
+                HTMLReport.table(
+                    [.text("expected"), .text("answered"), .figures("rows")],
+                    rows: confusions.map { ["\(excerpt(of: $0.expected))", "\(excerpt(of: $0.answered))", "\($0.count)"] })
+            }
+        }
+    }
+
+    private static func rowSection(_ title: String, note: String, _ rows: [Row], other: String) -> Markup {
+        func answer(_ who: String, _ text: String) -> Markup {
+            tag("div", class: "answer") {
+                tag("div", class: "who") { Markup(text: who) }
+                tag("pre") { Markup(text: excerpt(of: text)) }
+            }
+        }
+        return HTMLReport.section(title, note: rows.isEmpty ? "None was found." : note) {
+            rows.map { row in
+                tag("div", class: "example") {
+                    tag("p", class: "kicker") { Markup(text: row.place) }
+                    tag("pre") { Markup(text: excerpt(of: row.prompt)) }
+                    tag("div", class: "answers") {
+                        answer("given", row.given)
+                        answer(other, row.answered)
+                    }
+                    tag("p", class: "feedback") { Markup(text: excerpt(of: row.remark)) }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,190 @@
+public import Autodidact
+
+/// The outcome of `improve`: the accuracy of the answers that its user will get, beside the base and cheap baselines, and their errors.
+public struct ImprovementResult: Sendable, Hashable, Codable {
+    /// The share of some test rows that were answered right.
+    public struct Score: Sendable, Hashable, Codable {
+        /// Who answered, such as `base model` or `linear model on words`.
+        public let name: String
+        /// The rows that were judged.
+        public let n: Int
+        /// The share that was right, with Wilson's 95 % interval.
+        public let accuracy: Estimate
+        /// The improved model's accuracy minus this one's on the same rows, with its paired 95 % interval; nil for the improved model.
+        public let difference: Estimate?
+        /// The exact two-sided McNemar p-value of that difference.
+        public let pValue: Double?
+
+        /// The score of some verdicts; `improved` holds the improved model's on the same rows, or on more that begin with them.
+        package init(_ name: String, right: [Bool], improved: [Bool]? = nil) {
+            let count = right.count { $0 }, interval = wilsonInterval(successes: count, of: right.count)
+            (self.name, n) = (name, right.count)
+            accuracy = Estimate(Double(count) / Double(max(1, right.count)), low: interval.low, high: interval.high)
+            let pairs = Array(zip(right, improved ?? []))
+            difference = pairs.isEmpty ? nil : PairedComparison(PairedOutcomes(shares_P: pairs.map { ($0 ? 1 : 0, $1 ? 1 : 0) })).meanAtK
+            pValue = pairs.isEmpty ? nil : McNemarTest.pTwoSided(won: pairs.count { !$0 && $1 }, lost: pairs.count { $0 && !$1 })
+        }
+    }
+
+    /// One stage: a run of one generation under the gate.
+    public struct Stage: Sendable, Hashable, Codable {
+        /// The recipe's slug.
+        public let recipe: String
+        /// The source of the stage's training data, such as `given answers`.
+        public let source: String
+        /// The stage's run in the store.
+        public let runID: String
+        /// Whether the gate kept the stage's weights.
+        public let isPromoted: Bool
+        /// The gate's sentence.
+        public let reason: String
+        /// The held-out rows that the gate read.
+        public let n: Int
+        /// Greedy accuracy on those before the stage.
+        public let before: Double
+        /// Greedy accuracy of the stage's candidate on those.
+        public let after: Double
+        /// Wall seconds, evaluation included.
+        public let seconds: Double
+        /// The command that repeats the stage bit for bit, if the commands of the earlier stages ran before it.
+        public let command: String
+
+        package init(recipe: String, source: String, runID: String, generation: GenerationRecord, baseline: EvaluationResult, seconds: Double, command: String) {
+            (self.recipe, self.source, self.runID, self.seconds, self.command) = (recipe, source, runID, seconds, command)
+            (isPromoted, reason) = (generation.decision.outcome == .promoted, generation.decision.explanation)
+            (n, before, after) = (baseline.outcomes.count, baseline.greedyAccuracy().value, generation.evaluation.greedyAccuracy().value)
+        }
+    }
+
+    /// The accuracy for one label, or for one field of an object.
+    public struct Part: Sendable, Hashable, Codable {
+        /// The label or field.
+        public let name: String
+        /// The test rows that have the label, or in which either the given answer or the response has the field.
+        public let n: Int
+        /// How many of them were right in it.
+        public let right: Int
+
+        package init(name: String, n: Int, right: Int) { (self.name, self.n, self.right) = (name, n, right) }
+    }
+
+    /// A kind of error with its frequency.
+    public struct Confusion: Sendable, Hashable, Codable {
+        /// The right label, field or answer.
+        public let expected: String
+        /// The model's answer, or the way in which it was wrong.
+        public let answered: String
+        /// The test rows with this error.
+        public let count: Int
+
+        package init(expected: String, answered: String, count: Int) { (self.expected, self.answered, self.count) = (expected, answered, count) }
+    }
+
+    /// A row in which the given answer and another one differ.
+    public struct Row: Sendable, Hashable, Codable {
+        /// The file and the row's line or number in it.
+        public let place: String
+        /// The row's prompt.
+        public let prompt: String
+        /// The answer that the file gives.
+        public let given: String
+        /// The other answer.
+        public let answered: String
+        /// The verifier's feedback, or the reason to doubt the given answer.
+        public let remark: String
+
+        package init(place: String, prompt: String, given: String, answered: String, remark: String) {
+            (self.place, self.prompt, self.given, self.answered, self.remark) = (place, prompt, given, answered, remark)
+        }
+    }
+
+    /// The verdict of one test row, for paired comparisons with other systems.
+    public struct Outcome: Sendable, Hashable, Codable {
+        /// The row's line or number in its file.
+        public let line: Int
+        /// Whether the improved model's answer was right.
+        public let isRight: Bool
+
+        package init(line: Int, isRight: Bool) { (self.line, self.isRight) = (line, isRight) }
+    }
+
+    /// The time that an improvement was given, and its use.
+    public struct Seconds: Sendable, Hashable, Codable {
+        /// The time limit.
+        public let limit: Double
+        /// All time spent, without the download of a model.
+        public let total: Double
+        /// The part of it that went into the gate, the test, calibration and baselines.
+        public let evaluate: Double
+
+        package init(limit: Double, total: Double, evaluate: Double) { (self.limit, self.total, self.evaluate) = (limit, total, evaluate) }
+    }
+
+    /// The improvement's name in the store.
+    public var id = ""
+    /// The run whose incumbent is the improved model; `apply`, `export` and `serve` take it.
+    public var runID = ""
+    /// SHA-256 of the improved model's trained weights.
+    public var weightsHash = ""
+    /// The base model as it was named.
+    public var model = ""
+    /// The user's file as it was named.
+    public var file = ""
+    /// The kind of job, as `--kind` names it.
+    public var kind = ""
+    /// The job as it was recognised, in one sentence.
+    public var job = ""
+    /// The meaning of "right" and of the answers that were measured.
+    public var measure = ""
+    /// The improved model on the test rows.
+    public var after: Score
+    /// The base model on the same rows, or on a random part of them if it answers slowly.
+    public var before: Score
+    /// Cheap baselines on the same rows.
+    public var baselines: [Score] = []
+    /// All test rows, of which `after.n` were answered within the time.
+    public var testRows = 0
+    /// The stages in order.
+    public var stages: [Stage] = []
+    /// The reason why no further stage ran.
+    public var ending = ""
+    /// Accuracy by label or field, the lowest first.
+    public var parts: [Part] = []
+    /// The commonest errors.
+    public var confusions: [Confusion] = []
+    /// Up to twenty test rows that the improved model got wrong.
+    public var errors: [Row] = []
+    /// Rows whose given answer looks wrong.
+    public var suspects: [Row] = []
+    /// The verdict of each test row that was answered.
+    public var outcomes: [Outcome] = []
+    /// The expected calibration error of `apply`'s confidence on the test rows; nil if there is no confidence.
+    public var calibrationError: Double?
+    /// Remarks on the rows: guesses, omissions and twins.
+    public var notes: [String] = []
+    /// The time spent.
+    public var seconds = Seconds(limit: 0, total: 0, evaluate: 0)
+    /// The path of the HTML report.
+    public var report = ""
+
+    package init(after: Score, before: Score) { (self.after, self.before) = (after, before) }
+
+    /// Whether any stage passed the gate.
+    public var isChanged: Bool { stages.contains(where: \.isPromoted) }
+
+    /// The conclusion about the model, in a few words.
+    public var headline: String {
+        guard isChanged else { return "Unchanged: no stage passed the gate" }
+        guard let difference = before.difference, let p = before.pValue, p < 0.05 else { return "No improvement shown on the test rows" }
+        return "\(difference.value > 0 ? "Better" : "Worse") than the base model on rows it had never seen"
+    }
+
+    /// A sentence for each baseline that is at least as accurate as the improved model.
+    public var baselineVerdicts: [String] {
+        baselines.filter { $0.accuracy.value >= after.accuracy.value }.map { baseline in
+            let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
+            guard (baseline.pValue ?? 1) < 0.05 else { return "The \(baseline.name) does as well as the model: \(figures), within the noise." }
+            return "The \(baseline.name) wins: \(figures). Use that, or give the model more time or take a larger one."
+        }
+    }
+}
