@@ -16,59 +16,116 @@ struct DelimitedRows {
     /// How numbers are written.
     private(set) var numbers = NumberStyle()
 
-    private static let separators = [",", ";", "\t", "|"].map { UInt8(ascii: $0) }
-    /// What some spreadsheets write first, followed by the separator.
-    private static let mark = Array("sep=".utf8)
-    /// The most lines above the names.
-    private static let mostTitles = 10
-
     /// Reads a text that is not JSON.
     ///
     /// - Throws: What is wrong with the text as a whole.
     init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
-        var reader = Self.header(in: text, names: names)
-        var first = reader.nextLine
-        let isMarked = first.starts(with: Self.mark) && first.count == Self.mark.count + 1
-        if isMarked {
-            separator = first[first.endIndex - 1]
-            _ = reader.record(between: separator)
-            first = text[first.endIndex...].drop(while: \.isLineEnd).prefix { !$0.isLineEnd }
-        } else {
-            separator = Self.separator(of: reader, names: names)
-        }
-        let (line, written) = reader.nextRecord(between: separator) ?? (1, [])
-        var header = written.map { names.common($0.withoutOuterSpace) }
-        var records: [(line: Int, cells: [String])] = []
-        if !header.contains(where: names.isRead), let quiz = Self.quiz(written, reader, separator) {
-            // MMLU's files name no columns, and each of their records tells what they are.
-            header = quiz
-            records.append((line, written))
-        } else {
-            try check(header, at: line, written: String(decoding: first, as: UTF8.self), names: names)
-        }
-        while var record = reader.nextRecord(between: separator) {
-            // Tables that were written one behind the other have it again, and those of Markdown a line below it.
-            if record.cells == written || record.cells.allSatisfy(Self.isRule) { continue }
-            if separator == UInt8(ascii: "|") {
-                record.cells = record.cells.map(\.withoutOuterSpace)
-                if Self.isRemark(record.cells, below: header) { continue }
-            }
-            if record.cells.dropFirst(header.count).allSatisfy(\.isEmpty) {
-                records.append(record)
-            } else {
-                faults.append((record.line, .tooManyCells(found: record.cells.count, expected: header.count)))
+        var (header, reader) = DelimitedHeader.read(text, columns: names)
+        separator = header.separator
+        var (ahead, isQuiz) = (reader, header.mayBeQuiz)
+        while isQuiz, let record = ahead.nextRecord(between: separator) { isQuiz = header.fitsQuiz(record.cells) }
+        try header.settle(isQuiz: isQuiz, columns: names)
+        var records: [(line: Int, cells: [String])] = isQuiz ? [(header.line, header.written)] : []
+        while let record = reader.nextRecord(between: separator) {
+            do {
+                if let cells = try header.cells(of: record.cells) { records.append((record.line, cells)) }
+            } catch {
+                faults.append((record.line, error))
             }
         }
         if let line = reader.openQuote { throw RowFileFault(line: line, fault: .openQuote) }
         numbers = NumberStyle(of: records.lazy.flatMap(\.cells), between: separator)
-        let whole = Self.wholeNumbers(in: records.map(\.cells), of: header.count)
-        rows = records.map { line, cells in
-            let named = zip(header, cells).enumerated().compactMap { place, member -> (String, JSONNode)? in
-                if member.0.isEmpty || member.1.isEmpty { return nil }
-                return (member.0, .string(whole[place] ? String(member.1.prefix { $0 != "." }) : Self.withoutFormula(member.1)))
-            }
-            return (line, Array(JSONNode.object(Dictionary(named) { first, _ in first }).text.utf8))
+        var whole = WholeNumberColumns(count: header.names.count)
+        for record in records where !whole.isSettled { whole.note(record.cells) }
+        rows = records.map { ($0.line, header.json(of: $0.cells, wholeNumbers: whole)) }
+    }
+}
+
+/// The header of delimited text, and the rules that turn the records below it into rows.
+struct DelimitedHeader: Sendable {
+    /// The byte between cells; 0 if there is one column.
+    let separator: UInt8
+    /// The line of the first record below any title.
+    let line: Int
+    /// The cells of that record.
+    let written: [String]
+    /// The names by which fields are found.
+    private(set) var names: [String]
+    /// Whether the first record may be a row: MMLU's files name no columns, and each record is a question, its choices and a letter.
+    let mayBeQuiz: Bool
+    private var isQuiz = false
+    /// The first record's line, for messages.
+    private let text: String
+
+    /// The most lines above the names.
+    static let mostTitles = 10
+    private static let separators = [",", ";", "\t", "|"].map { UInt8(ascii: $0) }
+    /// What some spreadsheets write first, followed by the separator.
+    private static let mark = Array("sep=".utf8)
+
+    /// Finds the first record in the start of a text, and returns a reader of the records below it.
+    ///
+    /// `settle` must be called next.
+    static func read(_ text: ArraySlice<UInt8>, columns: ColumnNames) -> (header: DelimitedHeader, reader: RecordReader) {
+        var reader = header(in: text, names: columns)
+        var first = reader.nextLine
+        let separator: UInt8
+        if first.starts(with: mark) && first.count == mark.count + 1 {
+            separator = first[first.endIndex - 1]
+            _ = reader.record(between: separator)
+            first = text[first.endIndex...].drop(while: \.isLineEnd).prefix { !$0.isLineEnd }
+        } else {
+            separator = Self.separator(of: reader, names: columns)
         }
+        let (line, written) = reader.nextRecord(between: separator) ?? (1, [])
+        let names = written.map { columns.common($0.withoutOuterSpace) }
+        let header = DelimitedHeader(
+            separator: separator, line: line, written: written, names: names,
+            mayBeQuiz: !names.contains(where: columns.isRead) && likelyNames(of: written).first == "question",
+            text: String(decoding: first, as: UTF8.self))
+        return (header, reader)
+    }
+
+    /// The names of the columns as they are written.
+    var columns: [String] { isQuiz ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written }
+
+    /// Whether a record has the same quiz form as the first.
+    func fitsQuiz(_ cells: [String]) -> Bool {
+        cells.count == written.count && Self.likelyNames(of: cells) == Self.likelyNames(of: written)
+    }
+
+    /// Names the columns of a quiz, or else refuses a first record that names no columns.
+    mutating func settle(isQuiz: Bool, columns: ColumnNames) throws(RowFileFault) {
+        self.isQuiz = isQuiz
+        if isQuiz {
+            names = Self.likelyNames(of: written)
+        } else if names.count(where: { !$0.isEmpty }) < 2, !names.contains(where: { !$0.isEmpty && columns.isRead($0) }) {
+            throw RowFileFault(line: line, fault: .noJSON(line: text.withoutOuterSpace, looksLikeCSV: false))
+        } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns) {
+            throw RowFileFault(line: line, fault: fault)
+        }
+    }
+
+    /// The cells of a record's row; nil if the record is no row.
+    func cells(of record: [String]) throws(TaskFileFault) -> [String]? {
+        // Tables that were written one behind the other have the header again, and those of Markdown a line below it.
+        if !isQuiz && record == written || record.allSatisfy(Self.isRule) { return nil }
+        var cells = record
+        if separator == UInt8(ascii: "|") {
+            cells = cells.map(\.withoutOuterSpace)
+            if Self.isRemark(cells, below: names) { return nil }
+        }
+        guard cells.dropFirst(names.count).allSatisfy(\.isEmpty) else { throw .tooManyCells(found: cells.count, expected: names.count) }
+        return cells
+    }
+
+    /// A row as a JSON object, without its empty cells.
+    func json(of cells: [String], wholeNumbers: WholeNumberColumns) -> [UInt8] {
+        let named = zip(names, cells).enumerated().compactMap { place, member -> (String, JSONNode)? in
+            if member.0.isEmpty || member.1.isEmpty { return nil }
+            return (member.0, .string(wholeNumbers.contains(place) ? String(member.1.prefix { $0 != "." }) : Self.withoutFormula(member.1)))
+        }
+        return Array(JSONNode.object(Dictionary(named) { first, _ in first }).text.utf8)
     }
 
     /// What a cell says that a spreadsheet keeps as text by a formula, as `="02100"`.
@@ -120,34 +177,17 @@ struct DelimitedRows {
         return best.worth.1 > 1 ? best.separator : 0
     }
 
-    /// Refuses a first record that names no columns.
-    private func check(_ header: [String], at line: Int, written: String, names: ColumnNames) throws(RowFileFault) {
+    /// The fault of a header that holds data instead of names, or one name twice; nil if it has none.
+    static func fault(of header: [String], separator: String, columns: ColumnNames) -> TaskFileFault? {
         let known = header.filter { !$0.isEmpty }
-        if known.count < 2, !known.contains(where: names.isRead) {
-            throw RowFileFault(line: line, fault: .noJSON(line: written.withoutOuterSpace, looksLikeCSV: false))
-        }
         // Names are short, and neither numbers nor questions.
         let isText = { (cell: String) in
             Double(cell) != nil || cell.count > 40 || cell.contains("?") || cell.split(separator: " ").count > 2
         }
-        if !known.contains(where: names.isRead), known.contains(where: isText) {
-            throw RowFileFault(
-                line: line, fault: .noHeader(likely: Self.likelyNames(of: header), separator: String(UnicodeScalar(separator))))
+        if !known.contains(where: columns.isRead), known.contains(where: isText) {
+            return .noHeader(likely: likelyNames(of: header), separator: separator)
         }
-        if let twice = known.first(where: { name in known.count { $0 == name } > 1 }) {
-            throw RowFileFault(line: line, fault: .repeatedColumn(twice))
-        }
-    }
-
-    /// Names for the columns of a file without any, where every record is a question, its choices, and the letter of one; else nil.
-    private static func quiz(_ first: [String], _ reader: RecordReader, _ separator: UInt8) -> [String]? {
-        var reader = reader
-        let names = likelyNames(of: first)
-        guard names.first == "question" else { return nil }
-        while let record = reader.nextRecord(between: separator) {
-            guard record.cells.count == first.count, likelyNames(of: record.cells) == names else { return nil }
-        }
-        return names
+        return known.first { name in known.count { $0 == name } > 1 }.map { .repeatedColumn($0) }
     }
 
     /// Names for the cells of a record: a question, its choices and the letter of one, as MMLU has them, else a prompt and its answer.
@@ -156,33 +196,45 @@ struct DelimitedRows {
         if letters.count > 1, letters.contains(cells[cells.count - 1].withoutOuterSpace) { return ["question"] + letters + ["answer"] }
         return Array((["prompt", "answer"] + (0..<max(0, cells.count - 2)).map { "column\($0 + 3)" }).prefix(cells.count))
     }
+}
 
-    /// Which columns hold whole numbers that all end in `.0`: pandas writes them so where one is missing.
-    private static func wholeNumbers(in records: [[String]], of count: Int) -> [Bool] {
-        (0..<count).map { column in
-            var found = false
-            for record in records where column < record.count && !record[column].isEmpty {
-                guard record[column].wholeMatch(of: /-?[0-9]+\.0/) != nil else { return false }
-                found = true
-            }
-            return found
+/// The columns whose cells are all whole numbers that end in `.0`: pandas writes them so if one is missing.
+struct WholeNumberColumns: Sendable {
+    /// For each column, whether no cell so far has had another form.
+    private var isWhole: [Bool]
+
+    init(count: Int) { isWhole = Array(repeating: true, count: count) }
+
+    /// Whether further rows can change nothing.
+    var isSettled: Bool { !isWhole.contains(true) }
+
+    func contains(_ column: Int) -> Bool { isWhole[column] }
+
+    /// Takes a row's cells into account.
+    mutating func note(_ cells: [String]) {
+        for (column, cell) in zip(isWhole.indices, cells) where isWhole[column] && !cell.isEmpty {
+            isWhole[column] = cell.wholeMatch(of: /-?[0-9]+\.0/) != nil
         }
     }
 }
 
 /// Reads records cell by cell.
-private struct RecordReader {
+struct RecordReader: Sendable {
     private let bytes: ArraySlice<UInt8>
     private var position: Int
-    private var line = 1
+    /// The number of the line that comes next.
+    private(set) var line: Int
     /// The line of a quote that is not closed; nothing is read behind it.
     private(set) var openQuote: Int?
     /// Whether quotes are text from here on.
-    private var isPlain = false
+    private(set) var isPlain = false
 
-    init(_ bytes: ArraySlice<UInt8>) {
-        (self.bytes, position) = (bytes, bytes.startIndex)
+    init(_ bytes: ArraySlice<UInt8>, line: Int = 1) {
+        (self.bytes, position, self.line) = (bytes, bytes.startIndex, line)
     }
+
+    /// The bytes that have not been read.
+    var rest: ArraySlice<UInt8> { bytes[position...] }
 
     /// The line that comes next, without its end.
     var nextLine: ArraySlice<UInt8> { bytes[position...].prefix { !$0.isLineEnd } }

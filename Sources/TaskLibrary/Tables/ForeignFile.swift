@@ -3,7 +3,7 @@ import Texts
 
 /// A kind of file that may hold rows and is not read, told by its first bytes.
 public enum ForeignFile: Sendable, Hashable, CaseIterable {
-    /// Of Excel, since 2007.
+    /// Of Excel, since 2007, in a form other than .xlsx, such as .xlsb.
     case workbook
     /// Of other spreadsheets, or of Excel before.
     case spreadsheet
@@ -86,10 +86,7 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
         func into(_ target: String) -> String { FileCommand.quoted(target) }
         let unpacked = FileCommand.target(of: file, without: [".bz2", ".xz", ".zst"], ending: "")
         return switch self {
-        case .workbook:
-            "save it as CSV there, or convert it: \(FileCommand.python(Self.sheet)) \(quoted) > "
-                + into(FileCommand.target(of: file, without: [".xlsx", ".xlsm"], ending: ".csv"))
-        case .spreadsheet: "save it as CSV there, or convert it: soffice --headless --convert-to csv \(quoted)"
+        case .workbook, .spreadsheet: "save it as CSV there, or convert it: soffice --headless --convert-to csv \(quoted)"
         case .zip: "unpack it, and name the file that was in it: python3 -m zipfile -e \(quoted) ."
         case .tar: "unpack it, and name the file that was in it: tar -xf \(quoted)"
         case .bzip2: "unpack it: bzip2 -dc \(quoted) > \(into(unpacked))"
@@ -105,20 +102,6 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
         case .pointer: "download the file itself, or have Git LFS fetch it"
         }
     }
-
-    /// Writes the first sheet of a workbook, whose cells are texts in a list of their own or numbers of 17 digits.
-    private static let sheet = """
-        import csv, re, sys, zipfile, xml.etree.ElementTree as x; z = zipfile.ZipFile(sys.argv[1]); \
-        read = lambda n: x.fromstring(z.read(n)) if n in z.namelist() else []; \
-        text = lambda e: "".join(t.text or "" for t in e.iter() if t.tag.endswith("}t")); \
-        s = [text(e) for e in read("xl/sharedStrings.xml")]; \
-        cell = lambda c, v: s[int(v)] if c.get("t") == "s" else text(c) if c.get("t") == "inlineStr" else \
-        repr(float(v)) if "." in v and c.get("t") in (None, "n") else v; \
-        rows = [{re.sub("[0-9]", "", c.get("r") or "") or i: \
-        cell(c, "".join(v.text or "" for v in c if v.tag.endswith("}v"))) for i, c in enumerate(r)} \
-        for r in read("xl/worksheets/sheet1.xml").iter() if r.tag.endswith("}row")]; \
-        csv.writer(sys.stdout).writerows([r.get(k, "") for k in rows[0]] for r in rows)
-        """
 
     /// Writes YAML as JSON, numbers and words such as `yes` as they are written; needs PyYAML.
     private static let documents = """
@@ -137,6 +120,7 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
 public enum PackedKind: Sendable, Hashable {
     case gzip
     case parquet
+    case workbook
 }
 
 /// Commands that write a file anew in a form that is read, for messages.

@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// A file of rows as people bring it: JSON lines, JSON, comma-separated values or Parquet, plain or compressed by gzip.
+/// A file of rows as people bring it: JSON lines, JSON, comma-separated values, a workbook or Parquet, plain or compressed by gzip.
 ///
 /// What it is its content tells, never its name. Each row is kept as a JSON object until its turn; rows that repeat an earlier one to the
 /// letter are left out at once, since published files have each of their rows a hundred times.
@@ -54,7 +54,7 @@ public struct RowFile: Sendable {
         do {
             try self.init(bytes, name: name, columns: columns)
         } catch {
-            throw TaskFileError(file: name, line: error.line, fault: error.fault)
+            throw TaskFileError(file: name, line: error.line, unit: error.unit, fault: error.fault)
         }
     }
 
@@ -62,13 +62,14 @@ public struct RowFile: Sendable {
         guard file.count <= Self.mostBytes else { throw RowFileFault(.tooManyBytes(file.count, limit: Self.mostBytes)) }
         (self.name, contentHash) = (name, ContentHash.hexadecimal(of: file))
         let isPacked = Gzip.isOne(file)
-        let bytes = isPacked ? try Self.table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: Self.mostBytes) } : file
+        let bytes = try Self.unpacked(file)
         var (all, layout, numbers) = ([Row](), RowLayout.other, NumberStyle())
         var guess: EncodingGuess?
         var (unit, faults) = (RowUnit.line, [(line: Int, fault: TaskFileFault)]())
         if ParquetTable.isOne(bytes) {
-            let rows = try Self.table(.parquet) { () throws(TableFault) in try ParquetTable.rows(of: bytes, atMost: Self.mostBytes) }
-            all = rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element[...]) }
+            (all, unit) = (try Self.parquetRows(of: bytes), .row)
+        } else if let sheet = try SheetRows.read(bytes, names: columns) {
+            all = sheet.records.enumerated().map { Row(number: $1.number, place: $0 + 1, json: sheet.json(of: $1.cells)) }
             unit = .row
         } else if let other = ForeignFile(bytes) {
             throw RowFileFault(.foreign(other))
@@ -103,10 +104,21 @@ public struct RowFile: Sendable {
         (self.rows, self.repetitions) = (rows, repetitions)
     }
 
+    /// The content of a file that gzip has compressed; any other file as it is.
+    static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
+        Gzip.isOne(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
+    }
+
+    /// The rows of a Parquet file.
+    static func parquetRows(of bytes: [UInt8]) throws(RowFileFault) -> [Row] {
+        let rows = try table(.parquet) { () throws(TableFault) in try ParquetTable.rows(of: bytes, atMost: mostBytes) }
+        return rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element[...]) }
+    }
+
     /// The text without lines that belong to no row: a fence of Markdown around all, and comments before JSON.
     ///
     /// They are left empty, so that the others keep their numbers.
-    private static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         func begins(_ rest: ArraySlice<UInt8>, _ marks: String...) -> Bool { marks.contains { rest.starts(with: $0.utf8) } }
         func next(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8> { JSONCutter.content(of: rest.drop { $0 != UInt8(ascii: "\n") }) }
         let fence = "```"
@@ -130,7 +142,7 @@ public struct RowFile: Sendable {
     }
 
     /// Rows with the lines where they begin, or with their places where several begin in one line or none is known.
-    private static func numbered(_ rows: [(start: Int?, json: ArraySlice<UInt8>)], in text: ArraySlice<UInt8>) -> ([Row], RowUnit) {
+    static func numbered(_ rows: [(start: Int?, json: ArraySlice<UInt8>)], in text: ArraySlice<UInt8>) -> ([Row], RowUnit) {
         var (line, lineStart, position, last) = (1, text.startIndex, text.startIndex, 0)
         var found: [Row] = []
         found.reserveCapacity(rows.count)
@@ -156,7 +168,7 @@ public struct RowFile: Sendable {
 public enum RowUnit: String, Sendable, Hashable, Codable {
     /// The line of the file in which a row begins.
     case line
-    /// A row's place among all: lines tell nothing of it.
+    /// A row's place among all, or its number in a workbook's sheet: lines tell nothing of it.
     case row
 
     /// A row of a file, for messages.
@@ -178,11 +190,12 @@ public enum RowLayout: Sendable, Hashable {
 /// What is wrong with a file as a whole, and the line that shows it.
 struct RowFileFault: Error, Hashable {
     let line: Int?
+    let unit: RowUnit
     let fault: TaskFileFault
 
     init(_ fault: TaskFileFault) { self.init(line: nil, fault: fault) }
 
-    init(line: Int?, fault: TaskFileFault) { (self.line, self.fault) = (line, fault) }
+    init(line: Int?, unit: RowUnit = .line, fault: TaskFileFault) { (self.line, self.unit, self.fault) = (line, unit, fault) }
 
     /// A text that stops being JSON at a position.
     init(_ gap: JSONCutter.Gap, in text: ArraySlice<UInt8>) {

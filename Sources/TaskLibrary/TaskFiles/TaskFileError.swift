@@ -36,10 +36,11 @@ public struct TaskFileError: Error, Hashable, Sendable, CustomStringConvertible 
         case .foreign(let kind): kind.remedy(for: file)
         case .damaged(.gzip, _): "download or write it again"
         case .damaged(.parquet, _): "download it again if it was cut off, else write it anew: \(FileCommand.plainParquet(file))"
+        case .damaged(.workbook, _): "download it again, or open it and save it as .xlsx or CSV"
         case .encoding(let name): "write it anew: \(FileCommand.inUTF8(file, from: name))"
         case .notUTF8: "or leave such bytes out: \(FileCommand.withoutDamage(file))"
         case .severalLists(let names): names.first.map { "write it anew: \(FileCommand.list($0, of: file))" }
-        case .noHeader(let names, let separator):
+        case .noHeader(let names, let separator) where !separator.isEmpty:
             "write it anew: \(FileCommand.named(file, names, separator: separator))"
         case .unclearPlaces(let field, _, let layout):
             FileCommand.lettered(file, field: field, layout: layout).map { "if from 0, write it anew: \($0)" }
@@ -64,7 +65,13 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case encoding(name: String)
     /// The file has several lists that may be its rows.
     case severalLists(names: [String])
-    /// The first record of a table is no list of names; these would fit its cells.
+    /// A workbook has several sheets that may hold its rows.
+    case severalSheets(names: [String])
+    /// A workbook was saved without the value of a formula.
+    case uncomputedFormula(cell: String)
+    /// The system cannot read the file.
+    case unreadableFile(reason: String)
+    /// The first record of a table is no list of names; these would fit its cells. A workbook has no separator.
     case noHeader(likely: [String], separator: String)
     /// A table has a name twice.
     case repeatedColumn(String)
@@ -148,6 +155,12 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .binary: "is no text, and no file of rows that is read: JSON, JSON lines, CSV, TSV or Parquet"
         case .encoding(let name): "is in no code that is read, or damaged; perhaps it is in \(name)"
         case .severalLists(let names): "has several lists of rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown)"
+        case .severalSheets(let names):
+            "has several sheets that may hold the rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown); hide or "
+                + "delete the others, or save the right one as CSV"
+        case .uncomputedFormula(let cell):
+            "cell \(cell.shown) has a formula without a saved value; open the workbook in a spreadsheet program and save it again"
+        case .unreadableFile(let reason): "cannot be read (\(reason.shown)); check its name and permissions"
         case .noHeader: "the first line must name the columns, such as prompt and answer"
         case .repeatedColumn(let name): "the first line names column '\(name.shown)' twice; rename one of them"
         case .tooManyCells(let found, let expected):

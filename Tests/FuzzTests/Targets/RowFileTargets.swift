@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import TestSupport
 
 @testable import TaskLibrary
 
@@ -42,5 +43,18 @@ let rowFileTargets = [
             for fault in faults.prefix(20) {
                 try require(Refusal.fault(of: fault, places: ["rows."]) == nil, "the fault of a row is told badly: \(fault)")
             }
-        })
+        }),
+    // The sheet is mutated before it is packed, since the archive's checksum would refuse nearly every mutation.
+    FuzzTarget(
+        "workbook-sheet", words: ["<row>", "</c>", #" t="s""#, #" s="1""#, #" r="XFD9""#, "&#x", "_xD83D_", "<![CDATA[", "1e308", "<f/>"],
+        places: ["rows."],
+        corpus: {
+            let cells = (2...4).map { #"<row r="\#($0)"><c r="A\#($0)" t="s"><v>0</v></c><c s="\#($0 - 2)"><v>4383\#($0).5</v></c></row>"# }
+            return [FuzzInput("rows.xlsx", (WorkbookWriter.row("prompt", "answer") + cells.joined()).utf8)]
+        },
+        run: { input in
+            let bytes = WorkbookWriter(sheets: [("A", String(decoding: input.bytes, as: UTF8.self))], strings: ["<t>a &amp; b</t>"]).bytes
+            let file = try RowFile(bytes, named: input.files[0].name)
+            try require(zip(file.rows, file.rows.dropFirst()).allSatisfy { $0.number < $1.number }, "rows stand in no order")
+        }),
 ]

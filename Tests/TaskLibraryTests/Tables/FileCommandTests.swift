@@ -103,28 +103,8 @@ struct FileCommandTests {
         #expect(try problems("a.csv", Array(table.utf8), verifier: nil).map { $0[1] } == ["B", "C"])
     }
 
-    /// Writes rows as a workbook: texts in a list of their own, numbers as Excel has them.
-    private static let workbook = """
-        import json, zipfile
-        rows = [["prompt", "answer"]] + [[r["prompt"], r["answer"]] for r in map(json.loads, open("source", encoding="utf-8"))]
-        texts = [c for r in rows for c in r if isinstance(c, str)]
-        def cell(c, place):
-            if isinstance(c, str): return f'<c r="{place}" t="s"><v>{texts.index(c)}</v></c>'
-            return f'<c r="{place}"><v>{c}</v></c>'
-        def row(i, r): return f'<row r="{i+1}">' + "".join(cell(c, "AB"[j] + str(i+1)) for j, c in enumerate(r)) + "</row>"
-        sheet = "".join(row(i, r) for i, r in enumerate(rows))
-        space = 'xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"'
-        with zipfile.ZipFile("rows.xlsx", "w", zipfile.ZIP_DEFLATED) as z:
-            z.writestr("[Content_Types].xml", "<Types/>")
-            z.writestr("xl/workbook.xml", f"<workbook {space}/>")
-            z.writestr("xl/sharedStrings.xml", f"<sst {space}>" + "".join(f"<si><t>{t}</t></si>" for t in texts) + "</sst>")
-            z.writestr("xl/worksheets/sheet1.xml", f"<worksheet {space}><sheetData>{sheet}</sheetData></worksheet>")
-        """
-
-    @Test("a workbook and an archive are unpacked", .enabled(if: Tool.works("python3 --version")))
+    @Test("an archive is unpacked", .enabled(if: Tool.works("python3 --version")))
     func archives() throws {
-        let make = "python3 - <<'END'\n\(Self.workbook)\nEND"
-        #expect(try problems("rows.xlsx", Array(Self.lines.utf8), made: make) == Self.rows)
         let zip = #"python3 -m zipfile -c "my rows.zip" source && mv source "$(mktemp -d)""#
         #expect(try problems("my rows.zip", Array(Self.lines.utf8), made: zip) == Self.rows)
     }
