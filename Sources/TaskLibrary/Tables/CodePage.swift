@@ -28,16 +28,37 @@ struct CodePage: Sendable {
         (self.name, self.encoding, self.letters, self.languages, self.margin) = (name, encoding, letters, languages, margin)
     }
 
+    /// The bytes beyond ASCII of a text that is given in one or more parts.
+    struct Census {
+        fileprivate var counts = [Double](repeating: 0, count: 256)
+        fileprivate var all = 0
+        /// The number of those that stand in runs of three or more.
+        fileprivate var together = 0
+        private var run = 0
+
+        init() {}
+
+        mutating func count(_ text: ArraySlice<UInt8>) {
+            for byte in text {
+                run = byte < 0x80 ? 0 : run + 1
+                if run == 0 { continue }
+                counts[Int(byte)] += 1
+                all += 1
+                together += run == 3 ? 3 : run > 3 ? 1 : 0
+            }
+        }
+    }
+
     /// The page that a text is likeliest in; nil where its one byte beyond ASCII is no letter of Western Europe, but damage.
     static func likeliest(for text: ArraySlice<UInt8>) -> CodePage? {
-        var (counts, all, together, run) = ([Double](repeating: 0, count: 256), 0, 0, 0)
-        for byte in text {
-            run = byte < 0x80 ? 0 : run + 1
-            if run == 0 { continue }
-            counts[Int(byte)] += 1
-            all += 1
-            together += run == 3 ? 3 : run > 3 ? 1 : 0
-        }
+        var census = Census()
+        census.count(text)
+        return likeliest(for: census)
+    }
+
+    /// The same for a text whose bytes were counted.
+    static func likeliest(for census: Census) -> CodePage? {
+        let (counts, all, together) = (census.counts, census.all, census.together)
         let (kinds, isLatin) = (counts.count { $0 > 0 }, together * 2 <= all)
         if kinds == 1, isLatin, let byte = counts.firstIndex(where: { $0 > 0 }) {
             // One letter tells no language.

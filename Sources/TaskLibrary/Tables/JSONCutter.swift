@@ -37,6 +37,12 @@ struct JSONCutter {
         return values
     }
 
+    /// The value at the start of a text.
+    static func firstValue(of text: ArraySlice<UInt8>) throws(Gap) -> ArraySlice<UInt8> {
+        var cutter = JSONCutter(text)
+        return try cutter.value()
+    }
+
     /// The elements of an array.
     static func elements(of array: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
         var (cutter, elements) = (JSONCutter(array), [ArraySlice<UInt8>]())

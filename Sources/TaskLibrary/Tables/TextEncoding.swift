@@ -58,6 +58,12 @@ enum TextEncoding {
 
     /// Whether more characters beyond ASCII are UTF-8 than bytes are not: such bytes are damage.
     private static func isMostlyUTF8(_ bytes: ArraySlice<UInt8>) -> Bool {
+        let (characters, others) = counts(in: bytes)
+        return characters > others
+    }
+
+    /// The number of valid UTF-8 characters beyond ASCII, and the number of bytes that belong to no character.
+    static func counts(in bytes: ArraySlice<UInt8>) -> (characters: Int, others: Int) {
         var (place, characters, others) = (bytes.startIndex, 0, 0)
         while let start = bytes[place...].firstIndex(where: { $0 >= 0x80 }) {
             let length = bytes[start] >= 0xF0 ? 4 : bytes[start] >= 0xE0 ? 3 : 2
@@ -67,7 +73,7 @@ enum TextEncoding {
             if isCharacter { characters += 1 } else { others += 1 }
             place = start + (isCharacter ? length : 1)
         }
-        return characters > others
+        return (characters, others)
     }
 }
 
@@ -79,7 +85,7 @@ public struct EncodingGuess: Sendable, Hashable {
     public let words: String
 
     /// The first words of a text in UTF-8 that have a letter beyond ASCII.
-    fileprivate init(name: String, text: [UInt8]) {
+    init(name: String, text: [UInt8]) {
         let first = text.firstIndex { $0 >= 0x80 } ?? 0
         // Not within a character.
         let end = text[first...].dropFirst(24).firstIndex { $0 & 0xC0 != 0x80 } ?? text.endIndex

@@ -1,0 +1,72 @@
+import Texts
+
+/// The format in which rows are written again, each with a response and a confidence.
+package enum RowOutput: Sendable, Hashable {
+    /// One object a line, ending in LF.
+    case jsonLines
+    /// RFC 4180, with lines ending in CR LF. Only the fields that `columns` names are written.
+    ///
+    /// A response that a spreadsheet would take as a formula gets a leading apostrophe. With `guardsInput` the row's own cells and the
+    /// column names do too.
+    case csv(columns: [String], separator: Character, guardsInput: Bool)
+
+    /// The line of column names; empty for JSON lines.
+    package func header(responseName: String, confidenceName: String) -> String {
+        guard case .csv(let columns, let separator, let guardsInput) = self else { return "" }
+        return Self.record((columns + [responseName, confidenceName]).map { guardsInput ? Self.guarded($0) : $0 }, separator: separator)
+    }
+
+    /// A row's line.
+    ///
+    /// The confidence has four decimals; nil, or a value that is not finite, is null or an empty cell.
+    ///
+    /// The two names must differ from those of the row's fields.
+    package func line(_ row: StreamedRow, response: (name: String, text: String?), confidence: (name: String, value: Double?)) -> String {
+        let number = confidence.value.flatMap(Self.fourDecimals)
+        switch self {
+        case .jsonLines:
+            // A table may have several columns without a name, but an object cannot have one name twice.
+            let hasSeveralUnnamed = row.fields.count { $0.name.isEmpty } > 1
+            var fields = row.fields.enumerated().map { ($1.name.isEmpty && hasSeveralUnnamed ? "column\($0 + 1)" : $1.name, $1.json) }
+            fields += [(response.name, response.text?.jsonLiteral ?? "null"), (confidence.name, number ?? "null")]
+            return "{" + fields.map { "\($0.jsonLiteral): \($1)" }.joined(separator: ", ") + "}\n"
+        case .csv(let columns, let separator, let guardsInput):
+            var values = Dictionary(grouping: row.fields, by: \.name).mapValues { $0[...] }
+            let cells = columns.map { values[$0]?.popFirst().map { Self.cell(json: $0.json) } ?? "" }
+            let own = guardsInput ? cells.map(Self.guarded) : cells
+            return Self.record(own + [Self.guarded(response.text ?? ""), number ?? ""], separator: separator)
+        }
+    }
+
+    /// The content of a JSON string, nothing for null, and the JSON text of any other value.
+    private static func cell(json: String) -> String {
+        if json.utf8.first == UInt8(ascii: "\""), case .string(let text)? = try? JSONNode.read(json) { return text }
+        return json == "null" ? "" : json
+    }
+
+    /// The cell with a leading apostrophe if a spreadsheet would take it as a formula.
+    private static func guarded(_ cell: String) -> String {
+        let signs = "=+-@\t\r＝＋－＠".unicodeScalars
+        let first = cell.unicodeScalars.first { scalar in
+            signs.contains(scalar) || !(scalar.properties.isWhitespace || [.control, .format].contains(scalar.properties.generalCategory))
+        }
+        guard let first, signs.contains(first) else { return cell }
+        return cell.wholeMatch(of: /[ ]*[-+](?:[0-9]+(?:[.,][0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)? */) == nil ? "'" + cell : cell
+    }
+
+    private static func record(_ cells: [String], separator: Character) -> String {
+        // All usual separators are quoted, since a spreadsheet that expects another one would begin a new cell there.
+        let special = Set("\",;\t\r\n".unicodeScalars).union(separator.unicodeScalars)
+        let written = cells.map { cell in
+            guard cell.unicodeScalars.contains(where: special.contains) else { return cell }
+            let doubled = cell.utf8.flatMap { repeatElement($0, count: $0 == UInt8(ascii: "\"") ? 2 : 1) }
+            return "\"" + String(decoding: doubled, as: UTF8.self) + "\""
+        }
+        return written.joined(separator: String(separator)) + "\r\n"
+    }
+
+    private static func fourDecimals(_ value: Double) -> String? {
+        guard let units = Int(exactly: (abs(value) * 10_000).rounded()) else { return nil }
+        return (value < 0 && units > 0 ? "-" : "") + "\(units / 10_000)." + String(10_000 + units % 10_000).dropFirst()
+    }
+}
