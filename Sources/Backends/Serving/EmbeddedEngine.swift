@@ -109,7 +109,12 @@ public final class EmbeddedEngine: GenerationEngine {
         let isAboutTools = asked.tools != nil || asked.turns.contains { !$0.calls.isEmpty }
         guard writesToolsAsText && isAboutTools else { return try written(asked) }
         do {
-            return try written(asked.withToolsAsText(hasSystem: true))
+            // The description of the tools is a system message, and must not displace the instruction.
+            var instructed = asked
+            if let instruction = conversation.instruction, !asked.turns.contains(where: { $0.speaker == .system }) {
+                instructed.turns.insert(ConversationTurn(.system, instruction), at: 0)
+            }
+            return try written(instructed.withToolsAsText(hasSystem: true))
         } catch {
             // Some templates take no message of the system.
             if asked.turns.contains(where: { $0.speaker == .system }) { throw error }

@@ -145,13 +145,17 @@ struct TemplateLayout: Sendable {
     ///
     /// The template took another question, so it takes this one, unless it would run for ever over a text that no model can read: of that
     /// the same is made as of the other.
-    func parts(ofQuestion text: String) -> [TextPart] {
-        (try? parts(of: [Message(.user, text)], opensReply: true)) ?? Self.framed(text, in: frames.question)
+    ///
+    /// - Parameter asked: Adds the instruction to a conversation.
+    func parts(ofQuestion text: String, asked: ([Message]) -> [Message] = { $0 }) -> [TextPart] {
+        let messages = asked([Message(.user, text)])
+        return (try? parts(of: messages, opensReply: true))
+            ?? Self.framed(messages.map(\.content).joined(separator: "\n\n"), in: frames.question)
     }
 
     /// What stands between an answer and the next where a user says something in between; total as `parts(ofQuestion:)` is.
-    func parts(ofFollowUp text: String) -> [TextPart] {
-        (try? parts(behindAnswerTo: [Self.question], then: [Message(.user, text)])) ?? Self.framed(text, in: frames.followUp)
+    func parts(ofFollowUp text: String, asked: ([Message]) -> [Message] = { $0 }) -> [TextPart] {
+        (try? parts(behindAnswerTo: asked([Self.question]), then: [Message(.user, text)])) ?? Self.framed(text, in: frames.followUp)
     }
 
     /// What the template writes behind the last answer of a conversation; nothing where it takes none that ends so.

@@ -8,6 +8,10 @@ public struct ConversationEncoder: Sendable {
     public let tokenizer: BPETokenizer
     /// The token that ends a turn, on which generation stops; nil where turns have no marks.
     public let endOfTurn: Int32?
+    /// The system message of every conversation that has none of its own; nil for the format's default.
+    public internal(set) var instruction: String?
+    /// Whether the instruction is a turn of its own; otherwise it precedes the user's first text, with a blank line.
+    public internal(set) var hasSystemTurn = false
 
     /// An encoder; every mark of the format must be an added token of the tokenizer.
     /// - Throws: `ConversationError.missingMark`, `.unfitMark`.
@@ -40,7 +44,9 @@ public struct ConversationEncoder: Sendable {
     /// - Parameter opensReply: Whether the assistant's turn is opened at the end.
     /// - Precondition: A model's own template does not refuse the messages; where it may, `prompt(of:)` says so.
     public func tokens(of messages: [Message], opensReply: Bool) -> [Int32] {
-        if case .template(let layout) = format.layout { return tokenizer.encode(layout.partsTaken(of: messages, opensReply: opensReply)) }
+        if case .template(let layout) = format.layout {
+            return tokenizer.encode(layout.partsTaken(of: addingInstruction(to: messages), opensReply: opensReply))
+        }
         var dialogue = Dialogue(self)
         dialogue.add(messages)
         if opensReply { dialogue.openReply() }
@@ -158,7 +164,7 @@ extension ConversationEncoder {
     /// - Throws: `ConversationError.refusedByTemplate`, `.unusableTemplate`; never with a format by name.
     public func prompt(of messages: [Message]) throws(ConversationError) -> [Int32] {
         guard case .template(let layout) = format.layout else { return tokens(of: messages, opensReply: true) }
-        return tokenizer.encode(try layout.parts(of: messages, opensReply: true))
+        return tokenizer.encode(try layout.parts(of: addingInstruction(to: messages), opensReply: true))
     }
 
     /// The same by the model's own chat template, which is told of tools and of further values too, and writes calls of tools.
@@ -169,7 +175,7 @@ extension ConversationEncoder {
     /// - Throws: Also `ConversationError.textAlone` for a format by name.
     public func prompt(of messages: [Message], tools: String?, arguments: String?) throws(ConversationError) -> [Int32] {
         if case .template(let layout) = format.layout {
-            return tokenizer.encode(try layout.parts(of: messages, tools: tools, arguments: arguments))
+            return tokenizer.encode(try layout.parts(of: addingInstruction(to: messages), tools: tools, arguments: arguments))
         }
         guard tools == nil, arguments == nil, messages.allSatisfy({ $0.calls == nil }) else { throw .textAlone(format: format.name) }
         return tokens(of: messages, opensReply: true)
@@ -178,7 +184,7 @@ extension ConversationEncoder {
     /// The tokens of a question with the assistant's turn opened.
     public func prompt(for question: String) -> [Int32] {
         guard case .template(let layout) = format.layout else { return tokens(of: [Message(.user, question)], opensReply: true) }
-        return tokenizer.encode(layout.parts(ofQuestion: question))
+        return tokenizer.encode(layout.parts(ofQuestion: question, asked: addingInstruction))
     }
 
     /// The tokens between an answer of the assistant and its next: the end of the turn where it was cut off, a user's turn that says the
@@ -187,7 +193,7 @@ extension ConversationEncoder {
     /// - Parameter isClosed: Whether the answer ended in the token that ends a turn.
     public func followUp(to text: String, isClosed: Bool) -> [Int32] {
         if case .template(let layout) = format.layout {
-            return tokens(behindAnswer: layout.parts(ofFollowUp: text), isClosed: isClosed)
+            return tokens(behindAnswer: layout.parts(ofFollowUp: text, asked: addingInstruction), isClosed: isClosed)
         }
         var dialogue = Dialogue(self)
         dialogue.openReply()
@@ -393,10 +399,12 @@ public struct Dialogue: Sendable {
     }
 
     /// Adds messages, among them perhaps answers of the assistant that were not sampled here.
+    ///
+    /// The encoder's instruction is added to the first messages, unless one of them is a system message.
     public mutating func add(_ new: [Message]) {
         precondition(replyStart == nil, "the assistant's turn is open; give it a reply first")
         let start = messages.count
-        messages += new
+        messages += messages.isEmpty ? encoder.addingInstruction(to: new) : new
         for turn in encoder.format.turns(of: messages, from: start) {
             let first = tokens.count
             append(turn.parts)
@@ -443,7 +451,7 @@ public struct Dialogue: Sendable {
                 tokens += encoder.tokens(behindAnswer: parts, isClosed: isClosed)
             } catch { preconditionFailure(error.description) }
         } else {
-            tokens += encoder.tokens(of: messages, opensReply: true)
+            tokens += encoder.tokenizer.encode(layout.partsTaken(of: messages, opensReply: true))
         }
         turns.append(Turn(messages: new, tokens: first..<tokens.count, sampled: tokens.count..<tokens.count))
     }

@@ -73,7 +73,7 @@ public protocol RemoteText: Sendable {
 
 /// The text side of a model from a directory of this machine: configuration and tokenizer, no weights.
 public struct LocalText: RemoteText {
-    private let conversation: ConversationEncoder
+    private var conversation: ConversationEncoder
     private let configuration: ModelConfiguration
     private let ends: Set<TokenID>
     private let firstEnd: TokenID?
@@ -115,6 +115,13 @@ public struct LocalText: RemoteText {
         let folder = URL(fileURLWithPath: address.baseModel)
         let isThere = FileManager.default.fileExists(atPath: folder.appendingPathComponent("tokenizer.json").path)
         return address.baseModel.hasPrefix("/") && isThere ? folder : nil
+    }
+
+    /// The same text side with a system message in every prompt, as `ConversationEncoder.instructed(_:)` adds it.
+    public func instructed(_ instruction: String) -> LocalText {
+        var text = self
+        text.conversation = conversation.instructed(instruction)
+        return text
     }
 
     /// The name of the conversation format.

@@ -321,7 +321,7 @@ public struct ExportCount: Sendable, Hashable, Codable {
 /// One message of a conversation, as TRL and chat templates name its parts.
 struct ExportedMessage: Encodable, Hashable {
     enum Role: String, Encodable {
-        case user, assistant
+        case system, user, assistant
     }
 
     let role: Role
@@ -351,7 +351,9 @@ extension Episode {
     /// - Throws: What the reader throws; it is asked only where there are several.
     func exportedTurns(_ reader: any TurnReader) throws -> [ExportedTurn] {
         var exported: [ExportedTurn] = []
-        var context = [ExportedMessage(role: .user, content: problem.prompt)]
+        let (system, question) = reader.opening(for: problem.prompt)
+        var context =
+            (system.map { [ExportedMessage(role: .system, content: $0)] } ?? []) + [ExportedMessage(role: .user, content: question)]
         var tail: [TokenID] = []
         let last = turns.lastIndex { $0.role == .policy }
         for (index, turn) in turns.enumerated() where index <= last ?? -1 {
@@ -362,7 +364,7 @@ extension Episode {
                 let text = index == last ? response : reader.said(turn.tokens)
                 exported.append(
                     ExportedTurn(
-                        context: context, plainContext: problem.prompt + (tail.isEmpty ? "" : reader.spelled(tail)), text: text,
+                        context: context, plainContext: question + (tail.isEmpty ? "" : reader.spelled(tail)), text: text,
                         number: exported.count + 1, verdict: index == last ? verdict : turn.verdict, isOwn: turn.isTrainable,
                         isCutOff: index == last && stopReason == .length))
                 context.append(ExportedMessage(role: .assistant, content: text))
@@ -398,6 +400,14 @@ public protocol TurnReader: Sendable {
     ///
     /// - Throws: Where the tokens do not follow the form.
     func observed(_ tokens: [TokenID]) throws -> String
+
+    /// The system message, if any, and the user's text with which the policy was asked this prompt.
+    func opening(for prompt: String) -> (system: String?, user: String)
+}
+
+extension TurnReader {
+    /// The prompt alone, for a run without an instruction.
+    public func opening(for prompt: String) -> (system: String?, user: String) { (nil, prompt) }
 }
 
 /// Collects what one generation answered to each prompt, and pairs right with wrong.
