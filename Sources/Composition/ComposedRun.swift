@@ -13,6 +13,8 @@ package struct ComposedRun: Sendable {
     package let task: OpenedTask
     /// What a user prefers, where the recipe learns from that.
     package let preferences: OpenedPreferences?
+    /// The run that a new run starts from; nil if it starts from the model itself, or is resumed.
+    package let parent: RunManifest?
     /// The tasks that the run must not make its policy forget.
     package let protected: [ProtectedSkill]
     package private(set) var settings: RunSettings
@@ -42,12 +44,22 @@ package struct ComposedRun: Sendable {
     /// - Throws: Also `RecipeMismatch`, `TaskFileError` where a file has too few problems, and `BadInput` where the changes ask for other
     ///   settings than the run was created with.
     package init<R: Recipe>(
-        _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, changes: SettingsChanges,
+        _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, parent: RunManifest? = nil,
+        changes: SettingsChanges,
         programs: ProgramHost
     ) throws {
         let defaults = SettingsOfRun<R.Settings>()
-        let before = try stored.map { try SettingsTree(json: $0.settings, defaults: defaults) } ?? SettingsTree(defaults: defaults)
-        let tree = try changes.applied(to: before)
+        var before = try stored.map { try SettingsTree(json: $0.settings, defaults: defaults) } ?? SettingsTree(defaults: defaults)
+        if let parent { before = try before.inheriting(from: parent) }
+        var tree = try changes.applied(to: before)
+        if let parent { try tree.checkAdapter(against: before, of: parent) }
+        if stored == nil, task.hasOneRightAnswer, try tree.resolved().run.safety.pauses {
+            // A model that learns such a task rightly becomes certain and brief, which these alarms would take for collapse.
+            var relaxed = changes
+            relaxed.defaults += ["safety.entropyShare=0", "safety.distinctShare=0", "safety.lengthFactor=1000"]
+            tree = try relaxed.applied(to: before)
+        }
+        self.parent = parent
         if let stored, let changed = zip(before.keys, tree.keys).first(where: { $0.value != $1.value }) {
             throw BadInput(
                 "run \(stored.runID) was created with \(changed.0.key)=\(changed.0.value); --resume cannot change it to \(changed.1.value)")

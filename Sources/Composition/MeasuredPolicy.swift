@@ -4,6 +4,7 @@ package import Foundation
 package import LanguageModel
 import Randomness
 package import Remote
+import Reports
 import RunStore
 package import Tensors
 import Texts
@@ -133,13 +134,18 @@ package struct RunConversation: TurnReader {
         let tokenizer: BPETokenizer
         do { tokenizer = try BPETokenizer(tokenizerJSON: file) } catch { throw ModelDirectoryError.tokenizer(error) }
         let format = try ConversationFormat(named: asked.format, template: template)
-        encoder = try ConversationEncoder(format, tokenizer: tokenizer)
+        encoder = try ConversationEncoder(format, tokenizer: tokenizer).instructed(manifest.recordedInstruction)
         departure = format == .plain || template.map { format.agrees(with: $0) } ?? true ? nil : format.name
     }
 
     package var isConversational: Bool { encoder.format != .plain }
 
     package var templateArguments: [String: Bool] { encoder.format.templateArguments }
+
+    package func opening(for prompt: String) -> (system: String?, user: String) {
+        let messages = encoder.addingInstruction(to: [Message(.user, prompt)])
+        return (messages.first { $0.role == .system }?.content, messages.last?.content ?? prompt)
+    }
 
     package func said(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens) }
 

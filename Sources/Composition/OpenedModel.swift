@@ -329,7 +329,7 @@ package struct OpenedModel: Sendable {
     ///
     /// - Throws: `ConversationError`, or `SettingsError` where an adapter's target is not a layer of its own in this model.
     package func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
-        let conversation = try conversation(settings.conversation)
+        let conversation = try conversation(settings.conversation).instructed(settings.instruction)
         guard let configuration = AdapterConfiguration(settings.adapter) else {
             return EmbeddedPolicy(directory, name: name, conversation: conversation, cores: cores)
         }

@@ -82,6 +82,9 @@ extension OpenedTask {
 
     private var own: JSONLTask? { family as? JSONLTask }
 
+    /// Whether it is a task file whose verifier accepts one answer for each problem.
+    package var hasOneRightAnswer: Bool { file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false }
+
     /// Where the model computes that judges; nil where none does.
     package var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
 
@@ -102,15 +105,18 @@ extension OpenedTask {
     /// Refuses a file with too few problems for a run: the gate needs some to be able to promote at all.
     package func checkSplits(for settings: RunSettings) throws(TaskFileError) {
         let held = settings.gate.enabled ? Gate(settings: settings.gate).fewestProblems(atLook: 1) : 1
-        try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held), (.sealed, 1)])
+        let sealed: [(Split, Int)] = settings.evaluation.sealedProblems > 0 ? [(.sealed, 1)] : []
+        try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held)] + sealed)
     }
 
-    /// Says where a model that always gave the most frequent answer would be right as often on the sealed problems; nil elsewhere.
+    /// Says where a model that always gave the most frequent answer would be right as often on the summary's problems; nil elsewhere.
     package func doubt(of summary: RunSummary) -> String? {
-        guard let most = own?.answerCounts(of: .sealed).first, let all = own?.count(.sealed, levels: []), most.rows > 1 else { return nil }
+        let split = summary.after.split
+        guard let most = own?.answerCounts(of: split).first, let all = own?.count(split, levels: []), most.rows > 1 else { return nil }
         let (share, right) = (Double(most.rows) / Double(all), summary.after.meanAtK())
         guard right.value > 0, right.low <= share else { return nil }
-        let always = "note: always saying '\(most.answer.shown)' would be right for \(Figures.percent(share)) of the sealed problems"
+        let always =
+            "note: always saying '\(most.answer.shown)' would be right for \(Figures.percent(share)) of the \(split.rawValue) problems"
         return always + ", and this model is not shown to do better"
     }
 

@@ -171,9 +171,9 @@ extension ProgramHost {
     ///
     /// - Throws: `TinkerError`, `ConversationError`, or `BadInput` where the tokenizer cannot be read.
     package func service(
-        _ address: ServiceAddress, key: Secret?, conversation: String, settings: BackendSettings, seed: SeedTree
+        _ address: ServiceAddress, key: Secret?, conversation: String, instruction: String = "", settings: BackendSettings, seed: SeedTree
     ) async throws -> (policy: TinkerPolicy, text: LocalText) {
-        let text = try LocalText.read(for: address, conversation: conversation, settings: settings)
+        let text = try LocalText.read(for: address, conversation: conversation, settings: settings).instructed(instruction)
         let policy = try await TinkerPolicy.open(
             address, key: key, text: text, options: settings.tinkerOptions(seed: Int(seed("adapter").key >> 34)),
             pacing: settings.pacing(at: .service, tell: environment.notify)

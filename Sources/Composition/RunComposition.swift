@@ -27,20 +27,15 @@ extension RunRequest {
         return vote
     }
 
-    /// What a run would have recorded of a model's name.
-    private func recorded(_ model: String, of manifest: RunManifest, on shelf: ModelShelf) throws(BadInput) -> String {
-        if model == manifest.exactModel { return manifest.model }
-        // One of the hub is recorded as it is named, and need not be here.
-        return shelf.hubName(model) == nil ? try ModelName(model, on: shelf).recorded(as: manifest.model) : model
-    }
-
     /// A new run, whose programs run in `host`.
     ///
     /// - Parameters:
     ///   - opened, read: Task and preferences, where they are not to be opened by their names.
+    ///   - parent: The run that model settings are inherited from.
     ///   - defaults: Assignments that hold unless the user chose otherwise.
     package func composed(
-        programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, defaults: [String] = []
+        programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, parent: RunManifest? = nil,
+        defaults: [String] = []
     ) throws -> ComposedRun {
         if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
             throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
@@ -56,7 +51,7 @@ extension RunRequest {
         changes.defaults = defaults
         // Whoever names a file of preferences wants them learned from.
         if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
-        return try ComposedRun(type, task: opened, preferences: given, changes: changes, programs: host)
+        return try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
     }
 
     /// The run that goes on; an option may repeat what it was created with, but not change it.
@@ -78,10 +73,14 @@ extension RunRequest {
             ("choices field", task.fields.choices, manifest.taskFile?.choicesField ?? RowFields.defaultChoices),
             ("level field", task.fields.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
             ("setup field", task.fields.setup, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
-            ("model", try model.map { try recorded($0, of: manifest, on: shelf) }, manifest.model),
+            ("model", try model.map { try manifest.recordedName(of: $0, on: shelf) }, manifest.model),
         ]
         for case (let what, let value?, let recorded) in named where value != recorded {
             throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
+        }
+        if let parentRun, manifest.parentRun?.hasPrefix(parentRun) != true {
+            let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"
+            throw BadInput("run \(manifest.runID) was created \(base); --resume cannot change it to '\(parentRun)': leave --from out")
         }
         // The voted file lies in the store under the name of the file of prompts, which may be gone.
         if vote != nil, let task = task.name, let file = manifest.taskFile {
@@ -98,6 +97,16 @@ extension RunRequest {
         let type = try RecipeCatalogue.recipe(named: manifest.recipe)
         let read = try OpenedPreferences(of: manifest, movedTo: preferences)
         return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: changes, programs: host)
+    }
+
+}
+
+extension RunManifest {
+    /// The name that this run would have recorded for a model.
+    func recordedName(of name: String, on shelf: ModelShelf) throws(BadInput) -> String {
+        if name == exactModel { return model }
+        // One of the hub is recorded as it is named, and need not be here.
+        return shelf.hubName(name) == nil ? try ModelName(name, on: shelf).recorded(as: model) : name
     }
 
 }

@@ -3,7 +3,7 @@ public import RunStore
 import TaskLibrary
 public import Tensors
 
-/// The machine that a run is performed on. Nothing in it changes a result.
+/// The machine that a run is performed on; nothing in it changes a result.
 public struct RunEnvironment: Sendable {
     /// The folder of named models; nil for `Models` in the working directory or above it, else the program's own.
     public var modelsFolder: String?

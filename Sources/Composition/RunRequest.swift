@@ -2,7 +2,7 @@ public import Autodidact
 public import RunStore
 import TaskLibrary
 
-/// Everything that decides a run, by name. Commands fill it in; other programs write it.
+/// Everything that decides a run, by name: commands fill it in, and other programs write it.
 ///
 /// ```swift
 /// let request = RunRequest(recipe: "grpo", model: "seedling", task: TaskRequest("countdown"), settings: ["generations=3"])

@@ -27,24 +27,30 @@ package struct RunSetup: Sendable {
     ///   - opened: A policy that is open already, in place of the request's model. Without a parent run, its present state is the base.
     ///   - openedTask: A task that is open already, in place of the request's task.
     ///   - preferences: Preferences that are read already, in place of the request's file.
-    ///   - openStore: Called once, as late as possible, so that a refused request creates no store.
+    ///   - openStore: Called once; without a parent run as late as possible, so that a refused request creates no store.
     package init(
         _ request: RunRequest, environment: RunEnvironment, programs: ProgramHost, policy opened: TrainedPolicy? = nil,
         task openedTask: OpenedTask? = nil, preferences: OpenedPreferences? = nil, store openStore: () throws -> RunStore
     ) async throws {
         let (world, notify) = (environment.world, environment.notify)
-        _ = try environment.shelf()
+        let shelf = try environment.shelf()
+        let parent = try request.parentRun.map { try ParentRun($0, in: try openStore()) }
+        let model = try parent?.model(requested: opened?.model.name ?? request.model, on: shelf) ?? request.model
         let vote = try request.vote()
-        let asked = try request.composed(programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences)
+        let asked = try request.composed(
+            programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences, parent: parent?.manifest)
         trained = try await TrainedPolicy.of(
-            asked, opened: opened, named: request.model ?? RunRequest.defaultModel, environment: environment, host: programs)
+            asked, opened: opened, named: model ?? RunRequest.defaultModel, environment: environment, host: programs)
         try asked.check(trained.policy)
         try await programs.prepare(judging: asked.task, backend: asked.backend)
         // Answers that are to be found by vote are not there yet.
         if vote == nil { try await asked.task.trySolutions() }
-        store = try openStore()
+        store = try parent?.store ?? openStore()
+        if let parent { try await trained.restoreIncumbent(of: parent.manifest.runID, in: store) }
         let voted = try await vote?.voted(by: trained.policy, in: store, environment: environment)
-        let answered = try voted.map { try request.composed(programs: programs, task: $0.task, preferences: asked.preferences) } ?? asked
+        let answered =
+            try voted.map { try request.composed(programs: programs, task: $0.task, preferences: asked.preferences, parent: asked.parent) }
+            ?? asked
         let (policy, conversation) = (trained.policy, trained.conversation)
         composed = try await request.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs) {
             try await policy.refusesHarm(askedAs: conversation, tell: notify)
@@ -52,7 +58,7 @@ package struct RunSetup: Sendable {
         if let note = composed.protectionNote(besides: answered) { notify(note) }
         var (source, expected): (ModelSource?, RunCost.Seconds?)
         if case .here(let place) = trained.model {
-            source = try place.source()
+            source = try parent?.manifest.modelSource ?? place.source()
             let parameters = (trained.policy as? EmbeddedPolicy)?.model.transformer.parameters.count ?? 0
             // A caller that brings its own policy plans its own time.
             if parameters > SpeedProbe.largestModel, opened == nil {
@@ -65,11 +71,15 @@ package struct RunSetup: Sendable {
         // Several tasks in turn are joined by a sign that names no file, and may be many.
         let practised = String(task.replacing("+", with: "-").prefix(Self.longestTask))
         ledger = try store.newLedger(named: "\(Self.text(ofTime: now))-\(practised)-\(recipe)-s\(settings.seed)", keeping: settings.store)
-        manifest = RunManifest(
+        // A model of the hub is opened by its commit, and keeps the name that the parent recorded.
+        let name = parent.flatMap { $0.manifest.modelSource == nil ? nil : $0.manifest.model } ?? trained.model.name
+        var manifest = RunManifest(
             runID: ledger.runID, recipe: recipe, task: task, taskFile: composed.taskFile, preferences: composed.preferences?.file,
-            model: trained.model.name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
+            model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
             versions: Versions.all(for: composed.family, template: trained.template), createdAt: now, isGated: settings.gate.enabled,
             confinement: programs.recorded)
+        manifest.parentRun = parent?.manifest.runID
+        self.manifest = manifest
         (isResumed, self.expected, clock) = (false, expected, world.clock)
     }
 
@@ -108,6 +118,11 @@ package struct RunSetup: Sendable {
         }
         try await programs.prepare(judging: composed.task, backend: composed.backend)
         ledger = try store.ledger(manifest.runID, keeping: composed.settings.store)
+        guard manifest.parentRun == nil else {
+            // The run's own snapshots hold all trained weights and name the model under an adapter, so the parent may be deleted by now.
+            try await trained.restoreIncumbent(of: manifest.runID, in: store)
+            return
+        }
         guard try await trained.policy.snapshot().weights == (try store.baseWeights(of: manifest.runID)) else {
             throw BadInput("model '\(trained.model.name)' does not have the weights that run \(manifest.runID) began with")
         }

@@ -119,6 +119,23 @@ package struct WeightsRecord {
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
     }
 
+    /// Makes the run's instruction the default system message of the model in a folder.
+    ///
+    /// - Returns: Whether it is now; not if the model has no chat template, or if the instruction spells a special token.
+    package func writeInstruction(in folder: URL) throws -> Bool {
+        guard let template = try ChatTemplate.load(from: folder) else { return false }
+        let tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json"))
+        let instructed: ChatTemplate?
+        do {
+            instructed = try template.withDefaultInstruction(dossier.manifest.recordedInstruction, tokenizer: tokenizer)
+        } catch {
+            // A run with a format by name may have a template that cannot be run; the export then points to the model card.
+            return false
+        }
+        try instructed?.save(to: folder)
+        return instructed != nil
+    }
+
     private static let lineageFile = "autodidact-lineage.json"
 }
 

@@ -40,7 +40,8 @@ package struct TrainedPolicy: Sendable {
             template = embedded.conversation.format.templateDigest
         case .service(let address):
             let service = try await host.service(
-                address, key: key, conversation: settings.conversation, settings: backend, seed: SeedTree(root: settings.seed))
+                address, key: key, conversation: settings.conversation, instruction: settings.instruction, settings: backend,
+                seed: SeedTree(root: settings.seed))
             // The steps of all recipes clip as the default does; better now than after the base's evaluation.
             try service.policy.checkClipping(OptimizerParameters(learningRate: 0))
             (policy, conversation, taughtTasks) = (service.policy, service.text.conversationName, [])

@@ -59,8 +59,10 @@ public struct RunMetrics: Sendable {
             add(record)
             if record.decision.outcome == .promoted { set(.heldOut, record.evaluation, "incumbent") }
         case .finished(let summary):
-            set(.sealed, summary.before, "base")
-            set(.sealed, summary.after, "incumbent")
+            if summary.after.split == .sealed {
+                set(.sealed, summary.before, "base")
+                set(.sealed, summary.after, "incumbent")
+            }
             set(.finished, 1)
         }
         touch()

@@ -117,6 +117,8 @@ struct Export: Sendable {
         guard let weights else { return exported }
         let record = try WeightsRecord(of: run, in: store)
         exported.isBase = record.isBase
+        let hasInstruction = !run.manifest.recordedInstruction.isEmpty
+        if hasInstruction { exported.instructionInTemplate = false }
         if let adapter {
             try weights.saveAdapter(to: adapter)
             try record.describe(.adapter, in: adapter)
@@ -124,6 +126,7 @@ struct Export: Sendable {
         }
         if let model {
             try weights.saveModel(to: model)
+            if hasInstruction { exported.instructionInTemplate = try record.writeInstruction(in: model) }
             try record.describe(.model, in: model)
             exported.model = model.path
         }
@@ -143,6 +146,10 @@ struct Exported: Encodable {
     let votedBy: String?
     /// Whether a model or adapter is what the run began with; absent where none was written.
     var isBase: Bool?
+    /// The run whose incumbent was this run's base; absent if it began with the model itself.
+    let parentRun: String?
+    /// Whether the model's chat template supplies the run's instruction; absent if there is no instruction or no weights were written.
+    var instructionInTemplate: Bool?
     var model: String?
     var adapter: String?
     /// What was written of the episodes, beside the other fields; absent where nothing was.
@@ -150,11 +157,11 @@ struct Exported: Encodable {
 
     init(_ manifest: RunManifest, weightsHash: String) {
         (runID, self.weightsHash, gated, confinement) = (manifest.runID, weightsHash, manifest.isGated, manifest.confinement)
-        votedBy = manifest.votedBy
+        (votedBy, parentRun) = (manifest.votedBy, manifest.parentRun)
     }
 
     private enum CodingKeys: String, CodingKey {
-        case runID, weightsHash, gated, confinement, votedBy, isBase, model, adapter
+        case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -165,6 +172,8 @@ struct Exported: Encodable {
         try container.encodeIfPresent(confinement, forKey: .confinement)
         try container.encodeIfPresent(votedBy, forKey: .votedBy)
         try container.encodeIfPresent(isBase, forKey: .isBase)
+        try container.encodeIfPresent(parentRun, forKey: .parentRun)
+        try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
         try container.encodeIfPresent(model, forKey: .model)
         try container.encodeIfPresent(adapter, forKey: .adapter)
         try data?.encode(to: encoder)
@@ -173,8 +182,16 @@ struct Exported: Encodable {
     /// What is said of weights that nothing was learned in.
     private var note: String? {
         guard isBase == true else { return nil }
+        if let parentRun { return "note: the run's incumbent is its base, so these are the weights of its parent run \(parentRun)" }
         let weights = model == nil ? "an adapter that changes nothing" : "the model that it began with"
         return "note: the run's incumbent is its base, so this is \(weights)"
+    }
+
+    /// How the user gets the instruction that the run was measured with.
+    private var instructionNote: String? {
+        guard let instructionInTemplate else { return nil }
+        if instructionInTemplate { return "the run's instruction is the default system message of the model's chat template" }
+        return "note: the run was measured with an instruction that no exported chat template supplies; pass it as README.md states"
     }
 
     /// For people.
@@ -183,7 +200,8 @@ struct Exported: Encodable {
         let mark = gated ? nil : "run \(runID) was not gated: every candidate was kept, better or not"
         let wall = confinement == Confinement.none ? "run \(runID) was not confined: what the model wrote ran without a sandbox" : nil
         let vote = votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) }
-        return (folders + [note] + (data?.lines(of: runID) ?? []) + [mark, wall, vote]).compactMap(\.self).joined(separator: "\n")
+        return (folders + [note, instructionNote] + (data?.lines(of: runID) ?? []) + [mark, wall, vote]).compactMap(\.self).joined(
+            separator: "\n")
     }
 }
 

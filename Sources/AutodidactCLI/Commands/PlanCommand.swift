@@ -6,6 +6,7 @@ import LanguageModel
 import Remote
 import Reports
 import RunStore
+import Texts
 
 struct PlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -17,12 +18,15 @@ struct PlanCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "The run") var options: RunOptions
     @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Where things are") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func run() async throws {
         let (console, options, models, engine) = (output.console, options, models, engine)
         let request = options.request
+        if request.parentRun == nil, !store.repeated.isEmpty { throw BadInput("--store would have no effect without --from") }
+        let parent = try request.parentRun.map { [store] in try ParentRun($0, in: try store.openExisting()) }
         let plan = try await Interruption.shared.stopping {
             console.note("stopping")
         } perform: {
@@ -30,9 +34,10 @@ struct PlanCommand: AsyncParsableCommand {
             return try await ProgramHost.with(options.programs.confinement, in: environment) { programs in
                 let vote = try request.vote()
                 if let note = vote?.note { console.note(note) }
-                let asked = try request.composed(programs: programs, task: vote?.draft())
-                let shelf = try await models.shelf(with: options.model, console: console)
-                let name = try ModelName(options.model ?? RunRequest.defaultModel, on: shelf)
+                let asked = try request.composed(programs: programs, task: vote?.draft(), parent: parent?.manifest)
+                let modelName = try parent?.model(requested: request.model, on: try models.shelf()) ?? request.model
+                let shelf = try await models.shelf(with: modelName, console: console)
+                let name = try ModelName(modelName ?? RunRequest.defaultModel, on: shelf)
                 _ = try options.remote.key(for: [name])
                 try asked.check(name)
                 /// For a model that the plan does not ask: one that is large, or elsewhere.
@@ -235,7 +240,9 @@ struct RunPlan: Encodable {
             let work = "\(Self.count(vote.samples, "sample")) on \(Self.count(vote.prompts, "prompt"))"
             rows.insert(["vote", "first \(work), to find the answers; prompts without a majority are left out"], at: 0)
         }
-        rows.append(["evaluation", "\(Self.count(cost.evaluationSamples, "sample")) on held-out and sealed problems"])
+        let isUnsealed = settings.contains { $0.key == "evaluation.sealedProblems" && $0.value == "0" }
+        let problems = isUnsealed ? "held-out problems, which the gate chooses on; no final test" : "held-out and sealed problems"
+        rows.append(["evaluation", "\(Self.count(cost.evaluationSamples, "sample")) on \(problems)"])
         rows += scoringRows(cost)
         rows.append([
             "training", "at most \(Self.count(cost.sequencesTrained, "sequence")) in \(Self.count(cost.optimizerSteps, "step"))",
@@ -253,7 +260,10 @@ struct RunPlan: Encodable {
         let list = table(
             columns: [TextColumn("setting"), TextColumn("value", isRightAligned: true), TextColumn(""), TextColumn("")],
             rows: settings.filter { !withoutEffect.contains($0.key) }.map {
-                [$0.key, $0.value.isEmpty ? "–" : $0.value, $0.isDefault ? "" : "changed", $0.help]
+                [
+                    $0.key, $0.value.isEmpty ? "–" : $0.key == "instruction" ? $0.value.shown : $0.value, $0.isDefault ? "" : "changed",
+                    $0.help,
+                ]
             }, width: width,
             color: color)
         let rest =
@@ -272,6 +282,7 @@ extension RunPlan {
         let text: LocalText?
         do {
             text = try LocalText.read(for: address, conversation: run.settings.conversation, settings: run.backend)
+                .instructed(run.settings.instruction)
         } catch let error as BadInput {
             tell("note: a run will be refused: \(error); until then each byte of a prompt is counted as a token")
             text = nil

@@ -70,7 +70,9 @@ struct RunCommand: AsyncParsableCommand {
                 setup = try await RunSetup(
                     resuming: begun.run, in: begun.store, request: options.request, environment: environment, programs: programs)
             } else {
-                setup = try await RunSetup(options.request, environment: environment, programs: programs) { try store.open(in: world) }
+                setup = try await RunSetup(options.request, environment: environment, programs: programs) {
+                    try options.parentRun == nil ? store.open(in: world) : store.openExisting(in: world)
+                }
             }
             tell(of: setup)
             let summary = try await perform(setup, clock: world.clock, observe: observation?.begin(setup))
@@ -98,7 +100,8 @@ struct RunCommand: AsyncParsableCommand {
         if let expected = run.expected {
             console.note(
                 "note: this run takes \(Figures.seconds(expected.least)) to \(Figures.seconds(expected.most)) on this machine; "
-                    + "'autodidact plan' with the same options says for what")
+                    + "'autodidact plan' with the same options says for what"
+                    + (Advice.timeLimit(for: run.manifest, seconds: expected.total) ?? ""))
         }
     }
 

@@ -64,7 +64,9 @@ extension RunsCommand {
             let places = CommandPlaces(store: options, model: overview.manifest.model)
             let records = try store.generations(of: overview.id), lineage = try store.lineage(of: overview.id)
             let rolledBackTo = overview.figures.rolledBackTo
-            let origin = lineageText(lineage, width: console.width, color: console.color).map { "\n\n" + $0 } ?? ""
+            let origin =
+                lineageText(lineage, split: overview.manifest.resultSplit, width: console.width, color: console.color).map { "\n\n" + $0 }
+                ?? ""
             guard overview.state == .finished else {
                 return try console.show(
                     WithLineage(RunEntry(overview), lineage, rolledBackTo: rolledBackTo),
@@ -127,7 +129,7 @@ extension RunsCommand {
         private func sealed(_ run: RunOverview, in store: RunStore) throws -> EvaluationResult? {
             guard run.state == .finished else { return nil }
             let after = try store.summary(of: run.id).after
-            return after.weightsHash == run.weightsHash ? after : nil
+            return after.split == .sealed && after.weightsHash == run.weightsHash ? after : nil
         }
     }
 }
@@ -342,6 +344,7 @@ private struct RolledBack: Encodable {
     let at: Double
     /// Whether the sealed result is of the incumbent; nil where the run has none.
     private let isSealed: Bool?
+    private let split: Split
     let gated: Bool
 
     private enum CodingKeys: CodingKey { case runID, gated, state, generations, to, incumbent, fromHash, weightsHash, reason, at }
@@ -350,11 +353,12 @@ private struct RolledBack: Encodable {
         (runID, state, generations, to) = (run.id, run.state, rollback.after, rollback.to)
         (incumbent, fromHash, weightsHash) = (lineage.incumbent, rollback.fromHash, rollback.toHash)
         (reason, at, isSealed, gated) = (rollback.reason, rollback.at, lineage.isSealed, lineage.isGated)
+        split = run.manifest.resultSplit
     }
 
     func text(_ places: CommandPlaces) -> String {
         let made = incumbent == 0 ? "the base" : "what generation \(incumbent) made"
-        let remark = isSealed == false ? "; the sealed result is that of other weights" : ""
+        let remark = isSealed == false ? "; the \(split.rawValue) result is that of other weights" : ""
         let next =
             state != .finished
             ? "go on with generation \(generations + 1): autodidact run --resume \(runID)\(places.store)\(places.models)"

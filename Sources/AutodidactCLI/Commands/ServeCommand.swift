@@ -161,7 +161,7 @@ private struct Served: Encodable {
 /// A model that is to be served: one from the shelf, or the incumbent of a run.
 struct ServedModel {
     let directory: ModelDirectory
-    let conversation: ConversationEncoder
+    var conversation: ConversationEncoder
     let adapter: LowRankAdapter?
     /// What it is called unless a name is given.
     var name: String
@@ -218,12 +218,14 @@ struct ServedModel {
         let weights = try StoredWeights(of: run, in: store, on: shelf, weights: .frozen)
         (directory, adapter) = (weights.opened.directory, weights.adapter)
         conversation = try weights.opened.conversation(format ?? RecordedAsking(of: run.manifest).format)
+            .instructed(run.manifest.recordedInstruction)
         name = run.id
         fingerprint = "fp_" + run.weightsHash.prefix(16)
         (origin, trainedAs) = (weights.opened.place.folder, nil)
         save = { try StoredWeights(of: run, in: store, on: shelf).saveModel(to: $0) }
         if try store.lineage(of: run.id).baseHash == run.weightsHash {
-            note = "note: no generation of run \(run.id) is promoted; this is model '\(run.manifest.model)' as it was"
+            let weights = run.manifest.parentRun.map { "these are the weights of its parent run \($0)" }
+            note = "note: no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")
         }
     }
 }

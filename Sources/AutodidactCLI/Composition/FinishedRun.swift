@@ -35,7 +35,7 @@ struct FinishedRun: Error, CustomStringConvertible {
             return
         }
         let model = CommandPlaces.option("--model", manifest.exactModel == RunRequest.defaultModel ? nil : manifest.exactModel)
-        let base = "\(anew)\(model)\(places.models)"
+        let base = "\(anew)\(model)\(CommandPlaces.option("--from", manifest.parentRun))\(places.models)"
         description =
             (lineage.rollbacks.last.map {
                 "\(run), and was rolled back to its base; take that back with "

@@ -12,7 +12,7 @@ import Texts
 actor Learner {
     /// How a round's run is asked for.
     struct Plan: Sendable {
-        /// A new run without its model, lessons and seed. If it names no task, the lessons are the task.
+        /// A new run without its model, lessons and seed; if it names no task, the lessons are the task.
         var request: RunRequest
         /// Words for every run, also one that goes on: what no run keeps.
         var places: [String]

@@ -67,18 +67,22 @@ struct LearningOptions: ParsableArguments {
         if !isOn, let option = given.first(where: \.1)?.0 ?? own.firstGiven {
             throw BadInput("\(option) would have no effect without --learn")
         }
+        if assignments.contains(where: { SettingsChanges.key(of: $0) == "instruction" }) {
+            throw BadInput("--learn-set instruction would not apply to the served model; serve a run that has the instruction")
+        }
         if isOn && task == nil, let option = own.firstGiven { throw BadInput("\(option) would have no effect without --task") }
     }
 
     /// What runs that learn are asked for, beside model and lessons.
     ///
     /// - Parameter taught: What the card of the served model says that it can do. Of other models nothing is known.
-    func plan(models: ModelsOptions, engine: EngineOptions, conversation: String?, taught: [String]) -> Learner.Plan {
+    func plan(models: ModelsOptions, engine: EngineOptions, conversation: String?, instruction: String?, taught: [String]) -> Learner.Plan {
         var (settings, places) = (["generations=1"], [String]())
         if let folder = models.folder { places += ["--models", folder] }
         if let count = engine.count { places += ["--cores", "\(count)"] }
         if let file = own.judgeKeyFile { places += ["--judge-key-file", file] }
         if let conversation { settings.append("conversation=\(conversation)") }
+        if let instruction { settings.append("instruction=\(instruction)") }
         let retained = retain.isEmpty ? taught.filter { $0 != task }.flatMap(RunRequest.protecting) : retain
         if !retained.isEmpty { settings.append("retention.tasks=" + retained.joined(separator: ",")) }
         settings += assignments

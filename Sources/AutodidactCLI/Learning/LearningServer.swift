@@ -2,6 +2,7 @@ import Autodidact
 import Backends
 import Composition
 import Foundation
+import LanguageModel
 import RunStore
 import Tensors
 import Texts
@@ -25,7 +26,7 @@ struct LearningServer: Sendable {
         if let note = task?.note { console.note(note) }
         let plan = learning.plan(
             models: command.models, engine: command.engine, conversation: command.conversation,
-            taught: try ModelCardFile.tasks(in: opened.origin))
+            instruction: opened.conversation.instruction, taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try command.store.open()
         let (right, use) = (try LearningRight(in: runs), try UseStore(folder: runs.folder))

@@ -93,6 +93,17 @@ struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("\(ConversationHelp.text); the same as --set conversation=…", valueName: "format"))
     var conversation: String?
 
+    @Option(help: ArgumentHelp("The system message of every conversation; the same as --set instruction=…", valueName: "text"))
+    var instruction: String?
+
+    @Option(
+        name: .customLong("from"),
+        help: ArgumentHelp(
+            "Start from the incumbent of this run, with its model, adapter, conversation and instruction: its id, the beginning of it, "
+                + "or 'last'.",
+            valueName: "run"))
+    var parentRun: String?
+
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp("Change a setting; 'autodidact plan' lists them all.", valueName: "key=value"))
@@ -104,7 +115,7 @@ struct RunOptions: ParsableArguments {
     /// The run that the options ask for.
     var request: RunRequest {
         var request = RunRequest(
-            recipe: recipe, model: model, task: own.request(task), preferences: preferences, settingsFile: settings,
+            recipe: recipe, model: model, task: own.request(task), preferences: preferences, parentRun: parentRun, settingsFile: settings,
             isUnconfined: programs.isUnconfined)
         if let generations { request.settings.append("generations=\(generations)") }
         if let seed { request.settings.append("seed=\(seed)") }
@@ -112,6 +123,7 @@ struct RunOptions: ParsableArguments {
         if !retain.isEmpty { request.settings.append("retention.tasks=" + retain.joined(separator: ",")) }
         if isUngated { request.settings.append("gate.enabled=false") }
         if let conversation { request.settings.append("conversation=\(conversation)") }
+        if let instruction { request.settings.append("instruction=\(instruction)") }
         request.settings += assignments
         return request
     }

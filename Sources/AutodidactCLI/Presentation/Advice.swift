@@ -90,6 +90,13 @@ extension Advice {
         return right >= leastRight ? nothingWrong(right, manifest) : nothingPromoted(records, manifest)
     }
 
+    /// A pointer to `improve` for a run on a task file that is expected to take an hour or more; nil for other runs.
+    static func timeLimit(for manifest: RunManifest, seconds: Double) -> String? {
+        guard seconds >= 3600, let file = manifest.taskFile else { return nil }
+        return
+            "; for a result within a time limit: 'autodidact improve \(file.path.shellWord) --model \(manifest.model.shellWord) --time 20m'"
+    }
+
     /// A base that is right so often leaves next to nothing to learn, and less to prove.
     private static let leastRight = 0.98
 
@@ -132,7 +139,7 @@ extension Advice {
     /// Where the base was right always, there is nothing to learn; a verifier that accepts everything looks the same from here.
     private static func nothingWrong(_ right: Double, _ manifest: RunManifest) -> String {
         let finding =
-            "the base is right already (\(Figures.percent(right)) on the sealed problems), so there is "
+            "the base is right already (\(Figures.percent(right)) on the \(manifest.resultSplit.rawValue) problems), so there is "
             + "\(right < 1 ? "little" : "nothing") to learn"
         guard let file = manifest.taskFile else { return finding + "; take harder problems (--level), another task or a smaller model" }
         return finding

@@ -97,6 +97,10 @@ struct RunEntry: Encodable {
     let model: String
     /// The files that it was, where they are from a hub; absent elsewhere.
     let modelSource: ModelSource?
+    /// The run whose incumbent was this run's base; absent if it began with the model itself.
+    let parentRun: String?
+    /// `held-out` if the run reads no sealed problems; else absent.
+    let split: Split?
     let seed: UInt64
     let generations: Int
     let promotions: Int
@@ -121,7 +125,8 @@ struct RunEntry: Encodable {
     init(_ run: RunOverview) {
         (runID, state, recipe, task) = (run.id, run.state, run.manifest.recipe, run.manifest.task)
         (model, seed, generations, promotions) = (run.manifest.model, run.manifest.seed, run.generations, run.figures.promotions)
-        modelSource = run.manifest.modelSource
+        (modelSource, parentRun) = (run.manifest.modelSource, run.manifest.parentRun)
+        split = run.manifest.resultSplit == .heldOut ? .heldOut : nil
         rolledBackTo = run.figures.rolledBackTo
         // After a rollback the sealed result is that of other weights.
         let isSealed = rolledBackTo == nil
@@ -136,7 +141,7 @@ struct RunEntry: Encodable {
     var standing: String {
         state.rawValue + (rolledBackTo.map { ", back at \($0)" } ?? "") + (gated ? "" : ", ungated")
             + (confinement == Confinement.none ? ", unconfined" : "")
-            + (votedBy == nil ? "" : ", voted answers")
+            + (votedBy == nil ? "" : ", voted answers") + (split != nil && state == .finished ? ", held-out result" : "")
     }
 
     /// The time for people, with that of the generation that is under way or was interrupted.
@@ -174,7 +179,7 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
         rows: [
             ["run", entry.runID], ["state", entry.standing],
             ["what", "\(entry.recipe) on \(entry.task), \(entry.model), seed \(entry.seed)"], ["model", entry.modelSource?.inWords ?? ""],
-            ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
+            ["parent run", entry.parentRun ?? ""], ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
             [
                 "go on",
                 "autodidact run --resume \(entry.runID)\(places.store)\(places.models)"
@@ -195,7 +200,7 @@ func reportFile(of runID: String, in store: RunStore) -> String {
 }
 
 /// What led from one incumbent to the next, for people; nil where the base is the only one there ever was.
-func lineageText(_ lineage: RunHistory, width: Int?, color: TerminalColor) -> String? {
+func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: TerminalColor) -> String? {
     guard !lineage.steps.isEmpty || !lineage.rollbacks.isEmpty else { return nil }
     let steps = table(
         columns: [
@@ -220,7 +225,8 @@ func lineageText(_ lineage: RunHistory, width: Int?, color: TerminalColor) -> St
         return "rolled back by hand to \(rollback.to) after generation \(rollback.after), \(time)"
             + (rollback.reason.isEmpty ? "" : ": \(rollback.reason)")
     }
-    let sealed = lineage.isSealed == false ? ["the sealed result is not that of the present incumbent, which was rolled back to"] : []
+    let sealed =
+        lineage.isSealed == false ? ["the \(split.rawValue) result is not that of the present incumbent, which was rolled back to"] : []
     let origin =
         "verifier \(lineage.verifier ?? "unknown"), settings \(lineage.settingsHash.prefix(12)), base \(lineage.baseHash.prefix(12))"
     return ([steps, origin] + rollbacks + sealed).joined(separator: "\n")

@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Texts
 
 /// The model card of what a run made: a `README.md` with Hugging Face's front matter, written from the run's records alone.
 ///
@@ -24,7 +25,7 @@ public struct RunCard {
 
     /// The card as Markdown.
     public var text: String {
-        let sections = [FrontMatter(self).text, head, training, data, evidence, gate, limits]
+        let sections = [FrontMatter(self).text, head, instruction, training, data, evidence, gate, limits].compactMap(\.self)
         return sections.joined(separator: "\n\n") + "\n"
     }
 
@@ -50,7 +51,13 @@ public struct RunCard {
             "\(what) that \(Markdown.code(base)) became by teaching itself a task that can be checked, written by Autodidact from run "
                 + "\(Markdown.code(manifest.runID)).",
         ]
-        if isBase {
+        if let parent = manifest.parentRun.map(Markdown.code) {
+            let origin =
+                isBase
+                ? "**These are the weights of the parent run \(parent):** this run added nothing to them."
+                : "This run began with the weights of its parent run \(parent)."
+            lines += ["", origin + " In the figures below, the base is those weights."]
+        } else if isBase {
             lines += ["", "**Nothing was learned:** these are the weights that the run began with."]
         }
         if !dossier.isGated {
@@ -63,6 +70,21 @@ public struct RunCard {
             lines += ["", "**Voted answers:** \(Markdown.text(VotedAnswers.sentence(by: voter)))."]
         }
         return lines.joined(separator: "\n")
+    }
+
+    /// The instruction that the weights were trained and measured with; nil if there was none.
+    private var instruction: String? {
+        let text = dossier.manifest.recordedInstruction
+        guard !text.isEmpty else { return nil }
+        return """
+            ## Instruction
+
+            Training and evaluation used this system message, written here as a JSON string. Pass it yourself unless \
+            `chat_template.jinja` in this folder supplies it. If the model has no system role, put it before the user's text, followed by \
+            a blank line.
+
+                \(JSONNode.string(text).text)
+            """
     }
 
     private var limits: String {
@@ -90,8 +112,11 @@ extension RunCard {
 
     private var finding: String {
         if let sealed {
+            let reading =
+                sealed.selectionWarning(isGated: dossier.isGated)
+                ?? "Problems that neither training nor gate had read, read once, at the end"
             return """
-                **\(Conclusion(sealed).headline()).** Problems that neither training nor gate had read, read once, at the end; in brackets \
+                **\(Conclusion(sealed).headline(on: sealed.after.split)).** \(reading); in brackets \
                 the 95 % interval in percent.
 
                 \(Self.table(before: sealed.before, after: sealed.after))
@@ -100,10 +125,11 @@ extension RunCard {
                 """
         }
         guard let before = dossier.baseline, let after = dossier.incumbentEvaluation else { return "None: nothing was measured." }
+        let result = dossier.manifest.resultSplit == .sealed ? "sealed" : "final"
         let reason =
             dossier.summary == nil
-            ? "The run is not finished, so there is no sealed result."
-            : "The sealed result is of weights that were withdrawn, so there is none of these."
+            ? "The run is not finished, so there is no \(result) result."
+            : "The \(result) result is of weights that were withdrawn, so there is none of these."
         return """
             \(reason) Held-out problems, which the gate reads in every generation: choosing by them makes the figures look better than \
             they are. In brackets the 95 % interval in percent.
@@ -151,6 +177,7 @@ extension RunCard {
         let engine = manifest.versions.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
         let facts: [(String, String?)] = [
             ("base", Markdown.code(base) + (dossier.lineage.map { ", weights \(Markdown.code($0.baseHash))" } ?? "")),
+            ("parent run", manifest.parentRun.map(Markdown.code)),
             ("recipe", Markdown.code(manifest.recipe)),
             ("adapter", manifest.adapter.map { Markdown.text($0.inWords) + (kind == .model ? ", merged" : "") }),
             ("generations", "\(dossier.generations.count)\(dossier.summary == nil ? ", not finished" : "")"),
@@ -179,7 +206,7 @@ extension RunCard {
         }
         let learned =
             records.isEmpty
-            ? "No episode was learned from."
+            ? (manifest.parentRun == nil ? "No episode was learned from." : "This run added nothing to what its parent run had learned.")
             : given ?? "These weights were learned from \(episodes) episodes that the model itself made in "
                 + "\(counted(records.count, "generation")): \(correct) judged right, \(episodes - correct - unscorable) wrong; "
                 + "\(unscorable) could not be judged and taught nothing."
@@ -231,9 +258,9 @@ struct FrontMatter {
             "  - task:",
             "      type: text-generation",
             "    dataset:",
-            "      name: \(Self.quoted("\(card.task), sealed problems, n = \(sealed.after.outcomes.count)"))",
+            "      name: \(Self.quoted("\(card.task), \(sealed.after.split.rawValue) problems, n = \(sealed.after.outcomes.count)"))",
             "      type: \(Self.quoted(card.task))",
-            "      split: sealed",
+            "      split: \(sealed.after.split.rawValue)",
             "    metrics:",
         ] + metrics
     }

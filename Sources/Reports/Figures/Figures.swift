@@ -124,12 +124,14 @@ struct Standing: Sendable, Hashable {
     let isBase: Bool
     /// The generation at whose end the withdrawn weights stood.
     let withdrawn: Int
+    /// The split of the withdrawn result.
+    private let split: Split
 
     /// nil where the sealed result is the incumbent's, or nothing is known of it.
-    init?(_ lineage: RunHistory?) {
+    init?(_ lineage: RunHistory?, split: Split = .sealed) {
         guard let lineage, lineage.isSealed == false else { return nil }
         generation = lineage.rollbacks.last?.to ?? lineage.incumbent
-        isBase = lineage.incumbent == 0
+        (isBase, self.split) = (lineage.incumbent == 0, split)
         withdrawn = lineage.rollbacks.last?.after ?? lineage.incumbent
         incumbent = isBase ? "the base" : "what generation \(lineage.incumbent) made"
         weightsHash = lineage.incumbentHash
@@ -138,7 +140,7 @@ struct Standing: Sendable, Hashable {
     /// The headline.
     var headline: String {
         (generation == 0 ? "Rolled back to the base" : "Rolled back to the end of generation \(generation)")
-            + ": the sealed result is that of weights that were withdrawn"
+            + ": the \(split.rawValue) result is that of weights that were withdrawn"
     }
 }
 
@@ -182,13 +184,13 @@ enum Conclusion: Sendable, Hashable {
     /// The conclusion in a few words.
     ///
     /// - Parameter records: The run's generations, which tell how the model did in training where it solved nothing sealed.
-    func headline(after records: [GenerationRecord] = []) -> String {
+    func headline(after records: [GenerationRecord] = [], on split: Split = .sealed) -> String {
         switch self {
-        case .better: "Better on problems it had never seen"
-        case .worse: "Worse on problems it had never seen"
+        case .better: split == .sealed ? "Better on problems it had never seen" : "Better on held-out problems"
+        case .worse: split == .sealed ? "Worse on problems it had never seen" : "Worse on held-out problems"
         case .notShown: "No improvement shown"
         case .unchanged: "Unchanged: no candidate passed the gate"
-        case .nothingSolved: "Unchanged: no response to the sealed problems was judged right" + Self.inTraining(records)
+        case .nothingSolved: "Unchanged: no response to the \(split.rawValue) problems was judged right" + Self.inTraining(records)
         }
     }
 

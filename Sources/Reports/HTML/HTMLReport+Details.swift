@@ -355,7 +355,8 @@ extension HTMLReport {
             lineage.rollbacks.map { rollback in tag("p", class: "note") { Markup(text: excerpt(of: sentence(rollback), lines: 4)) } }
             if lineage.isSealed == false {
                 tag("p", class: "note") {
-                    "The sealed result above is that of weights that were rolled back afterwards, not of the present incumbent."
+                    "The \(dossier.manifest.resultSplit.rawValue) result above is that of weights that were rolled back afterwards, "
+                    "not of the present incumbent."
                 }
             }
         }
@@ -414,6 +415,7 @@ extension HTMLReport {
     /// The model as it was named, and which files that meant where it is from a hub.
     private static func model(_ manifest: RunManifest) -> [(String, String)] {
         [("model", manifest.model)] + (manifest.modelSource.map { [("its files", $0.inWords)] } ?? [])
+            + (manifest.parentRun.map { [("parent run", $0)] } ?? [])
     }
 
     /// What surrounded the programs of the policy, where it wrote any.

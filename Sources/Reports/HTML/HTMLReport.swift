@@ -100,7 +100,8 @@ extension HTMLReport {
             }
             if !dossier.isGated {
                 tag("p", class: "notice") {
-                    "This run was not gated: every candidate replaced its predecessor, better or not. Only the comparison on sealed "
+                    "This run was not gated: every candidate replaced its predecessor, better or not. Only the comparison on "
+                    "\(dossier.manifest.resultSplit.rawValue) "
                     "problems says whether it improved."
                 }
             }
@@ -116,8 +117,11 @@ extension HTMLReport {
 
     private static func finished(_ dossier: RunDossier, _ summary: RunSummary) -> Markup {
         let (before, after) = (Scores(summary.before), Scores(summary.after))
-        let (comparison, standing) = (summary.comparison, Standing(dossier.lineage))
-        let conclusion = Conclusion(summary).headline(after: dossier.generations)
+        let (comparison, standing) = (summary.comparison, Standing(dossier.lineage, split: summary.after.split))
+        let conclusion = Conclusion(summary).headline(after: dossier.generations, on: summary.after.split)
+        let reading =
+            summary.selectionWarning(isGated: dossier.isGated)
+            ?? "These problems were kept apart from training and from the gate, and read once, at the end"
         return Markup([
             tag("h1") { Markup(text: standing?.headline ?? conclusion) },
             standing.map { withdrawn($0, conclusion) } ?? .empty,
@@ -125,8 +129,8 @@ extension HTMLReport {
                 "After \(counted(dossier.generations.count, "generation")) of self-training, "
                 tag("code") { "\(dossier.manifest.model)" }
                 " \(standing == nil ? "solves" : "solved") \(Figures.percent(after.meanAtK.value)) of its samples on "
-                "\(counted(after.n, "sealed problem")), against \(Figures.percent(before.meanAtK.value)) before. These "
-                "problems were kept apart from training and from the gate, and read once, at the end."
+                "\(counted(after.n, "\(summary.after.split.rawValue) problem")), against \(Figures.percent(before.meanAtK.value)) before. "
+                "\(reading)."
             },
             tag("div", class: "tiles") {
                 tile("mean@\(after.k), before → after") {
@@ -172,11 +176,12 @@ extension HTMLReport {
     private static func unfinished(_ dossier: RunDossier) -> Markup {
         let count = dossier.generations.count
         let committed = dossier.plannedGenerations.map { "\(count) of \(counted($0, "generation"))" } ?? counted(count, "generation")
+        let missing = dossier.manifest.resultSplit == .sealed ? "The sealed problems have not been read" : "It makes no final test"
         return Markup([
             tag("h1") { dossier.baseline == nil ? "Not yet begun" : "Unfinished" },
             tag("p", class: "lead") {
-                "This run is unfinished: \(committed) \(count == 1 ? "is" : "are") committed. The sealed problems have not been "
-                "read, so nothing is proven yet; what follows are held-out figures, which the gate has already looked at."
+                "This run is unfinished: \(committed) \(count == 1 ? "is" : "are") committed. \(missing), so "
+                "nothing is proven yet; what follows are held-out figures, which the gate has already looked at."
             },
             tag("p", class: "notice") {
                 "Go on with "

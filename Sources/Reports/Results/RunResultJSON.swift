@@ -54,11 +54,15 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let task: String
     /// The files that the model was, where they are from a hub; absent elsewhere.
     public let modelSource: ModelSource?
+    /// The run whose incumbent was this run's base; absent if it began with the model itself.
+    public let parentRun: String?
     /// The run's seed.
     public let seed: UInt64
     /// Samples for each problem.
     public let k: Int
-    /// Sealed problems compared.
+    /// `held-out` if the run read no sealed problems, so that the figures are of the problems that the gate chose on; else absent.
+    public let split: Split?
+    /// Problems compared: sealed ones, unless `split` is present.
     public let n: Int
     /// The base model.
     public let before: Side
@@ -113,7 +117,9 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
         task = manifest.task
         modelSource = manifest.modelSource
         seed = manifest.seed
+        parentRun = manifest.parentRun
         k = summary.after.samplesPerProblem
+        split = summary.after.split == .heldOut ? .heldOut : nil
         n = comparison.n
         before = Side(Scores(summary.before))
         after = Side(Scores(summary.after))

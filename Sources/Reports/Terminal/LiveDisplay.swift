@@ -283,7 +283,8 @@ public struct PlainLog: Sendable {
             return "generation \(record.number) \(record.decision.outcome.rawValue): \(record.decision.explanation)" + told.joined()
         case .finished(let summary):
             let difference = summary.comparison.meanAtK
-            return "finished: sealed problems \(accuracy(summary.before)) → \(accuracy(summary.after)), difference "
+            return
+                "finished: \(summary.after.split.rawValue) problems \(accuracy(summary.before)) → \(accuracy(summary.after)), difference "
                 + "\(Figures.signed(difference.value)) points \(Figures.interval(difference)), "
                 + "\(Figures.pEquals(summary.comparison.pValue)), n = \(summary.comparison.n)"
         }

@@ -11,8 +11,8 @@ public func runSummaryText(
     summary: RunSummary, records: [GenerationRecord], manifest: RunManifest, reportPath: String?,
     places: CommandPlaces = CommandPlaces(), advice: String? = nil, lineage: RunHistory? = nil, color: TerminalColor
 ) -> String {
-    let (conclusion, standing) = (Conclusion(summary), Standing(lineage))
-    let headline = conclusion.headline(after: records)
+    let (conclusion, standing) = (Conclusion(summary), Standing(lineage, split: summary.after.split))
+    let headline = conclusion.headline(after: records, on: summary.after.split)
     let style: StyledText.Style = conclusion == .better ? .good : conclusion == .worse ? .bad : .strong
     let ungated = manifest.isGated ? [] : [StyledText("Ungated: every candidate was kept, better or not", .bad)]
     let unconfined = manifest.isUnconfined ? [StyledText("Unconfined: programs that the model wrote ran without a sandbox", .bad)] : []
@@ -22,16 +22,18 @@ public func runSummaryText(
         StyledText(standing?.headline ?? headline, standing == nil ? style : .bad),
     ]
     let withdrawn = standing.map { _ in [StyledText("What they were found to be: \(headline)", .soft)] } ?? []
-    let heading = title + withdrawn + ungated + unconfined + voted + [StyledText()]
+    let chosen = summary.selectionWarning(isGated: manifest.isGated).map { [StyledText($0, .soft)] } ?? []
+    let parent = manifest.parentRun.map { [("parent run", $0)] } ?? []
+    let heading = title + withdrawn + chosen + ungated + unconfined + voted + [StyledText()]
     let scores = scoreTable(
         before: Scores(summary.before), after: Scores(summary.after),
-        heads: (counted(summary.after.outcomes.count, "sealed problem"), "before", "after"))
+        heads: (counted(summary.after.outcomes.count, "\(summary.after.split.rawValue) problem"), "before", "after"))
     let isOnlyBase = conclusion.isUnchanged && standing == nil
     let rows =
         (isOnlyBase ? advice.map { [("advice", $0)] } ?? [] : [])
         + comparisonFacts(summary.comparison) + taskFacts(summary) + courseFacts(summary, records, isGated: manifest.isGated)
-        + (manifest.modelSource.map { [("model", $0.inWords)] } ?? []) + learned(summary, manifest, standing)
-        + nextSteps(manifest, reportPath, places, isOnlyBase: isOnlyBase, standing: standing)
+        + (manifest.modelSource.map { [("model", $0.inWords)] } ?? []) + parent + learned(summary, manifest, standing)
+        + nextSteps(manifest, reportPath, places, isOnlyBase: isOnlyBase && manifest.parentRun == nil, standing: standing)
     let facts = table(
         columns: [TextColumn(""), TextColumn("")],
         rows: rows.map { [StyledText($0.0, .soft), StyledText($0.1)] },
@@ -102,11 +104,13 @@ private func learned(_ summary: RunSummary, _ manifest: RunManifest, _ standing:
     }
     let isUnchanged = summary.before.weightsHash == summary.after.weightsHash
     guard let adapter = manifest.adapter else {
-        return [("weights", summary.weightsHash + (isUnchanged ? ", the base model's: nothing was promoted" : ""))]
+        let owner = manifest.parentRun == nil ? "base model" : "parent run"
+        return [("weights", summary.weightsHash + (isUnchanged ? ", the \(owner)'s: nothing was promoted" : ""))]
     }
+    let unchanged = (manifest.parentRun == nil ? "nothing" : "the parent run's adapter") + ": no candidate was promoted"
     return [
         ("adapter", "\(adapter.inWords), over the weights of \(manifest.model), which stay as they are"),
-        ("learned", isUnchanged ? "nothing: no candidate was promoted" : "the adapter \(summary.weightsHash)"),
+        ("learned", isUnchanged ? unchanged : "the adapter \(summary.weightsHash)"),
     ]
 }
 

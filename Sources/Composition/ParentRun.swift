@@ -1,0 +1,65 @@
+package import Autodidact
+import Backends
+import Foundation
+package import RunStore
+import Texts
+
+/// The run whose incumbent is the base of a new run.
+package struct ParentRun: Sendable {
+    package let manifest: RunManifest
+    let store: RunStore
+
+    /// The run of that id, prefix of an id, or `last`.
+    package init(_ name: String, in store: RunStore) throws {
+        (manifest, self.store) = (try store.run(name).manifest, store)
+    }
+
+    /// The name under which the parent's model is opened; a training service may have moved to the address in `requested`.
+    ///
+    /// - Throws: `BadInput` if `requested` is another model.
+    package func model(requested: String?, on shelf: ModelShelf) throws(BadInput) -> String {
+        if let requested, try manifest.recordedName(of: requested, on: shelf) != manifest.model {
+            throw BadInput(
+                "run \(manifest.runID) trained model '\(manifest.model)'; --from cannot change it to '\(requested)': leave --model out")
+        }
+        return manifest.modelSource == nil ? requested ?? manifest.model : manifest.exactModel
+    }
+}
+
+extension TrainedPolicy {
+    /// Loads the weights and the optimiser of a run's incumbent.
+    ///
+    /// - Throws: Also `BadInput` if they do not fit the model, as an adapter does not whose model has changed since.
+    func restoreIncumbent(of runID: String, in store: RunStore) async throws {
+        do {
+            try await policy.restore(try store.incumbent(of: runID))
+        } catch let error as EmbeddedPolicyError {
+            throw BadInput("model '\(model.name)' does not have the weights that run \(runID) began with: \(error)")
+        }
+    }
+}
+
+extension SettingsTree {
+    /// The tree with the settings that a run inherits from its parent.
+    func inheriting(from parent: RunManifest) throws -> SettingsTree {
+        guard case .object(let recorded) = try JSONNode.read(parent.settings, keepsNumbers: true) else {
+            throw BadInput("run \(parent.runID) does not record its settings as a JSON object, so --from cannot start from it")
+        }
+        var inherited = recorded.filter { ["adapter", "conversation", "instruction"].contains($0.key) }
+        if parent.isTrainedElsewhere, case .object(let backend)? = recorded["backend"] {
+            inherited["backend"] = .object(backend.filter { ["rank", "tokenizer", "keepsAdapters"].contains($0.key) })
+        }
+        var tree = self
+        try tree.apply(contentsOfJSON: Data(JSONNode.object(inherited).text.utf8), fileName: "the settings of run \(parent.runID)")
+        return tree
+    }
+
+    /// Refuses an adapter that differs from the one in the tree that was inherited from the parent.
+    func checkAdapter(against inherited: SettingsTree, of parent: RunManifest) throws(BadInput) {
+        for (old, new) in zip(inherited.keys, keys) where old.value != new.value {
+            guard old.key.hasPrefix("adapter.") || old.key == "backend.rank" && parent.isTrainedElsewhere else { continue }
+            throw BadInput(
+                "run \(parent.runID) was created with \(old.key)=\(old.value); --from cannot change it to \(new.value): leave it out")
+        }
+    }
+}
