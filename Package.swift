@@ -42,7 +42,7 @@ let package = Package(
             targets: [
                 // Randomness, Tensors and LanguageModel too: their types stand in the others' interfaces.
                 "Randomness", "Tensors", "LanguageModel", "Autodidact", "TaskLibrary", "Systems", "Recipes", "Studies", "Backends",
-                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition",
+                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition", "Improvement",
             ]),
         // The loop on this machine, by one import.
         .library(name: "AutodidactCore", targets: ["AutodidactCore"]),
@@ -109,10 +109,20 @@ let package = Package(
             ],
             swiftSettings: light
         ),
+        .target(
+            name: "Improvement",
+            dependencies: [
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Queries", "Randomness", "Remote", "Reports", "RunStore",
+                "Systems",
+                "TaskLibrary", "Tensors", "Texts",
+            ],
+            swiftSettings: light
+        ),
         .executableTarget(
             name: "AutodidactCLI",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Composition", "Improvement", "LanguageModel", "Observability", "Queries", "Randomness", "Remote",
+                "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", argumentParser, logging,
             ],
             swiftSettings: quick
@@ -204,7 +214,8 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Remote", "RunStore", "Systems",
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "Improvement", "LanguageModel", "Queries", "Reports",
+                "Randomness", "Remote", "RunStore", "Systems",
                 "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess, systemPackage,
             ],
             exclude: ["Fixtures"], swiftSettings: quick

@@ -13,15 +13,16 @@ struct AutodidactCommand: AsyncParsableCommand {
         commandName: "autodidact",
         abstract: "A language model teaches itself a task that can be checked, and proves that it got better.",
         discussion: """
-            Start with 'autodidact run': it takes the embedded base model, lets it practise, keeps only what is better on problems it \
-            has not seen, and ends with a paired comparison and an HTML report.
+            Start with 'autodidact improve FILE --time 20m' on rows of your own. Without a file, try 'autodidact run': it takes the \
+            embedded base model, lets it practise, keeps only what is better on problems it has not seen, and ends with a paired \
+            comparison and an HTML report.
 
             Exit codes: 0 done, 1 the work failed, 2 wrong usage or bad input, 130 interrupted.
             """,
         version: Versions.engine,
         subcommands: [
-            RunCommand.self, PlanCommand.self, CheckCommand.self, VoteCommand.self, EvalCommand.self, RecipesCommand.self,
-            TasksCommand.self,
+            ImproveCommand.self, ApplyCommand.self, RunCommand.self, PlanCommand.self, CheckCommand.self, VoteCommand.self,
+            EvalCommand.self, RecipesCommand.self, TasksCommand.self,
             ModelsCommand.self, RunsCommand.self, RollbackCommand.self, ReportCommand.self, ExportCommand.self, ServeCommand.self,
             StudyCommand.self, PretrainCommand.self, BenchCommand.self, DoctorCommand.self,
         ]

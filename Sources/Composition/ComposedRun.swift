@@ -192,6 +192,29 @@ package struct SettingsOfRun<Recipe: RecipeSettings>: Codable, Sendable {
     }
 }
 
+/// The settings of a run and of its backend, for opening its model without composing the run.
+package struct ResolvedSettings: Sendable {
+    package let run: RunSettings
+    package let backend: BackendSettings
+
+    /// The defaults of a recipe with changes, or the settings that `json` records.
+    ///
+    /// - Parameter isValidated: Whether values outside their range are refused too, not only unknown keys and wrong types.
+    package init<R: Recipe>(of recipe: R.Type, json: String = "{}", changes: SettingsChanges, validating isValidated: Bool = true) throws {
+        let resolved = try changes.applied(to: try SettingsTree(json: json, defaults: SettingsOfRun<R.Settings>())).resolved()
+        (run, backend) = (resolved.run, resolved.backend)
+        // Every level that the settings name counts as one of the task's.
+        let anyTask = TaskCard(
+            slug: "", summary: "", levels: run.levels.map { TaskLevel($0, "") }, defaultLevels: [], maximumResponseTokens: 0)
+        if isValidated { try resolved.validate(for: anyTask) }
+    }
+
+    /// The settings that a run has recorded.
+    package init(of manifest: RunManifest) throws {
+        try self.init(of: try RecipeCatalogue.recipe(named: manifest.recipe), json: manifest.settings, changes: SettingsChanges())
+    }
+}
+
 /// What the command line changes in a run's settings: a file first, then single assignments.
 package struct SettingsChanges: Sendable {
     /// Assignments that hold unless the file or the others say otherwise.

@@ -1,6 +1,6 @@
 // Job files, which `improve` writes, as tasks of a run.
 
-import Autodidact
+package import Autodidact
 import Foundation
 package import Queries
 package import TaskLibrary
@@ -13,7 +13,8 @@ package struct OpenedDatabase: Sendable {
 
     /// - Throws: `BadInput` if there is no such file, or it is no database.
     package init(path: String) throws {
-        file = GivenFile(path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: try InputFile(path, kind: "database").contentHash())
+        file = GivenFile(
+            path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: try InputFile(path, kind: "database").contentHash())
         do { runner = try SQLiteFileRunner(path: file.path) } catch { throw BadInput("--database: \(error)") }
     }
 }
@@ -33,7 +34,9 @@ extension JobTask {
     package init(_ job: Job, programs: ProgramHost) throws {
         let database = try job.header.database.map { try OpenedDatabase(path: $0.path) }
         if let database, database.file != job.header.database {
-            throw BadInput("the database '\(database.file.path)' has changed since the job was prepared; restore it, or start 'autodidact improve' anew")
+            throw BadInput(
+                "the database '\(database.file.path)' has changed since the job was prepared; restore it, or start 'autodidact improve' anew"
+            )
         }
         self.init(job, verifier: try programs.verifier(of: job.header.kind, database: database))
     }
@@ -43,7 +46,9 @@ extension OpenedTask {
     /// A job whose file at `path` has these bytes.
     package init(_ task: JobTask, path: String, bytes: [UInt8]) {
         let path = URL(fileURLWithPath: path).standardizedFileURL.path
-        self.init(family: task, file: TaskFile(path: path, contentHash: ContentHash.hexadecimal(of: bytes), verifier: task.job.header.kind.verifier))
+        self.init(
+            family: task,
+            file: TaskFile(path: path, contentHash: ContentHash.hexadecimal(of: bytes), verifier: task.job.header.kind.verifier))
     }
 
     /// Reads a job file.

@@ -31,8 +31,15 @@ extension OpenedTask {
             self.init(family: family, file: nil)
             return
         }
-        let verifier = try options.rowVerifier(programs: programs)
-        let rows = try RowFile(try Self.bytes(of: name), named: name, fields: options.fields)
+        let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name)
+        if Job.isFile(bytes) {
+            try self.init(jobFile: bytes, path: name, programs: programs)
+            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
+                throw BadInput("\(name) is a job file, which states its verifier and its fields; leave those options out")
+            }
+            return
+        }
+        let rows = try RowFile(bytes, named: name, fields: options.fields)
         let task = try JSONLTask(rows, fields: options.fields, verifier: verifier, runner: programs.needed)
         try task.checkRubric()
         self.init(task, path: name, fields: options.fields)
@@ -58,6 +65,10 @@ extension OpenedTask {
             prompt: file.promptField, answer: file.answerField, setup: file.setupField, choices: file.choicesField, level: file.levelField)
         let bytes = try Self.bytes(of: path)
         try manifest.check(bytes, of: path, isMoved: moved, hash: file.contentHash, use: practised, option: "--task")
+        if Job.isFile(bytes) {
+            try self.init(jobFile: bytes, path: path, programs: programs)
+            return
+        }
         let rows = try programs.verifier(verifier, rubric: file.rubric)
         self.init(try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows), path: path, fields: fields)
     }
@@ -83,19 +94,26 @@ extension OpenedTask {
     private var own: JSONLTask? { family as? JSONLTask }
 
     /// Whether it is a task file whose verifier accepts one answer for each problem.
-    package var hasOneRightAnswer: Bool { file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false }
+    ///
+    /// A job's responses are held to its given answers, so it counts whatever its verifier.
+    package var hasOneRightAnswer: Bool {
+        family is JobTask || file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false
+    }
 
     /// Where the model computes that judges; nil where none does.
     package var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
 
     /// How many problems a split of a file has on these levels (all where empty); nil where they are endless.
-    package func count(_ split: Split, levels: [Int]) -> Int? { own?.count(split, levels: levels) }
+    package func count(_ split: Split, levels: [Int]) -> Int? {
+        own?.count(split, levels: levels) ?? (family as? JobTask)?.job.answered(split).count
+    }
 
     /// The same task with room for responses of that many tokens; 0 leaves it as it is.
     ///
     /// - Throws: `noEffect` for tasks that state their longest response.
     package func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
         if maximumTokens == 0 { return self }
+        if let job = family as? JobTask { return OpenedTask(family: job.with(maximumTokens: maximumTokens), file: file) }
         guard let own else {
             throw .noEffect(key: "maximumTokens", because: "task '\(family.card.slug)' states its longest response itself")
         }
@@ -272,6 +290,16 @@ package struct InputFile {
             throw BadInput("\(name) is a \(type == .typeDirectory ? "folder" : "device or pipe"), not a file; name a file")
         }
         size = attributes[.size] as? Int
+    }
+
+    /// SHA-256 of the content, which is read in pieces.
+    package func contentHash() throws(BadInput) -> String {
+        do {
+            let handle = try FileHandle(forReadingFrom: url)
+            return try ContentHash.hexadecimal { try handle.read(upToCount: 1 << 20).flatMap { $0.isEmpty ? nil : [UInt8]($0) } }
+        } catch {
+            throw BadInput("\(name) cannot be read: \(error.localizedDescription)")
+        }
     }
 
     /// The whole content, of at most so many bytes.

@@ -30,7 +30,7 @@ extension TrainedPolicy {
     /// Loads the weights and the optimiser of a run's incumbent.
     ///
     /// - Throws: Also `BadInput` if they do not fit the model, as an adapter does not whose model has changed since.
-    func restoreIncumbent(of runID: String, in store: RunStore) async throws {
+    package func restoreIncumbent(of runID: String, in store: RunStore) async throws {
         do {
             try await policy.restore(try store.incumbent(of: runID))
         } catch let error as EmbeddedPolicyError {

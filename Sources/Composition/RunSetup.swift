@@ -132,7 +132,7 @@ package struct RunSetup: Sendable {
     private static let longestTask = 32
 
     /// A time such as `20261121-153012`, universal.
-    private static func text(ofTime secondsSince1970: Double) -> String {
+    package static func text(ofTime secondsSince1970: Double) -> String {
         let style = Date.ISO8601FormatStyle(dateSeparator: .omitted, dateTimeSeparator: .space, timeSeparator: .omitted, timeZone: .gmt)
         return Date(timeIntervalSince1970: secondsSince1970).formatted(
             style.year().month().day().time(includingFractionalSeconds: false)

@@ -113,9 +113,12 @@ package struct WeightsRecord {
     package var isBase: Bool { lineage.incumbent == 0 }
 
     /// Says in a folder with weights what they are and where they came from.
-    package func describe(_ kind: RunCard.Kind, in folder: URL) throws {
+    ///
+    /// - Parameter section: Markdown that follows the run's own card.
+    package func describe(_ kind: RunCard.Kind, in folder: URL, adding section: String? = nil) throws {
+        let card = RunCard(dossier, of: kind).text + (section.map { "\n\($0)\n" } ?? "")
         let disk = SystemDisk()
-        try disk.writeAtomically(Data(RunCard(dossier, of: kind).text.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
+        try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
     }
 

@@ -39,7 +39,8 @@ struct RowSurvey {
         if let guess = stream.encodingGuess { notify("note: \(path) was read as \(guess)") }
         guard prompts > 0 else {
             let known = columns.prefix(12).joined(separator: ", ").shown
-            throw BadInput("\(path): no row has a prompt in \(layout.promptInWords); the columns are \(known); name one with --prompt-field")
+            throw BadInput(
+                "\(path): no row has a prompt in \(layout.promptInWords); the columns are \(known); name one with --prompt-field")
         }
     }
 
@@ -83,8 +84,11 @@ struct PartialOutput {
         let isResumed = disk.exists(partial) && disk.exists(stateFile)
         if isResumed {
             let size = try InputFile(partial.path, kind: "partial output").size ?? 0
-            guard let earlier = try? JSONDecoder().decode(State.self, from: try disk.read(stateFile)), earlier.key == key, earlier.bytes <= size else {
-                throw BadInput("--output: '\(partial.path)' is left from other rows or another run, or is damaged; remove it, or choose another path")
+            guard let earlier = try? JSONDecoder().decode(State.self, from: try disk.read(stateFile)), earlier.key == key,
+                earlier.bytes <= size
+            else {
+                throw BadInput(
+                    "--output: '\(partial.path)' is left from other rows or another run, or is damaged; remove it, or choose another path")
             }
             state = earlier
         } else {

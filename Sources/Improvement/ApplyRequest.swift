@@ -2,6 +2,7 @@ import Autodidact
 public import Composition
 import Foundation
 import Randomness
+import Reports
 public import RunStore
 import TaskLibrary
 import Texts
@@ -52,26 +53,33 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
         return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
             let answerer = try await Answerer(source, in: store, host: host)
-            let format: RowOutput = separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
+            let format: RowOutput =
+                separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
             let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
             if (response, confidence) != ("response", "confidence") {
                 environment.notify("note: \(file) has such a column already, so the new ones are '\(response)' and '\(confidence)'")
             }
             let key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
-            var partial = try PartialOutput(destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
-            let (resumed, work) = (partial.state.rows, LongWork("answering", of: survey.rows - partial.state.rows, "rows", isCountedBelow: false))
+            var partial = try PartialOutput(
+                destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
+            let (resumed, work) = (
+                partial.state.rows, LongWork("answering", of: survey.rows - partial.state.rows, "rows", isCountedBelow: false)
+            )
             defer { work.end() }
             if resumed > 0 { environment.notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
             var (stream, skipped) = (try survey.stream(), 0)
             while skipped < resumed { skipped += max(1, try stream.next(min(4_096, resumed - skipped)).count) }
             while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
                 let answers = try await answerer.answers(to: try rows.map(survey.prompt))
-                let lines = zip(rows, answers).map { format.line($0, response: (response, $1?.text), confidence: (confidence, $1?.confidence)) }
+                let lines = zip(rows, answers).map {
+                    format.line($0, response: (response, $1?.text), confidence: (confidence, $1?.confidence))
+                }
                 try partial.append(lines, unanswered: answers.count { $0 == nil })
                 work.advance(by: rows.count)
             }
             try partial.complete()
-            return Summary(runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered)
+            return Summary(
+                runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered)
         }
     }
 
@@ -107,7 +115,10 @@ private struct AnswerSource {
     var header: (columns: JobColumns, kind: JobKind) {
         if let record { return (record.header.columns, record.header.kind) }
         let file = run.manifest.taskFile
-        return (JobColumns(prompt: file?.promptField.map { [$0] } ?? []), JobKind.allCases.first { $0.verifier == file?.verifier } ?? .shortAnswers)
+        return (
+            JobColumns(prompt: file?.promptField.map { [$0] } ?? []),
+            JobKind.allCases.first { $0.verifier == file?.verifier } ?? .shortAnswers
+        )
     }
 }
 
@@ -123,7 +134,8 @@ private struct Answerer {
 
     init(_ source: AnswerSource, in store: RunStore, host: ProgramHost) async throws {
         let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
-        let trained = try await TrainedPolicy(manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
+        let trained = try await TrainedPolicy(
+            manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
         try await trained.restoreIncumbent(of: manifest.runID, in: store)
         policy = trained.policy
         let space: ResponseSpace
@@ -131,7 +143,9 @@ private struct Answerer {
             (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
         } else {
             let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
-            guard task.family.card.maximumTurns == 1 else { throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn") }
+            guard task.family.card.maximumTurns == 1 else {
+                throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
+            }
             try await host.prepare(judging: task, backend: settings.backend)
             (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
             let answers = GreedyAnswers(family: task.family, policy: policy)
@@ -154,7 +168,8 @@ private struct Answerer {
             places[prompt] = requests.count
             requests.append(SamplingRequest(prompt: tokens, count: 1, key: SeedTree(root: 0)))
         }
-        let completions = try await decoding.completions(of: requests, asking: [], options: .greedy(maximumTokens: maximumTokens), by: policy)
+        let completions = try await decoding.completions(
+            of: requests, asking: [], options: .greedy(maximumTokens: maximumTokens), by: policy)
         return prompts.map { prompt in
             prompt.flatMap { places[$0] }.map { completions[$0][0] }.map {
                 (policy.decode($0.tokens).withoutOuterSpace, calibration?.confidence(ofLogprob: $0.logprobs.sum))

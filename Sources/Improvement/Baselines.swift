@@ -24,11 +24,13 @@ struct Baselines {
             rankPreferences(by: rows, part: part)
             return
         }
-        let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0].response
+        let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0]
+            .response
         responders = [("commonest answer", { _ in commonest ?? "" })]
         guard job.header.kind == .labels else {
             let index = NearestNeighbor(texts: rows.map(\.prompt))
-            responders.append(("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
+            responders.append(
+                ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
             return
         }
         let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)
@@ -40,7 +42,8 @@ struct Baselines {
     private mutating func rankPreferences(by rows: [Job.Row], part: String) {
         func pair(_ row: Job.Row) -> (chosen: String, rejected: String) { (row.response ?? "", row.rejected ?? "") }
         let pairs = rows.map(pair), prefersLong = 2 * pairs.count { $0.chosen.count > $0.rejected.count } >= pairs.count
-        let linear = WordClassifier(texts: pairs.flatMap { [$0.rejected, $0.chosen] }, classes: pairs.flatMap { _ in [0, 1] }, classCount: 2)
+        let linear = WordClassifier(
+            texts: pairs.flatMap { [$0.rejected, $0.chosen] }, classes: pairs.flatMap { _ in [0, 1] }, classCount: 2)
         func picker(_ score: @escaping (String) -> Double) -> (Job.Row) -> String {
             { score(pair($0).chosen) > score(pair($0).rejected) ? pair($0).chosen : pair($0).rejected }
         }
@@ -59,7 +62,10 @@ struct Baselines {
                 guard best.probability >= 0.8, best.label != row.response else { continue }
                 let remark = "a linear model that has not seen this row gives the other label \(Figures.percent(best.probability))"
                 found.append(
-                    (best.probability, .init(place: files.place(of: row), prompt: row.prompt, given: row.shownAnswer, answered: best.label, remark: remark)))
+                    (
+                        best.probability,
+                        .init(place: files.place(of: row), prompt: row.prompt, given: row.shownAnswer, answered: best.label, remark: remark)
+                    ))
             }
         }
         suspects = found.sorted { $0.odds > $1.odds }.prefix(20).map(\.row)
@@ -74,7 +80,8 @@ private struct LabelClassifier {
     init(_ rows: [Job.Row], labels: [String]) {
         let places = Dictionary(zip(labels, 0...)) { first, _ in first }
         self.labels = labels
-        classifier = WordClassifier(texts: rows.map(\.prompt), classes: rows.map { places[$0.shownAnswer, default: 0] }, classCount: labels.count)
+        classifier = WordClassifier(
+            texts: rows.map(\.prompt), classes: rows.map { places[$0.shownAnswer, default: 0] }, classCount: labels.count)
     }
 
     func best(for row: Job.Row) -> (label: String, probability: Double) {

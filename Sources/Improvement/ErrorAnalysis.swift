@@ -31,9 +31,13 @@ struct ErrorAnalysis {
         }
         (result.kind, result.measure, result.testRows) = (kind.rawValue, measure, job.job.answered(.sealed).count)
         (result.parts, result.confusions) = partsAndConfusions()
-        result.errors = judged.filter { !$0.verdict.isCorrect }.prefix(Self.mostListed).compactMap { row(of: $0, remark: $0.verdict.feedback) }
+        result.errors = judged.filter { !$0.verdict.isCorrect }.prefix(Self.mostListed).compactMap {
+            row(of: $0, remark: $0.verdict.feedback)
+        }
         result.suspects = suspects() + baselines.suspects
-        result.outcomes = judged.compactMap { episode in job.row(of: episode.problem).map { .init(line: $0.line, isRight: episode.verdict.isCorrect) } }
+        result.outcomes = judged.compactMap { episode in
+            job.row(of: episode.problem).map { .init(line: $0.line, isRight: episode.verdict.isCorrect) }
+        }
         result.calibrationError = measured.calibration.flatMap { calibration in
             Certainty(probabilities: judged.map { calibration.confidence(ofLogprob: $0.logprob) }, truths: right).calibrationError()
         }
@@ -78,7 +82,8 @@ struct ErrorAnalysis {
                     continue
                 }
                 for field in Set(expected.keys).union(answered.keys) {
-                    let error = answered[field] == nil ? "field is missing" : expected[field] == nil ? "field should be absent" : "another value"
+                    let error =
+                        answered[field] == nil ? "field is missing" : expected[field] == nil ? "field should be absent" : "another value"
                     count(field, isRight: expected[field] == answered[field], confusion: [field, error])
                 }
             } else if [.queries, .programs].contains(kind) {
@@ -86,7 +91,8 @@ struct ErrorAnalysis {
                 count(nil, isRight: isRight, confusion: [kind == .queries ? "the right rows" : "passed tests", feedback])
             } else {
                 let answer = kind == .labels ? episode.response : job.answer(in: episode.response, to: episode.problem.question)
-                count([.labels, .choices].contains(kind) ? reference : nil, isRight: isRight, confusion: [reference, answer ?? "no answer"])
+                count(
+                    [.labels, .choices].contains(kind) ? reference : nil, isRight: isRight, confusion: [reference, answer ?? "no answer"])
             }
         }
         let ranked = parts.map { ImprovementResult.Part(name: $0, n: $1.n, right: $1.right) }

@@ -1,6 +1,7 @@
 import Autodidact
 import Foundation
 import Randomness
+import RunStore
 import TaskLibrary
 import Texts
 
@@ -57,9 +58,11 @@ struct FinalTest {
 
         let heldOut = job.responseSpace == .ranking ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
         var calibrating = heldOut.compactMap { known.greedy(of: weights.weightsHash, on: $0) }
-        let missing = heldOut.filter { known.greedy(of: weights.weightsHash, on: $0) == nil }.prefix(max(0, StagePlanner.calibrationRows - calibrating.count))
+        let missing = heldOut.filter { known.greedy(of: weights.weightsHash, on: $0) == nil }.prefix(
+            max(0, StagePlanner.calibrationRows - calibrating.count))
         let deadline = watch.seconds + 0.55 * (seconds - watch.seconds)
-        calibrating += try await episodes(on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
+        calibrating += try await episodes(
+            on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
 
         var before = after
         if base.weightsHash != weights.weightsHash {

@@ -1,7 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
-import Reports
+package import Reports
 package import RunStore
 import TaskLibrary
 import Texts
@@ -52,7 +52,7 @@ struct ImprovementRecord: Sendable, Codable {
 /// The folder of one improvement in a store: its record, its job file, a checkpoint of the stage under way, and its report.
 package struct ImprovementFolder: Sendable {
     let url: URL
-    private let disk = SystemDisk()
+    private var disk: SystemDisk { SystemDisk() }
 
     var id: String { url.lastPathComponent }
     var jobFile: URL { url.appendingPathComponent("task.job") }
@@ -83,7 +83,9 @@ package struct ImprovementFolder: Sendable {
     /// The improvement with this id, or with an id that begins so; `last` is the newest.
     init(named name: String, in store: RunStore) throws {
         let all = try Self.all(in: store)
-        let found = name == "last" ? all.suffix(1) : all.contains { $0.id == name } ? all.filter { $0.id == name } : all.filter { $0.id.hasPrefix(name) }
+        let found =
+            name == "last"
+            ? all.suffix(1) : all.contains { $0.id == name } ? all.filter { $0.id == name } : all.filter { $0.id.hasPrefix(name) }
         guard found.count == 1, let folder = found.first else {
             let known = all.isEmpty ? "the store has none" : "there are " + all.suffix(8).map(\.id).joined(separator: ", ")
             throw BadInput("\(found.isEmpty ? "no" : "more than one") improvement is named '\(name.shown)'; \(known)")
@@ -116,7 +118,9 @@ package struct ImprovementFolder: Sendable {
         let data = try disk.read(recordFile)
         do {
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard format == 1 else { throw BadInput("\(recordFile.path) has format \(format), and this program reads format 1; use a newer release") }
+            guard format == 1 else {
+                throw BadInput("\(recordFile.path) has format \(format), and this program reads format 1; use a newer release")
+            }
             return try JSONDecoder().decode(ImprovementRecord.self, from: data)
         } catch is DecodingError {
             throw BadInput("\(recordFile.path) is damaged; restore it from a backup, or start 'autodidact improve' anew")
@@ -148,7 +152,8 @@ package struct ImprovementFolder: Sendable {
     }
 
     func snapshot(step: Int) throws -> PolicySnapshot {
-        PolicySnapshot(weights: [UInt8](try disk.read(checkpoint(step, "weights"))), optimizer: [UInt8](try disk.read(checkpoint(step, "optimizer"))))
+        PolicySnapshot(
+            weights: [UInt8](try disk.read(checkpoint(step, "weights"))), optimizer: [UInt8](try disk.read(checkpoint(step, "optimizer"))))
     }
 
     /// Removes the checkpoints that the record does not name, torn ones included.

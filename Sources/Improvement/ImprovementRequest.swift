@@ -1,3 +1,4 @@
+import Autodidact
 public import Composition
 import Foundation
 public import Reports
@@ -69,7 +70,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// As `run(in:environment:)`; the store is opened only once the input has been accepted, and `began` then gets the id.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
-        guard seconds > 0 && seconds <= Self.mostSeconds else { throw BadInput("--time must be above zero and at most 30 days, such as 20m") }
+        guard seconds > 0 && seconds <= Self.mostSeconds else {
+            throw BadInput("--time must be above zero and at most 30 days, such as 20m")
+        }
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
             let improver = try await Improver(starting: self, host: host, store: store)
             began(improver.id)

@@ -2,12 +2,13 @@ import Autodidact
 import Backends
 import Composition
 import Foundation
+import LanguageModel
 import Remote
 import Reports
 import RunStore
-import Synchronization
 import Systems
 import TaskLibrary
+import Tensors
 import Texts
 
 /// An improvement under way: it runs one planned stage after another, and then tests the result.
@@ -37,7 +38,9 @@ final class Improver {
         environment.notify(prepared.job.summary)
         var request = request
         let name = request.model ?? ImprovementRequest.defaultModel(seconds: request.seconds, cores: environment.cores.count)
-        if request.model == nil { environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).") }
+        if request.model == nil {
+            environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).")
+        }
         request.model = name
         let beforeDownload = watch.seconds
         try await environment.shelf().fetch([name], environment: environment)
@@ -65,7 +68,9 @@ final class Improver {
         folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
         lock = try store.ledger(folder.id)
         try environment.world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
-        if let preferences = prepared.preferences { try environment.world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
+        if let preferences = prepared.preferences {
+            try environment.world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile)
+        }
         task = OpenedTask(job, path: folder.jobFile.path, bytes: bytes)
         record = ImprovementRecord(
             id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.trained.model.exactName,
@@ -80,7 +85,9 @@ final class Improver {
         (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
         lock = try store.ledger(folder.id)
         let opened = try OpenedTask(TaskRequest(folder.jobFile.path), programs: host).with(maximumTokens: record.maximumTokens)
-        guard let job = opened.family as? JobTask else { throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew") }
+        guard let job = opened.family as? JobTask else {
+            throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
+        }
         (task, self.job) = (opened, job)
         model = try await StageModel(record.exactModel, request: record.request, instruction: record.instruction, host: host)
         try await host.prepare(backend: model.backend)
@@ -103,7 +110,9 @@ final class Improver {
                 continue
             }
             if let measured = record.stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
-            switch planner.next(after: record.stages.map(\.summary), left: record.request.seconds - watch.seconds, gateSpent: record.evaluationSeconds) {
+            switch planner.next(
+                after: record.stages.map(\.summary), left: record.request.seconds - watch.seconds, gateSpent: record.evaluationSeconds)
+            {
             case .success(let plan):
                 record.pending = ImprovementRecord.Pending(plan: plan)
                 try save()
@@ -145,12 +154,14 @@ final class Improver {
         let (plan, clock, earlier) = (pending.plan, environment.world.clock, pending.progress?.seconds ?? 0)
         let began = watch.seconds - earlier, number = record.stages.count + 1
         environment.notify("Stage \(number): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
-        let setup = try await RunSetup(try request(for: plan), environment: environment, programs: host, policy: model.trained, task: task) { store }
+        let setup = try await RunSetup(try request(for: plan), environment: environment, programs: host, policy: model.trained, task: task)
+        { store }
         let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
         let budget = TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
             [record, folder, watch] checkpoint in
             var record = record
-            (record.pending?.progress, record.seconds) = (checkpoint.progress, watch.seconds)
+            record.pending?.progress = checkpoint.progress
+            record.seconds = watch.seconds
             try folder.save(checkpoint.snapshot, step: checkpoint.progress.step)
             try folder.save(record)
             try folder.removeCheckpoints(except: checkpoint.progress.step)
@@ -158,19 +169,24 @@ final class Improver {
         var loop = setup.loop { _ in }
         (loop.timeBudget, loop.evaluations) = (budget, evaluations)
         let summary = try await loop.run(setup.manifest), runID = setup.manifest.runID
-        guard let generation = try store.generations(of: runID).first else { preconditionFailure("run \(runID) ended without a generation") }
+        guard let generation = try store.generations(of: runID).first else {
+            preconditionFailure("run \(runID) ended without a generation")
+        }
 
         let counted = try request(for: plan, counts: budget.counts)
         var printed = counted
         // Run ids differ when the commands are repeated, and each stage follows the one before it.
         if printed.parentRun != nil { printed.parentRun = "last" }
-        let places = CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
+        let places =
+            CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
         let stage = ImprovementResult.Stage(
-            recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before, seconds: watch.seconds - began,
+            recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before,
+            seconds: watch.seconds - began,
             command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
         let sequences = (budget.counts["recipe.stopAfter"] ?? budget.counts["recipe.steps"] ?? 1) * model.defaults.batch
         record.stages.append(
-            ImprovementRecord.Stage(request: counted, summary: stage, secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences)))
+            ImprovementRecord.Stage(
+                request: counted, summary: stage, secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences)))
         record.pending = nil
         record.evaluationSeconds += summary.seconds[.evaluate]
         try save()
@@ -222,7 +238,9 @@ private struct StageModel {
     let base: PolicySnapshot
 
     /// Settings on which the plan, the time limit or the honesty of the result rest.
-    private static let reserved = ["generations", "seed", "instruction", "maximumTokens", "levels", "evaluation.", "gate.enabled", "recipe.steps"]
+    private static let reserved = [
+        "generations", "seed", "instruction", "maximumTokens", "levels", "evaluation.", "gate.enabled", "recipe.steps",
+    ]
 
     /// Refuses assignments that no stage could take, before any work.
     static func check(_ assignments: [String]) throws {
@@ -230,7 +248,8 @@ private struct StageModel {
         for assignment in assignments {
             let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
             if reserved.contains(where: key.hasPrefix) {
-                throw BadInput("--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
+                throw BadInput(
+                    "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
             }
             let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? SFT.self
             _ = try ResolvedSettings(of: owner, changes: SettingsChanges(assignments: [assignment]), validating: key.hasPrefix("recipe."))
@@ -238,13 +257,17 @@ private struct StageModel {
     }
 
     init(_ name: String, request: ImprovementRequest, instruction: String, host: ProgramHost) async throws {
-        let pairs = request.settings.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace } }
+        let pairs = request.settings.map {
+            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
+        }
         let overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
         func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
             let own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
             let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
             let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
-            let policy = try await TrainedPolicy(name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host) {
+            let policy = try await TrainedPolicy(
+                name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host
+            ) {
                 if $0.place != .endpoint { try settings.backend.validate(for: [$0.place]) }
             }
             return (policy, settings.backend)

@@ -107,7 +107,9 @@ struct PreparedJob {
         guard let first = tooLong.first else { return limit }
         let cause = "do not fit into the model's context of \(policy.contextLength) tokens"
         guard 5 * tooLong.count <= job.rows.count else {
-            throw BadInput("\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten them, or take another --model")
+            throw BadInput(
+                "\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten them, or take another --model"
+            )
         }
         notes.append("\(counted(tooLong.count, "row")) left out that \(cause) (\(files.place(of: first)))")
         let prompts = Set(tooLong.map(\.prompt))
@@ -125,7 +127,7 @@ extension Job {
     /// The job as it was recognised, in one sentence.
     var summary: String {
         let (train, columns) = (answered(.train), header.columns)
-        
+
         let kind =
             switch header.kind {
             case .labels: "labels (\(header.labels.count) different ones)"
@@ -138,7 +140,9 @@ extension Job {
             case .programs: "Python programs with tests"
             case .preferences: "preferences (pairs of a chosen and a rejected response)"
             }
-        let places = [columns.prompt.isEmpty ? nil : "prompts in \(columns.promptInWords)", columns.answer.map { "answers in '\($0.shown)'" }]
+        let places = [
+            columns.prompt.isEmpty ? nil : "prompts in \(columns.promptInWords)", columns.answer.map { "answers in '\($0.shown)'" },
+        ]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [
             "\(counted(train.count - unsolved, "answer")) to learn from",
@@ -146,7 +150,8 @@ extension Job {
             unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil, "\(answered(.heldOut).count) held out for the gate",
             "\(answered(.sealed).count) for the test",
         ]
-        return "The rows were taken for " + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")
+        return "The rows were taken for "
+            + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")
             + ": " + counts.compactMap(\.self).joined(separator: ", ") + "."
     }
 }

@@ -75,20 +75,28 @@ struct RowCosts: Sendable, Hashable {
             // Without a given response, half the limit stands in for its length.
             let response = task.knownTurns(for: train[index]).first
             let prompt = try policy.prompt(for: train[index].prompt)
-            return ScoredSequence(context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
+            return ScoredSequence(
+                context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
         }.filter { $0.context.count + $0.targets.count <= policy.contextLength }
-        guard let first = all.first else { throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model") }
+        guard let first = all.first else {
+            throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model")
+        }
         let shared = all.map { zip(first.context, $0.context).prefix { $0 == $1 }.count }.min() ?? 0
-        func tokens(_ sequences: [ScoredSequence]) -> Double { Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count }) }
+        func tokens(_ sequences: [ScoredSequence]) -> Double {
+            Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count })
+        }
         for sequence in all where tokens(sequences) < 400 { sequences.append(sequence) }
         // The first pass also brings the weights into memory, so it is not timed.
-        _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))])
+        _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))]
+        )
         let start = clock.monotonic()
         // Without the shared prefix, which later passes compute only once for many rows.
-        _ = try await policy.logprobs(of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
+        _ = try await policy.logprobs(
+            of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
         let perToken = max(1e-7, (clock.monotonic() - start) / .seconds(1)) / max(1, tokens(sequences))
         let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
-        self.init(forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: task.responseSpace)
+        self.init(
+            forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: task.responseSpace)
     }
 }
 
@@ -138,7 +146,8 @@ struct StagePlanner: Sendable {
             return .failure(Ending(reason: "it stopped because every held-out row is answered right"))
         }
         let gates = max(0, (Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
-        let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5), training = available - evaluation
+        let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
+            training = available - evaluation
         guard var (plan, share) = candidate(after: stages, seconds: training) else {
             return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
         }
@@ -174,13 +183,17 @@ struct StagePlanner: Sendable {
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
         // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
         let share = min(1, max(900, limit / 3) / max(seconds, 1e-9))
-        if practises && pays(OnlineRFT.self) && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self)) {
+        if practises && pays(OnlineRFT.self)
+            && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self))
+        {
             return (rejectionSampling(seconds: share * seconds), labels ? min(share, 0.5) : share)
         }
         if labels && pays(PseudoLabels.self) { return (pseudoLabels(seconds: share * seconds), share) }
         if (practises || given == 0) && pays(GRPO.self) { return (reinforcement(), share) }
         // A refusal of the given answers may be due to the rate.
-        if given > 0 && stages.count == runs(of: SFT.self).count && stages.count == 1 && !stages[0].isPromoted { return (fineTuning(rate: 0.3), 1) }
+        if given > 0 && stages.count == runs(of: SFT.self).count && stages.count == 1 && !stages[0].isPromoted {
+            return (fineTuning(rate: 0.3), 1)
+        }
         return nil
     }
 
@@ -188,7 +201,8 @@ struct StagePlanner: Sendable {
 
     private func fineTuning(rate factor: Double = 1) -> StagePlan {
         // Six passes, but enough steps for few rows, within 25 passes.
-        let perPass = Double(given) / Double(defaults.batch), steps = Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items)))
+        let perPass = Double(given) / Double(defaults.batch),
+            steps = Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items)))
         return StagePlan(
             recipe: SFT.card.slug, source: "given answers",
             settings: [
@@ -253,6 +267,7 @@ extension StagePlanner {
         self.init(
             kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
-            isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions, defaults: defaults, costs: costs, limit: limit)
+            isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions, defaults: defaults, costs: costs,
+            limit: limit)
     }
 }

@@ -75,7 +75,9 @@ extension Workshop {
         let examples = zip(batch, fits).filter(\.1).map(\.0)
         let optimizer = OptimizerParameters(learningRate: plan.rate(atStep: step))
         var losses: [Double] = []
-        for part in TrainingPlan(sequencesPerStep: plan.sequencesPerStep, optimizer: optimizer).batches(examples: examples.count, units: examples.count) {
+        for part in TrainingPlan(sequencesPerStep: plan.sequencesPerStep, optimizer: optimizer).batches(
+            examples: examples.count, units: examples.count)
+        {
             losses.append(try await update(nil, on: Array(examples[part]), objective: SupervisedFineTuning(), optimizer: optimizer).loss)
         }
         return losses
@@ -108,7 +110,9 @@ struct AnnealedPacing {
         (self.plan, self.budget, lastCheckpoint) = (plan, budget, budget?.elapsed ?? 0)
         let counts = budget?.counts ?? [:]
         (began, isFixed) = (budget?.resumed == nil ? lastCheckpoint : 0, budget == nil || counts["recipe.steps"] != nil)
-        if budget != nil { (self.plan.steps, self.plan.decaySteps) = (counts["recipe.steps"] ?? plan.steps, counts["recipe.decaySteps"] ?? 1) }
+        if budget != nil {
+            (self.plan.steps, self.plan.decaySteps) = (counts["recipe.steps"] ?? plan.steps, counts["recipe.decaySteps"] ?? 1)
+        }
         expectedSteps = Double(self.plan.steps)
     }
 
@@ -130,7 +134,8 @@ struct AnnealedPacing {
             plan.stopAfter = step
             return budget.fix("recipe.stopAfter", at: step)
         }
-        expectedSteps = hasConverged ? Double(step) : max(Double(step), min(Double(plan.steps), Double(step) + (left / pace).rounded(.down)))
+        expectedSteps =
+            hasConverged ? Double(step) : max(Double(step), min(Double(plan.steps), Double(step) + (left / pace).rounded(.down)))
         guard Double(step) >= (1 - AnnealedPlan.decayShare) * expectedSteps else { return }
         (plan.steps, plan.decaySteps, isFixed) = (Int(expectedSteps), max(1, Int(expectedSteps) - step), true)
         budget.fix("recipe.steps", at: plan.steps)

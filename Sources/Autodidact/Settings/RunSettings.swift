@@ -57,7 +57,8 @@ public struct RunSettings: Sendable, Hashable, Codable {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
             generations: try container.decode(Int.self, forKey: .generations), seed: try container.decode(UInt64.self, forKey: .seed),
-            levels: try container.decode([Int].self, forKey: .levels), maximumTokens: try container.decode(Int.self, forKey: .maximumTokens),
+            levels: try container.decode([Int].self, forKey: .levels),
+            maximumTokens: try container.decode(Int.self, forKey: .maximumTokens),
             conversation: try container.decode(String.self, forKey: .conversation),
             adapter: try container.decode(AdapterSettings.self, forKey: .adapter),
             evaluation: try container.decode(EvaluationSettings.self, forKey: .evaluation),

@@ -2,6 +2,7 @@ import ArgumentParser
 import Autodidact
 import Composition
 import Foundation
+import Improvement
 import Remote
 import Reports
 import RunStore
@@ -115,19 +116,19 @@ struct Export: Sendable {
                 form, count, asking: conversation, files: (rows: files.rows.path, provenance: files.provenance.path))
         }
         guard let weights else { return exported }
-        let record = try WeightsRecord(of: run, in: store)
+        let record = try WeightsRecord(of: run, in: store), tested = try ImprovementFolder.result(ofRun: run, in: store)?.cardSection
         exported.isBase = record.isBase
         let hasInstruction = !run.manifest.recordedInstruction.isEmpty
         if hasInstruction { exported.instructionInTemplate = false }
         if let adapter {
             try weights.saveAdapter(to: adapter)
-            try record.describe(.adapter, in: adapter)
+            try record.describe(.adapter, in: adapter, adding: tested)
             exported.adapter = adapter.path
         }
         if let model {
             try weights.saveModel(to: model)
             if hasInstruction { exported.instructionInTemplate = try record.writeInstruction(in: model) }
-            try record.describe(.model, in: model)
+            try record.describe(.model, in: model, adding: tested)
             exported.model = model.path
         }
         return exported

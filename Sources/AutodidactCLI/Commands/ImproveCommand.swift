@@ -55,7 +55,9 @@ struct ImproveCommand: AsyncParsableCommand {
     }
 
     private static func seconds(_ text: String) throws -> Double {
-        guard let seconds = ImprovementRequest.seconds(in: text) else { throw ValidationError("write a number with its unit, such as 90s, 20m or 1h30m") }
+        guard let seconds = ImprovementRequest.seconds(in: text) else {
+            throw ValidationError("write a number with its unit, such as 90s, 20m or 1h30m")
+        }
         return seconds
     }
 
@@ -65,7 +67,9 @@ struct ImproveCommand: AsyncParsableCommand {
             return
         }
         let texts = [file, model, test, database, instruction, promptField, answerField]
-        if texts.contains(where: { $0 != nil }) || time != nil || kind != nil || seed != nil || !assignments.isEmpty || programs.isUnconfined {
+        if texts.contains(where: { $0 != nil }) || time != nil || kind != nil || seed != nil || !assignments.isEmpty
+            || programs.isUnconfined
+        {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
         }
     }
@@ -90,9 +94,11 @@ struct ImproveCommand: AsyncParsableCommand {
                 if let resume = command.resume {
                     return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment)
                 }
-                return try await command.request.run(environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
+                return try await command.request.run(
+                    environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
             }
-            try console.show(result, text: result.text(places: CommandPlaces(store: store.repeated, models: models.repeated), color: console.color))
+            try console.show(
+                result, text: result.text(places: CommandPlaces(store: store.repeated, models: models.repeated), color: console.color))
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)
@@ -140,9 +146,13 @@ struct ApplyCommand: AsyncParsableCommand {
         let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
         let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
         do {
-            let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) { try await request.run(in: store, environment: environment) }
-            let unanswered = summary.unanswered > 0 ? "; \(summary.unanswered) have no response, because their prompt is empty or too long" : ""
-            try console.show(summary, text: "\(counted(summary.rows, "row")) answered by run \(summary.runID): \(summary.output)\(unanswered)")
+            let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
+                try await request.run(in: store, environment: environment)
+            }
+            let unanswered =
+                summary.unanswered > 0 ? "; \(summary.unanswered) have no response, because their prompt is empty or too long" : ""
+            try console.show(
+                summary, text: "\(counted(summary.rows, "row")) answered by run \(summary.runID): \(summary.output)\(unanswered)")
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)
@@ -153,6 +163,7 @@ struct ApplyCommand: AsyncParsableCommand {
 extension RunEnvironment {
     /// The environment that a command's options describe.
     fileprivate init(_ console: Console, models: ModelsOptions, engine: EngineOptions, remote: RemoteOptions) {
-        self.init(modelsFolder: models.folder, cores: engine.cores, keyFile: remote.keyFile, notify: console.note)
+        self.init(console)
+        (modelsFolder, cores, keyFile) = (models.folder, engine.cores, remote.keyFile)
     }
 }

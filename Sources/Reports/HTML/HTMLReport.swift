@@ -9,7 +9,7 @@ public enum HTMLReport {
     public static func html(for dossier: RunDossier) -> String {
         let course = AccuracyPlot(dossier)
         let root = tag("html", ["xmlns": "http://www.w3.org/1999/xhtml", "lang": "en"]) {
-            head(dossier.manifest)
+            head(titled: "\(dossier.manifest.recipe) on \(dossier.manifest.task) · \(dossier.manifest.runID)")
             tag("body") {
                 tag("main") {
                     headline(dossier)
@@ -30,13 +30,13 @@ public enum HTMLReport {
         return Markup.document(root)
     }
 
-    private static func head(_ manifest: RunManifest) -> Markup {
+    static func head(titled title: String) -> Markup {
         tag("head") {
             tag("meta", ["charset": "utf-8"])
             tag("meta", ["name": "viewport", "content": "width=device-width, initial-scale=1"])
             tag("meta", ["name": "color-scheme", "content": "light dark"])
             tag("meta", ["http-equiv": "Content-Security-Policy", "content": "default-src 'none'; style-src 'unsafe-inline'"])
-            tag("title") { "\(manifest.recipe) on \(manifest.task) · \(manifest.runID) · Autodidact" }
+            tag("title") { "\(title) · Autodidact" }
             Markup.styleSheet(StyleSheet.rules)
         }
     }

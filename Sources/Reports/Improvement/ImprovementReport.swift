@@ -7,7 +7,8 @@ extension ImprovementResult {
 
     /// The sentence that says on which rows the scores were measured.
     var basis: String {
-        let rows = after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
+        let rows =
+            after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
         return "Measured on \(rows): \(measure). Brackets hold 95 % intervals."
     }
 
@@ -39,7 +40,9 @@ extension ImprovementResult {
             ["", "autodidact serve \(runID)\(options)"],
         ]
         let blocks = [
-            headline, table(columns: columns(["", "accuracy", "", "n", "lead of the improved model"], figures: 1..<4), rows: scoreRows, color: color),
+            headline,
+            table(
+                columns: columns(["", "accuracy", "", "n", "lead of the improved model"], figures: 1..<4), rows: scoreRows, color: color),
             ([basis] + baselineVerdicts).joined(separator: "\n"),
             table(columns: columns(["stage", "time", "held-out accuracy", "n", "gate"], figures: 1..<4), rows: stageRows, color: color),
             "These commands repeat the stages bit for bit:\n" + stages.map { "  " + visible($0.command) }.joined(separator: "\n"),
@@ -51,7 +54,8 @@ extension ImprovementResult {
     /// The result as a section of a model card, in Markdown.
     public var cardSection: String {
         let rows = scores.map { "| \($0.name) | \(Figures.percent($0.accuracy.value)) \(Figures.interval($0.accuracy)) | \($0.n) |" }
-        return (["## Result of the improvement", "", headline + ". " + basis, "", "| | accuracy | n |", "|---|---|---|"] + rows + [""]
+        return
+            (["## Result of the improvement", "", headline + ". " + basis, "", "| | accuracy | n |", "|---|---|---|"] + rows + [""]
             + baselineVerdicts).joined(separator: "\n")
     }
 
@@ -68,7 +72,9 @@ extension ImprovementResult {
                     Self.rowSection(
                         "Given answers that look wrong", note: "Check these rows; a wrong answer in the file teaches and measures wrongly.",
                         suspects, other: "instead")
-                    HTMLReport.section("Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16)).") {
+                    HTMLReport.section(
+                        "Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16))."
+                    ) {
                         stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
                     }
                 }
@@ -89,7 +95,8 @@ extension ImprovementResult {
                 [.text(""), .figures("accuracy"), .figures("n"), .figures("lead of the improved model"), .figures("p")],
                 rows: scores.map { score in
                     [
-                        Markup(text: score.name), HTMLReport.share(score.accuracy), "\(score.n)", score.difference.map(HTMLReport.difference) ?? .empty,
+                        Markup(text: score.name), HTMLReport.share(score.accuracy), "\(score.n)",
+                        score.difference.map(HTMLReport.difference) ?? .empty,
                         Markup(text: score.pValue.map(Figures.pValue) ?? ""),
                     ]
                 })
@@ -109,7 +116,9 @@ extension ImprovementResult {
             HTMLReport.table(
                 [.text("learned from"), .figures("time"), .figures("before"), .figures("after"), .figures("n"), .text("gate")],
                 rows: stages.map { stage in
-                    let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") { stage.isPromoted ? "kept" as Markup : "refused" }
+                    let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") {
+                        stage.isPromoted ? "kept" as Markup : "refused"
+                    }
                     return [
                         "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",
                         "\(Figures.percent(stage.after))", "\(stage.n)",

@@ -49,7 +49,10 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// The command that repeats the stage bit for bit, if the commands of the earlier stages ran before it.
         public let command: String
 
-        package init(recipe: String, source: String, runID: String, generation: GenerationRecord, baseline: EvaluationResult, seconds: Double, command: String) {
+        package init(
+            recipe: String, source: String, runID: String, generation: GenerationRecord, baseline: EvaluationResult, seconds: Double,
+            command: String
+        ) {
             (self.recipe, self.source, self.runID, self.seconds, self.command) = (recipe, source, runID, seconds, command)
             (isPromoted, reason) = (generation.decision.outcome == .promoted, generation.decision.explanation)
             (n, before, after) = (baseline.outcomes.count, baseline.greedyAccuracy().value, generation.evaluation.greedyAccuracy().value)
@@ -77,7 +80,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// The test rows with this error.
         public let count: Int
 
-        package init(expected: String, answered: String, count: Int) { (self.expected, self.answered, self.count) = (expected, answered, count) }
+        package init(expected: String, answered: String, count: Int) {
+            (self.expected, self.answered, self.count) = (expected, answered, count)
+        }
     }
 
     /// A row in which the given answer and another one differ.
@@ -183,7 +188,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var baselineVerdicts: [String] {
         baselines.filter { $0.accuracy.value >= after.accuracy.value }.map { baseline in
             let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
-            guard (baseline.pValue ?? 1) < 0.05 else { return "The \(baseline.name) does as well as the model: \(figures), within the noise." }
+            guard (baseline.pValue ?? 1) < 0.05 else {
+                return "The \(baseline.name) does as well as the model: \(figures), within the noise."
+            }
             return "The \(baseline.name) wins: \(figures). Use that, or give the model more time or take a larger one."
         }
     }

@@ -132,7 +132,8 @@ public struct JobTask: TaskFamily {
     package init(_ job: Job, verifier: any RowVerifier) {
         let all = job.rows.map { row in
             let question = JSONLTask.question(row.prompt, in: job.header.name)
-            return Problem(id: question.id, task: question.task, prompt: row.prompt, reference: row.reference ?? "", level: 1, split: row.split)
+            return Problem(
+                id: question.id, task: question.task, prompt: row.prompt, reference: row.reference ?? "", level: 1, split: row.split)
         }
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
@@ -149,7 +150,8 @@ public struct JobTask: TaskFamily {
     public func with(maximumTokens: Int) -> JobTask {
         var task = self
         task.card = TaskCard(
-            slug: card.slug, summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels, maximumResponseTokens: maximumTokens)
+            slug: card.slug, summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels,
+            maximumResponseTokens: maximumTokens)
         return task
     }
 

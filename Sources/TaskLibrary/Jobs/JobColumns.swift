@@ -24,20 +24,27 @@ package struct JobColumns: Sendable, Hashable, Codable {
     ]
     /// Columns that belong together in one prompt.
     private static let promptPairs =
-        ["title", "subject", "headline"].flatMap { head in ["text", "body", "content", "description", "message", "review"].map { [head, $0] } }
-        + [["premise", "hypothesis"], ["sentence1", "sentence2"], ["question1", "question2"], ["text1", "text2"], ["text_a", "text_b"]]
+        ["title", "subject", "headline"].flatMap { head in
+            ["text", "body", "content", "description", "message", "review"].map { [head, $0] }
+        }
+        + [
+            ["premise", "hypothesis"], ["sentence1", "sentence2"], ["question1", "question2"], ["text1", "text2"], ["text_a", "text_b"],
+        ]
     /// Names that say that a column holds class labels.
     static let labelNames = ["label", "label_text", "label_name", "category", "class", "intent", "sentiment", "topic", "tag"]
     private static let answerNames =
         labelNames + [
-            "answer", "answers", "final_answer", "target", "output", "completion", "response", "ground_truth", "expected", "expected_output",
+            "answer", "answers", "final_answer", "target", "output", "completion", "response", "ground_truth", "expected",
+            "expected_output",
             "gold", "result", "fields", "json", "entities", "slots", "labels", "tags",
         ]
     private static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
     private static let resultNames = ["result", "results", "rows", "answer"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
-    private static let metadataNames = ["id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp"]
+    private static let metadataNames = [
+        "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp",
+    ]
 
     /// The form in which column names are compared.
     static func key(_ name: String) -> String { name.withoutOuterSpace.lowercased().replacing(" ", with: "_").replacing("-", with: "_") }
@@ -123,7 +130,9 @@ extension JobColumns {
     /// - Throws: `JobError` if a named column is absent, or if columns could mean two things.
     init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool) throws(JobError) {
         let table = Table(rows: rows, file: file)
-        if let named = fields.prompt { prompt = table.has(named) ? [named] : named.split(separator: ",").map { String($0).withoutOuterSpace } }
+        if let named = fields.prompt {
+            prompt = table.has(named) ? [named] : named.split(separator: ",").map { String($0).withoutOuterSpace }
+        }
         answer = fields.answer
         for (option, column) in prompt.map({ ("--prompt-field", $0) }) + [answer].compactMap({ $0.map { ("--answer-field", $0) } })
         where !table.has(column) {

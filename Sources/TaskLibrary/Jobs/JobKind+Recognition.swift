@@ -37,11 +37,15 @@ extension JobKind {
             self = .choices
         } else if listsAlternatives {
             self = .shortAnswers
-        } else if share({ $0.hasPrefix("{") && $0.hasSuffix("}") || $0.hasPrefix("[") && $0.hasSuffix("]") || $0.hasPrefix("```json") }) > 0.9 {
+        } else if share({ $0.hasPrefix("{") && $0.hasSuffix("}") || $0.hasPrefix("[") && $0.hasSuffix("]") || $0.hasPrefix("```json") })
+            > 0.9
+        {
             self = .objects
         } else if share({ $0.contains("####") }) > 0.5 {
-            self = share { text in text.ranges(of: "####").last.flatMap { AnswerRule.number.reference(String(text[$0.upperBound...])) } != nil }
-                >= 0.9 ? .numbers : .math
+            self =
+                share { text in text.ranges(of: "####").last.flatMap { AnswerRule.number.reference(String(text[$0.upperBound...])) } != nil
+                }
+                    >= 0.9 ? .numbers : .math
         } else if share({ $0.contains(#"\boxed"#) }) > 0.5 {
             self = .math
         } else if columns.solution == nil || !isNumeric, Self.areLabels(texts, isNumeric: isNumeric, column: column) {

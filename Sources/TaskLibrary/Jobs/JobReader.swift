@@ -30,8 +30,11 @@ package struct JobReader {
         _ file: File, test: File?, fields: RowFields, kind: JobKind?, hasDatabase: Bool, verifier: (JobKind) throws -> any RowVerifier
     ) async throws {
         let main = try ParsedFile(file, fields: fields), name = String(file.name.split(separator: "/").last ?? "")
-        let isPreferences = kind.map { $0 == .preferences } ?? main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil }
-        if let kind, hasDatabase, kind != .queries { throw JobError("--database would have no effect: it is for queries, not --kind \(kind.rawValue)") }
+        let isPreferences =
+            kind.map { $0 == .preferences } ?? main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil }
+        if let kind, hasDatabase, kind != .queries {
+            throw JobError("--database would have no effect: it is for queries, not --kind \(kind.rawValue)")
+        }
         job = Job(header: Job.Header(name: name, kind: .preferences, columns: JobColumns()), rows: [])
         if isPreferences {
             try readPreferences(file, test: test)
@@ -89,7 +92,8 @@ package struct JobReader {
             guard TaskRows.mayOmit(faults.count, besides: rows.count) else {
                 throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
             }
-            notes.append("\(counted(faults.count, "row")) left out that cannot be used (\(unit.place(first.line, in: name)): \(first.fault))")
+            notes.append(
+                "\(counted(faults.count, "row")) left out that cannot be used (\(unit.place(first.line, in: name)): \(first.fault))")
         }
         if let first = unusable.first {
             let place = unit.place(first.line, in: name)
@@ -116,7 +120,8 @@ package struct JobReader {
         }
         job.header.labels = spellings.values.sorted()
         if job.header.labels.count == 1 {
-            throw JobError("\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
+            throw JobError(
+                "\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
         }
         func respelled(_ row: Job.Row) -> Job.Row {
             guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
@@ -125,7 +130,8 @@ package struct JobReader {
         (rows, test) = (rows.map(respelled), test?.map(respelled))
         let unknown = (test ?? []).compactMap(\.response).filter { spellings[LabelVerifier.key($0)] == nil }
         if let first = unknown.first {
-            notes.append("\(counted(unknown.count, "test row")) have a label that \(file) lacks, such as '\(first.shown)'; they count as wrong")
+            notes.append(
+                "\(counted(unknown.count, "test row")) have a label that \(file) lacks, such as '\(first.shown)'; they count as wrong")
         }
     }
 
@@ -168,11 +174,15 @@ extension JobReader {
         var rows = own.filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
         if let tested {
             for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
-            rows += tested.map { Job.Row(line: $0.line, prompt: $0.prompt, reference: $0.reference, response: $0.response, rejected: $0.rejected, split: .sealed) }
+            rows += tested.map {
+                Job.Row(
+                    line: $0.line, prompt: $0.prompt, reference: $0.reference, response: $0.response, rejected: $0.rejected, split: .sealed)
+            }
         }
         preferences = PromptFile.text(
             rows.filter { $0.split == .train }.map { row in
-                JSONNode.object(["prompt": row.prompt, "chosen": row.response, "rejected": row.rejected].mapValues { .string($0 ?? "") }).text
+                JSONNode.object(["prompt": row.prompt, "chosen": row.response, "rejected": row.rejected].mapValues { .string($0 ?? "") })
+                    .text
             })
         var seen: Set<String> = []
         job.rows = rows.filter { seen.insert($0.prompt).inserted }
@@ -212,7 +222,9 @@ private struct ParsedFile {
         file = try RowFile(content.bytes, named: content.name, columns: ColumnNames(whole: JobColumns.usualNames.union(named)))
         var faults = file.faults
         for row in file.rows {
-            do { rows.append((row, JobFields(try RowReading.members(of: row)))) } catch { faults.append(error.placed(in: row, unit: file.unit)) }
+            do { rows.append((row, JobFields(try RowReading.members(of: row)))) } catch {
+                faults.append(error.placed(in: row, unit: file.unit))
+            }
         }
         if let first = faults.min(by: { $0.line < $1.line }) {
             throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)

@@ -82,7 +82,9 @@ struct JobRowReader {
         }
     }
 
-    private static func isWorked(_ answer: String) -> Bool { answer.contains("####") || answer.contains(#"\boxed"#) && answer.contains(" ") }
+    private static func isWorked(_ answer: String) -> Bool {
+        answer.contains("####") || answer.contains(#"\boxed"#) && answer.contains(" ")
+    }
 
     /// A field's JSON as the row spells it.
     private static func written(_ field: String, of row: RowFile.Row) -> String? {
@@ -94,7 +96,9 @@ struct JobRowReader {
         let json = json.withoutOuterSpace
         guard let parts = JSONNode.parts(of: json) else { return (try? JSONNode.read(json, keepsNumbers: true))?.text ?? json }
         guard json.hasPrefix("{") else { return "[" + parts.map { spaced($0.text) }.joined(separator: ", ") + "]" }
-        let members = parts.filter { $0.text.withoutOuterSpace != "null" }.map { JSONNode.string($0.name ?? "").text + ": " + spaced($0.text) }
+        let members = parts.filter { $0.text.withoutOuterSpace != "null" }.map {
+            JSONNode.string($0.name ?? "").text + ": " + spaced($0.text)
+        }
         return "{" + members.joined(separator: ", ") + "}"
     }
 
@@ -116,6 +120,7 @@ struct JobRowReader {
                 }
             }
         }
-        return values.isEmpty ? "SELECT 1 WHERE 0" : "VALUES " + values.map { "(" + $0.joined(separator: ", ") + ")" }.joined(separator: ", ")
+        return values.isEmpty
+            ? "SELECT 1 WHERE 0" : "VALUES " + values.map { "(" + $0.joined(separator: ", ") + ")" }.joined(separator: ", ")
     }
 }

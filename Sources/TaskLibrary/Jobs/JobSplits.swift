@@ -34,7 +34,7 @@ struct JobSplits {
             contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
         }
         let answered = ordered.indices.filter { ordered[$0].contains { $0.reference != nil } }
-        
+
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = answered.filter { ordered[$0].allSatisfy { $0.response == nil } }
         let heldOutCount = min(Self.mostHeldOut, max(Self.size(of: answered.count), resultsOnly.count / 5))
