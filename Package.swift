@@ -172,7 +172,8 @@ let package = Package(
         .testTarget(
             name: "RemoteTests",
             dependencies: [
-                "Remote", "Autodidact", "Randomness", "TestSupport", "WebServer", httpTypes, subprocess,
+                "Remote", "Autodidact", "Composition", "Improvement", "Randomness", "Reports", "RunStore", "TaskLibrary", "TestSupport",
+                "WebServer", httpTypes, subprocess,
             ],
             swiftSettings: quick
         ),
@@ -196,6 +197,11 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(name: "ReportsTests", dependencies: ["Reports", "Autodidact", "Systems"], swiftSettings: quick),
+        .testTarget(
+            name: "ImprovementTests",
+            dependencies: ["Improvement", "Autodidact", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
+            swiftSettings: quick
+        ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
         .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes], swiftSettings: quick),
         .testTarget(
@@ -214,8 +220,7 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "Composition", "Improvement", "LanguageModel", "Queries", "Reports",
-                "Randomness", "Remote", "RunStore", "Systems",
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Remote", "RunStore", "Systems",
                 "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess, systemPackage,
             ],
             exclude: ["Fixtures"], swiftSettings: quick

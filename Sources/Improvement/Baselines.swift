@@ -11,7 +11,7 @@ struct Baselines {
     private(set) var suspects: [ImprovementResult.Row] = []
 
     /// The most rows that a baseline is fitted to for each second of the time limit, and at all.
-    private static let rowsPerSecond = 40.0, mostRows = 30_000.0
+    private static let rowsPerSecond = 100.0, mostRows = 30_000.0
     private static let folds = 3
 
     /// The baselines of a job whose time limit is `limit` seconds.

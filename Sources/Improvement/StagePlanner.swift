@@ -31,6 +31,9 @@ struct TrainingDefaults: Sendable, Hashable {
     /// Below this number of weights an adapter saves nothing, and all weights are trained.
     static let smallestAdapted = 1 << 24
 
+}
+
+extension TrainingDefaults {
     /// The defaults for a policy that was opened with an adapter, or without one.
     init(for policy: any Policy, hasAdapter: Bool) {
         guard let embedded = policy as? EmbeddedPolicy else {
@@ -148,12 +151,12 @@ struct StagePlanner: Sendable {
         let gates = max(0, (Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
-        guard var (plan, share) = candidate(after: stages, seconds: training) else {
-            return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
-        }
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
         guard stages.isEmpty || training >= least && evaluation >= 16 * (costs.answer + costs.sample) else {
             return .failure(Ending(reason: "the time was used up"))
+        }
+        guard var (plan, share) = candidate(after: stages, seconds: training) else {
+            return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
         }
         if (1 - share) * training < least { share = 1 }
         (plan.training, plan.evaluation) = (share * training, share * evaluation)

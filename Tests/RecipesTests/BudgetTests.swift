@@ -33,7 +33,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
     static var slugs: [String] { RecipeCatalogue.all.map { $0.card.slug } }
 
     static let all: [BudgetCase] =
-        older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula
+        older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed
 
     private static let older: [BudgetCase] = [
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {

@@ -37,8 +37,9 @@ struct RecipeCatalogueTests {
         #expect(recipe.card.needs.isSuperset(of: [.training, .snapshots]))
         // The first generation of some learns given answers alone.
         let budget = R(settings: settings).budget(ofGeneration: 2, stepsPerEpisode: 1)
-        // A recipe may learn from what a teacher thinks of given choices, and sample nothing.
-        #expect(budget.problems > 0 && budget.episodes + budget.probeSequences > 0 && budget.optimizerSteps > 0)
+        // A recipe may learn from what a teacher thinks of given choices, and sample nothing; `sft` learns given answers alone.
+        #expect(budget.problems > 0 && budget.optimizerSteps > 0)
+        #expect((budget.episodes + budget.probeSequences + budget.continuations > 0) == (recipe != SFT.self))
     }
 
     /// A setting that refuses a word, as choices do, lists what it takes.

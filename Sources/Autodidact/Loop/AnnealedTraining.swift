@@ -78,7 +78,11 @@ extension Workshop {
         for part in TrainingPlan(sequencesPerStep: plan.sequencesPerStep, optimizer: optimizer).batches(
             examples: examples.count, units: examples.count)
         {
-            losses.append(try await update(nil, on: Array(examples[part]), objective: SupervisedFineTuning(), optimizer: optimizer).loss)
+            // The progress of one short step among hundreds would only distract from that of the training.
+            let report = try await WorkBoard.$current.withValue(nil) {
+                try await update(nil, on: Array(examples[part]), objective: SupervisedFineTuning(), optimizer: optimizer)
+            }
+            losses.append(report.loss)
         }
         return losses
     }

@@ -1,0 +1,160 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import RunStore
+import Synchronization
+import TaskLibrary
+import Testing
+
+@testable import Improvement
+
+@Suite("An improvement of the built-in model")
+struct ImprovementTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    /// Labels that a spreadsheet or a page would act on.
+    private static let labels = ["=low", "<b>"]
+
+    private func environment(notify: @escaping @Sendable (String) -> Void = { _ in }) -> RunEnvironment {
+        RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()), notify: notify)
+    }
+
+    /// Rows whose sign tells the label. Row 5 has the wrong one, and the last hundred have none.
+    private func request(seconds: Double = 40) throws -> ImprovementRequest {
+        let rows = (0..<300).map { "\($0)\($0 % 2 == 0 ? " + " : " * ")1," + ($0 >= 200 ? "" : Self.labels[$0 == 5 ? 0 : $0 % 2]) }
+        return ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + rows), seconds: seconds, model: "seedling")
+    }
+
+    @Test("learns labels within its time, repeats from its record, and answers a file")
+    func labels() async throws {
+        let store = try scratch.store(), result = try await request().run(in: store, environment: environment())
+        #expect(result.headline.hasPrefix("Better") && result.after.accuracy.value > 0.9 && result.after.n == 40, "\(result.text())")
+        #expect(result.seconds.total <= 1.15 * 40 && result.seconds.evaluate <= 0.2 * 40)
+        #expect(result.baselines.map(\.name) == ["commonest answer", "linear model on words"] && result.parts.count == 2)
+        #expect(result.suspects.contains { $0.prompt == "5 * 1" }, "\(result.suspects)")
+        let page = try String(contentsOfFile: result.report, encoding: .utf8)
+        #expect(page.contains("&lt;b&gt;") && !page.contains("<b>"))
+
+        let (record, again) = (try ImprovementFolder(named: "last", in: store).record(), try scratch.store("again"))
+        var hash = ""
+        for var request in record.stages.map(\.request) {
+            if request.parentRun != nil { request.parentRun = "last" }
+            hash = try await request.run(in: again, environment: environment()).summary.weightsHash
+        }
+        #expect(hash == result.weightsHash)
+
+        let rows = try scratch.write("new.csv", ["id;Text;response", "1;700 + 1;x", "2;;y", "3;701 * 1;z", "3;701 * 1;z"])
+        let summary = try await ApplyRequest(run: "last", file: rows, output: scratch.path("out.csv")).run(
+            in: store, environment: environment())
+        #expect(summary.rows == 4 && summary.unanswered == 1)
+        let cells = try scratch.text("out.csv").split(whereSeparator: \.isNewline).map {
+            $0.split(separator: ",", omittingEmptySubsequences: false)
+        }
+        #expect(
+            cells.map { $0.dropLast().joined(separator: ",") } == [
+                "id,Text,response,model_response", "1,700 + 1,x,'=low", "2,,y,", "3,701 * 1,z,<b>", "3,701 * 1,z,<b>",
+            ])
+        #expect(try (0.8..<1).contains(#require(cells[1].last.flatMap { Double($0) })))
+    }
+
+    @Test("goes on after a stop between stages, and apply after a stop between rows")
+    func resumption() async throws {
+        let store = try scratch.store(), request = try request()
+        // The note comes from within the task, which cancels itself.
+        func stopping(at note: String) -> RunEnvironment {
+            environment { if $0.hasPrefix(note) { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } } }
+        }
+        let stopped = Task { [environment = stopping(at: "Stage 1 was")] in try await request.run(in: store, environment: environment) }
+        await #expect(throws: CancellationError.self) { try await stopped.value }
+        let first = try #require(try ImprovementFolder(named: "last", in: store).record().stages.first).summary
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
+        #expect(result.stages.first == first && result.headline.hasPrefix("Better"))
+        #expect(try await ImprovementRequest.resume(result.id, in: store, environment: environment()) == result)
+
+        let rows = try scratch.write("new.jsonl", (0..<300).map { #"{"text": "\#($0) + 2", "n": 1.50}"# })
+        let apply = ApplyRequest(run: result.id, file: rows, output: scratch.path("out.jsonl"))
+        _ = try await apply.run(in: store, environment: environment())
+        let whole = try scratch.text("out.jsonl"), lines = whole.split(separator: "\n").map { $0 + "\n" }
+        #expect(lines.count == 300 && lines[0].contains("1.50"))
+        try FileManager.default.removeItem(atPath: apply.output)
+        // The state of a call that was killed while it wrote row 129.
+        let key = [ContentHash.hexadecimal(of: try scratch.text("new.jsonl")), result.weightsHash, ""].joined(separator: " ")
+        var partial = try PartialOutput(URL(fileURLWithPath: apply.output), key: key, header: "")
+        try partial.append(lines.prefix(128).map { String($0) }, unanswered: 0)
+        try Data((lines.prefix(128).joined() + "{\"te").utf8).write(to: URL(fileURLWithPath: apply.output + ".partial"))
+        #expect(try await apply.run(in: store, environment: environment()).resumed == 128)
+        #expect(try scratch.text("out.jsonl") == whole && !FileManager.default.fileExists(atPath: apply.output + ".partial"))
+        #expect(await refusal { _ = try await apply.run(in: store, environment: environment()) }.contains("exists already"))
+    }
+
+    @Test("too little time is refused before anything is written, with a time that does")
+    func tooLittleTime() async throws {
+        let store = try scratch.store()
+        let message = await refusal { _ = try await request(seconds: 0.5).run(in: store, environment: environment()) }
+        let enough = try #require(
+            message.firstMatch(of: /--time (\w+)/).flatMap { ImprovementRequest.seconds(in: String($0.1)) }, "\(message)")
+        #expect(try ImprovementFolder.all(in: store).isEmpty)
+        #expect(try await request(seconds: enough).run(in: store, environment: environment()).seconds.total <= 1.15 * enough)
+    }
+
+    @Test("learns preferences, and measures them by ranking")
+    func preferences() async throws {
+        let rows = (0..<300).map { #"{"prompt":"\#($0) + 1","chosen":"q z","rejected":"= \#($0 + 1)"}"# }
+        let request = ImprovementRequest(file: try scratch.write("pairs.jsonl", rows), seconds: 15, model: "seedling")
+        let result = try await request.run(in: try scratch.store(), environment: environment())
+        #expect(result.kind == "preferences" && result.headline.hasPrefix("Better") && result.calibrationError == nil, "\(result.text())")
+    }
+}
+
+@Suite("The plan of stages")
+struct StagePlannerTests {
+    private func planner(_ kind: JobKind, given: Int, unsolved: Int = 0, unlabelled: Int = 0) -> StagePlanner {
+        StagePlanner(
+            kind: kind, given: given, unsolved: unsolved, unlabelled: unlabelled, heldOut: 100, testRows: 300,
+            isOpenEnded: kind == .queries,
+            defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8),
+            costs: RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 10, limit: 20, space: .open), limit: 1_200)
+    }
+
+    /// The recipes that are planned if the gate answers so, and each stage takes a tenth of the time.
+    private func recipes(of planner: StagePlanner, promotions: [Bool]) throws -> [String] {
+        var stages: [ImprovementResult.Stage] = []
+        for isPromoted in promotions {
+            guard case .success(let plan) = planner.next(after: stages, left: 1_200 - 120 * Double(stages.count), gateSpent: 0) else {
+                break
+            }
+            let json = """
+                {"recipe":"\(plan.recipe)","source":"","runID":"","isPromoted":\(isPromoted),"reason":"","n":100,"before":0.1,"after":0.5,\
+                "seconds":1,"command":""}
+                """
+            stages.append(try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8)))
+        }
+        return stages.map(\.recipe)
+    }
+
+    @Test("given answers come first, and a recipe is repeated until the gate refuses it")
+    func order() throws {
+        let promotions = [true, true, false, false, true]
+        #expect(try recipes(of: planner(.labels, given: 5_000), promotions: promotions) == ["sft"])
+        #expect(
+            try recipes(of: planner(.labels, given: 500, unlabelled: 5_000), promotions: promotions) == [
+                "sft", "pseudo-labels", "pseudo-labels",
+            ])
+        #expect(
+            try recipes(of: planner(.queries, given: 100, unsolved: 400), promotions: promotions) == [
+                "sft", "online-rft", "online-rft", "grpo",
+            ])
+        #expect(try recipes(of: planner(.programs, given: 0, unsolved: 400), promotions: [false, false, false]) == ["online-rft", "grpo"])
+        #expect(try recipes(of: planner(.preferences, given: 500), promotions: promotions) == ["sft", "dpo"])
+    }
+
+    @Test("evaluation gets at most a fifth of the time, and everything fits into the rest")
+    func shares() throws {
+        let planner = planner(.labels, given: 5_000), plan = try planner.next(after: [], left: 1_190, gateSpent: 0).get()
+        #expect(
+            plan.evaluation + planner.testSeconds <= 240 && (1_150...1_190).contains(plan.training + plan.evaluation + planner.testSeconds))
+    }
+}
