@@ -200,7 +200,7 @@ let package = Package(
         .testTarget(
             name: "ImprovementTests",
             dependencies: ["Improvement", "Autodidact", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
-            swiftSettings: quick
+            exclude: ["Fixtures"], swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
         .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes], swiftSettings: quick),

@@ -103,12 +103,21 @@ private struct AnswerSource {
     let record: ImprovementRecord?
 
     init(named name: String, in store: RunStore) throws {
-        let improvement = name.contains("-improve-") ? try ImprovementFolder(named: name, in: store).record() : nil
+        let improvement =
+            name.contains("-improve-")
+            ? try ImprovementFolder(named: name, in: store).record() : name == "last" ? try Self.unfinished(in: store) : nil
         if let improvement, improvement.result == nil {
             throw BadInput("improvement \(improvement.id) is not finished; finish it with 'autodidact improve --resume \(improvement.id)'")
         }
         run = try store.run(improvement?.result?.runID ?? name)
         record = try improvement ?? ImprovementFolder.record(ofRun: run.manifest, in: store)
+    }
+
+    /// The newest improvement if it is unfinished and no other run has begun since. The last run would then be an unintended one.
+    private static func unfinished(in store: RunStore) throws -> ImprovementRecord? {
+        guard let record = try ImprovementFolder.all(in: store).last?.record(), record.result == nil else { return nil }
+        guard let run = try store.runs().first?.manifest else { return record }
+        return try run.createdAt <= record.createdAt || ImprovementFolder.record(ofRun: run, in: store)?.id == record.id ? record : nil
     }
 
     /// The columns and the kind of the rows that the run learned from.

@@ -16,7 +16,8 @@ struct Baselines {
 
     /// The baselines of a job whose time limit is `limit` seconds.
     init(of job: Job, files: JobFiles, within limit: Double, clock: any WorldClock) {
-        let all = job.answered(.train).filter { $0.response != nil }
+        var all = job.answered(.train).filter { $0.response != nil }
+        if all.isEmpty && job.header.kind == .queries { all = job.answered(.train).map(\.withResultAsResponse) }
         let rows = all.drawn(Int(max(2_000, min(Self.mostRows, Self.rowsPerSecond * limit))), key: SeedTree(root: 0)("baselines"))
         let part = rows.count < all.count ? " (from \(rows.count) rows)" : ""
         guard !rows.isEmpty else { return }

@@ -9,8 +9,12 @@ import Texts
 /// The files of a request, once a folder has been looked into.
 struct JobFiles: Sendable, Codable {
     private(set) var rows: String
-    private(set) var test: String?
+    fileprivate(set) var test: String?
     private(set) var database: String?
+    /// The test and validation files of a folder, in this order.
+    private(set) var foundTests: [String] = []
+
+    private enum CodingKeys: CodingKey { case rows, test, database }
 
     private static let rowExtensions = [".jsonl", ".json", ".ndjson", ".csv", ".tsv", ".txt", ".parquet", ".xlsx", ".gz"]
 
@@ -36,7 +40,7 @@ struct JobFiles: Sendable, Codable {
             throw BadInput("the folder '\(request.file)' has no file with 'train' in its name; name the file to learn from")
         }
         rows = train
-        test = try test ?? file(named: ["test", "testing"]) ?? file(named: ["validation", "valid", "val", "dev", "eval"])
+        if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
     }
 
     /// The file that a row of a split is in.
@@ -57,14 +61,19 @@ struct PreparedJob {
     private static let longestLabelList = 200, longestSchema = 4_000
 
     init(_ request: ImprovementRequest, host: ProgramHost) async throws {
-        let files = try JobFiles(of: request)
+        var files = try JobFiles(of: request)
         let database = try files.database.map { try OpenedDatabase(path: $0) }
         let reader = try await JobReader(
             (files.rows, try OpenedTask.bytes(of: files.rows)), test: try files.test.map { ($0, try OpenedTask.bytes(of: $0)) },
-            fields: request.fields, kind: request.kind, hasDatabase: database != nil
+            foundTests: try files.foundTests.map { ($0, try OpenedTask.bytes(of: $0)) }, fields: request.fields, kind: request.kind,
+            hasDatabase: database != nil
         ) { try host.verifier(of: $0, database: database) }
+        files.test = reader.testName
         (self.files, job, notes, preferences) = (files, reader.job, reader.notes, reader.preferences)
         job.header.database = database?.file
+        if job.header.kind == .programs && job.rows.allSatisfy({ $0.response == nil }) {
+            notes.append("no row has a solution, so there is no baseline to compare with but the base model")
+        }
         contradictions = reader.contradictions.prefix(20).map { row, earlier in
             ImprovementResult.Row(
                 place: "\(files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,

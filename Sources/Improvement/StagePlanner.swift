@@ -131,10 +131,16 @@ struct StagePlanner: Sendable {
 
     /// The least time limit for one short stage and the smallest evaluations, if preparation has taken `spent` seconds.
     func leastLimit(spent: Double) -> Double {
-        let gate = 16 * (costs.answer + costs.sample + 2 * costs.baseAnswer), test = 16 * (costs.answer + costs.baseAnswer)
+        let gate = firstGateSeconds, test = 16 * (costs.answer + costs.baseAnswer)
         let training = Self.fewestSteps * Double(defaults.batch) * costs.training
         return max((gate + test) / 0.2, spent + training + gate + test + Self.overhead)
     }
+
+    /// The seconds of the first gate's first look, which no budget can shorten.
+    private var firstGateSeconds: Double { 16 * (costs.answer + costs.sample + 2 * costs.baseAnswer) }
+
+    /// The same for a later gate, at which candidate and incumbent may both have to answer.
+    private func laterGateSeconds(samples: Int) -> Double { 32 * (costs.answer + Double(samples) * costs.sample) }
 
     /// Seconds for snapshots, the store and the report.
     private static let overhead = 2.0
@@ -152,20 +158,24 @@ struct StagePlanner: Sendable {
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
-        guard stages.isEmpty || training >= least && evaluation >= 16 * (costs.answer + costs.sample) else {
-            return .failure(Ending(reason: "the time was used up"))
+        guard stages.isEmpty || training >= least else { return .failure(Ending(reason: "the time was used up")) }
+        guard stages.isEmpty || evaluation >= laterGateSeconds(samples: 1) else {
+            return .failure(Ending(reason: "it stopped because one more gate would take evaluation beyond its share of the time"))
         }
         guard var (plan, share) = candidate(after: stages, seconds: training) else {
             return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
         }
-        if (1 - share) * training < least { share = 1 }
+        // No time is kept for a stage that could not run, or could not be evaluated.
+        let thisGate = stages.isEmpty ? firstGateSeconds : laterGateSeconds(samples: 1)
+        if (1 - share) * training < least || evaluation - max(share * evaluation, thisGate) < laterGateSeconds(samples: 1) { share = 1 }
         (plan.training, plan.evaluation) = (share * training, share * evaluation)
         // The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
         let attempt = Double(1 + stages.reversed().prefix { !$0.isPromoted }.count)
         if attempt > 1 { plan.settings["gate.confidence"] = "\(1 - (1 - GateSettings().confidence) / (attempt * attempt))" }
         plan.settings["evaluation.problems"] = "\(heldOut)"
         // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
-        plan.settings["evaluation.samplesPerProblem"] = stages.isEmpty || kind == .preferences ? "1" : "4"
+        plan.settings["evaluation.samplesPerProblem"] =
+            stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
         return .success(plan)
     }
 

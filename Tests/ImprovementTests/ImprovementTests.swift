@@ -69,6 +69,8 @@ struct ImprovementTests {
         }
         let stopped = Task { [environment = stopping(at: "Stage 1 was")] in try await request.run(in: store, environment: environment) }
         await #expect(throws: CancellationError.self) { try await stopped.value }
+        let early = ApplyRequest(run: "last", file: request.file, output: scratch.path("early.csv"))
+        #expect(await refusal { _ = try await early.run(in: store, environment: environment()) }.contains("is not finished"))
         let first = try #require(try ImprovementFolder(named: "last", in: store).record().stages.first).summary
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
         #expect(result.stages.first == first && result.headline.hasPrefix("Better"))

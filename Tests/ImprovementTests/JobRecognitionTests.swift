@@ -59,6 +59,13 @@ struct JobRecognitionTests {
             row: { #"{"text":"m\#($0)","fields":\#($0 % 2 == 0 ? "{}" : #"{"z":"é","a":[1,2],"n":null}"#)}"# },
             kind: .objects, prompt: "m7", response: #"{"z": "é", "a": [1, 2]}"#),
         Shape(
+            testDescription: "objects with a value", row: { #"{"question":"q\#($0)","answer":{"value":"\#($0)","unit":"kg"}}"# },
+            kind: .objects,
+            prompt: "q7", response: #"{"value": "7", "unit": "kg"}"#),
+        Shape(
+            testDescription: "many numbered classes", header: "text,target", row: { "m\($0),\($0 % 20)" }, kind: .labels, prompt: "m7",
+            response: "7"),
+        Shape(
             testDescription: "objects in cells", header: "input,output", row: { #"m\#($0),"{""n"":\#($0)}""# }, kind: .objects,
             prompt: "m7",
             response: #"{"n": 7}"#),
@@ -150,6 +157,29 @@ struct JobRecognitionTests {
         #expect(await refusal { _ = try await scratch.job("rows.jsonl", rows.prefix(30).map(\.self)) }.contains("--database"))
     }
 
+    @Test(
+        "a query is found in the usual places of an answer",
+        arguments: [
+            #"{"question":"qN","answer":"SQL"}"#, #"{"prompt":"qN","completion":"SQL"}"#,
+            #"{"messages":[{"role":"user","content":"qN"},{"role":"assistant","content":"SQL"}]}"#,
+        ])
+    func queryColumns(row: String) async throws {
+        let rows = (0..<50).map { row.replacing("N", with: "\($0)").replacing("SQL", with: "select name from city limit \($0 + 1)") }
+        let job = try await scratch.job("rows.jsonl", rows) { $0.database = try scratch.database() }.job
+        #expect(job.rows.first { $0.prompt == "q7" }?.response == "select name from city limit 8")
+    }
+
+    @Test("a folder's test file without answers gives way to its validation file", arguments: ["", "-1"])
+    func unansweredTest(label: String) async throws {
+        try scratch.write("test.csv", ["text,label"] + (100..<120).map { "m\($0),\(label)" })
+        try scratch.write("validation.csv", ["text,label"] + (200..<230).map { "m\($0),k\($0 % 2)" })
+        let prepared = try await scratch.job("train.csv", ["text,label"] + (0..<80).map { "m\($0),k\($0 % 2)" }) {
+            $0.file = scratch.folder.path
+        }
+        #expect(prepared.files.test == scratch.path("validation.csv") && prepared.job.answered(.sealed).count == 30)
+        #expect(prepared.notes.contains { $0.hasSuffix("test.csv has no answers to test on, and is not used") })
+    }
+
     @Test("preferences are ranked, and only their training pairs are handed to the recipe")
     func preferences() async throws {
         let prepared = try await scratch.job("rows.jsonl", (0..<300).map { #"{"prompt":"q\#($0)","chosen":"yes","rejected":"no"}"# })
@@ -173,6 +203,7 @@ struct JobRecognitionTests {
             (["text,label"] + (0..<20).map { "m\($0),k\($0 % 2)" }, ["20 different rows", "at least 40"]),
             (["text,label,category"] + (0..<80).map { "m\($0),k\($0 % 2),c\($0 % 3)" }, ["'label' or 'category'", "--answer-field"]),
             (["text,comment,label"] + (0..<80).map { "m\($0),n\($0),k\($0 % 2)" }, ["'text' or 'comment'", "--prompt-field"]),
+            (["question,sentence,label"] + (0..<80).map { "q\($0),s\($0),k\($0 % 2)" }, ["'question' or 'sentence'", "--prompt-field"]),
             (["text,label"] + (0..<80).map { "m\($0)," }, ["no row has an answer"]),
             (["text,label"] + (0..<80).map { "m\($0),same" }, ["every answer is 'same'"]),
             (["prompt,response"] + (0..<80).map { "m\($0),\(String(repeating: "word ", count: 30))\($0)" }, ["free text", "judge:MODEL"]),

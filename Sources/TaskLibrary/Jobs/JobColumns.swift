@@ -22,9 +22,10 @@ package struct JobColumns: Sendable, Hashable, Codable {
         "text", "input", "sentence", "message", "utterance", "review", "content", "body", "comment", "tweet", "description", "request",
         "query", "document", "email", "ticket", "title", "subject", "headline", "nl", "input_text", "user_message",
     ]
+    private static let headings = ["title", "subject", "headline"]
     /// Columns that belong together in one prompt.
     private static let promptPairs =
-        ["title", "subject", "headline"].flatMap { head in
+        headings.flatMap { head in
             ["text", "body", "content", "description", "message", "review"].map { [head, $0] }
         }
         + [
@@ -139,13 +140,14 @@ extension JobColumns {
             throw JobError("\(file): \(option) names '\(column.shown)', which no row has a value for; the columns are \(table.listed)")
         }
         let isProgram = rows.contains(where: Self.hasTests)
-        if answer == nil { answer = Self.queryNames.first(where: table.holdsSQL) }
+        if answer == nil { answer = (Self.queryNames + (hasDatabase ? Self.answerNames : [])).first(where: table.holdsSQL) }
         if hasDatabase { solution = Self.resultNames.first { table.has($0) && $0 != answer } }
         let needsAnswer = answer == nil && !isProgram && !(hasDatabase && solution != nil)
         let hasShape = prompt.isEmpty && table.hasShape
         if prompt.isEmpty && !hasShape { prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self)) }
         if needsAnswer { try findAnswer(in: table, hasShape: hasShape) }
         if prompt.isEmpty && !hasShape { try findPrompt(in: table) }
+        if hasShape && !isProgram { try refuseUnreadPrompt(in: table) }
         if !hasDatabase && !isProgram { solution = Self.solutionNames.first { table.has($0) && $0 != answer } }
         system = table.sharedSystem
     }
@@ -157,6 +159,22 @@ extension JobColumns {
         if table.hasShape { return }
         prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self))
         if prompt.isEmpty { try findPrompt(in: table) }
+    }
+
+    /// Refuses a column that is named like a prompt, and that the rows' shape would leave out of it.
+    private func refuseUnreadPrompt(in table: Table) throws(JobError) {
+        let rows = table.rows.prefix(50), taken = [answer, solution].compactMap(\.self).map(Self.key) + Self.headings + ["query"]
+        for column in Self.promptNames where table.has(column) && !taken.contains(column) {
+            let unread = rows.filter { row in
+                guard case .string(let value)? = row[column], let text = ((try? question(in: row)) ?? nil)?.text else { return false }
+                // Some data sets repeat the whole row, formatted, in a column `text`.
+                return !text.contains(value.withoutOuterSpace.prefix(20)) && !value.contains(text.prefix(20))
+            }
+            guard 2 * unread.count > rows.count, let field = try? TaskRow.prompt(in: unread[0].members, fields: RowFields()).field else {
+                continue
+            }
+            throw table.ambiguity([field, column], role: "prompt")
+        }
     }
 
     /// The prompt's columns by their usual names; empty if none has one.
@@ -200,7 +218,7 @@ extension JobColumns {
         } else {
             throw JobError(
                 "\(table.file): no row has an answer (the columns are \(table.listed)); give at least \(JobSplits.fewestRows) rows one, "
-                    + "in a column 'answer' or 'label'")
+                    + "in a column 'answer' or 'label', or name their column with --answer-field")
         }
     }
 

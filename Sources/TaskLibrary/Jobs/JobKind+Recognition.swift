@@ -27,6 +27,7 @@ extension JobKind {
             ["answer", "answers"].contains(column)
             && answers.allSatisfy { answer in
                 if case .string = answer.value { return false }
+                if case .object(let members) = answer.value, members["aliases"] == nil, members["text"] == nil { return false }
                 return RightAnswers.all(in: answer.value).allSatisfy { if case .string = $0 { true } else { false } }
             }
         if hasDatabase || JobColumns.queryNames.contains(column) && share({ $0.lowercased().contains("select ") }) > 0.5 {
@@ -69,11 +70,11 @@ extension JobKind {
     /// Whether answers come from a fixed set, so that a new row is unlikely to need one that was not seen.
     private static func areLabels(_ answers: [String], isNumeric: Bool, column: String) -> Bool {
         let counts = Dictionary(answers.map { (LabelVerifier.key($0), 1) }, uniquingKeysWith: +)
-        let isNamed = JobColumns.labelNames.contains(column)
+        let isNamed = JobColumns.labelNames.contains(column) || column == "labels"
         // The share of answers that occur once estimates the chance of an unseen one (Good and Turing).
         let unseen = Double(counts.values.count { $0 == 1 }) / Double(max(1, answers.count))
         guard counts.count <= mostLabels, counts.keys.allSatisfy({ $0.count <= 120 }) else { return false }
         // Results of sums repeat too, and are no labels for that.
-        return isNamed ? unseen <= 0.3 : unseen <= 0.02 && (!isNumeric || counts.count <= 10)
+        return isNamed ? unseen <= 0.3 : unseen <= 0.02 && (!isNumeric || counts.count <= 10 || column == "target")
     }
 }

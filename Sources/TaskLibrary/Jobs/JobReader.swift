@@ -16,28 +16,41 @@ package struct JobReader {
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
     package private(set) var preferences: [UInt8]?
 
+    /// The name of the file that the test rows are from; nil if they are a part of the main file.
+    package private(set) var testName: String?
+
     /// The most rows with an answer, and the most without, that a job takes from a file.
     private static let mostRows = CountLimits.items
 
     /// Reads a file, and a test file with the same columns.
     ///
     /// - Parameters:
+    ///   - test: The test file that the user has named.
+    ///   - foundTests: Files of a folder that may serve in its place; the first that has answers is taken.
     ///   - kind: The kind of job; nil recognises it from the rows.
     ///   - hasDatabase: Whether queries run on a database file of the user's.
     ///   - verifier: Makes the verifier of a kind.
     /// - Throws: `TaskFileError` for a faulty row; `JobError` if the rows make no job; the errors of `verifier`.
     package init(
-        _ file: File, test: File?, fields: RowFields, kind: JobKind?, hasDatabase: Bool, verifier: (JobKind) throws -> any RowVerifier
+        _ file: File, test: File?, foundTests: [File], fields: RowFields, kind: JobKind?, hasDatabase: Bool,
+        verifier: (JobKind) throws -> any RowVerifier
     ) async throws {
         let main = try ParsedFile(file, fields: fields), name = String(file.name.split(separator: "/").last ?? "")
         let isPreferences =
-            kind.map { $0 == .preferences } ?? main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil }
+            kind.map { $0 == .preferences }
+            ?? (fields.answer == nil && main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil })
         if let kind, hasDatabase, kind != .queries {
             throw JobError("--database would have no effect: it is for queries, not --kind \(kind.rawValue)")
         }
         job = Job(header: Job.Header(name: name, kind: .preferences, columns: JobColumns()), rows: [])
         if isPreferences {
-            try readPreferences(file, test: test)
+            guard fields.prompt == nil && fields.answer == nil else {
+                throw JobError(
+                    "\(file.name): preferences are read from 'prompt', 'chosen' and 'rejected'; give the columns these names, and leave out --prompt-field and --answer-field"
+                )
+            }
+            testName = (test ?? foundTests.first)?.name
+            try readPreferences(file, test: test ?? foundTests.first)
             return
         }
         let all = main.rows.map(\.fields)
@@ -50,7 +63,21 @@ package struct JobReader {
         }
         let reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
         var rows = try await read(main, by: reader), tested: [Job.Row]?
-        if let test { tested = try await read(try ParsedFile(test, fields: fields), by: reader) }
+        for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
+            let own = try await read(try ParsedFile(candidate, fields: fields), by: reader)
+            // Competitions publish their test rows without answers, or with one placeholder such as -1.
+            guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
+                notes.append("\(candidate.name) has no answers to test on, and is not used")
+                continue
+            }
+            (tested, testName) = (own, candidate.name)
+        }
+        let columns = job.header.columns
+        if job.header.kind == .shortAnswers,
+            all.contains(where: { RightAnswers.all(in: ((try? columns.answer(in: $0)) ?? nil)?.value ?? .null).count > 1 })
+        {
+            notes.append("a list of answers means that any one of them is right; if the whole list is the answer, add --kind objects")
+        }
         if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
         if job.header.kind == .choices && job.header.columns.solution == nil {
             job.header.labels = Set(rows.compactMap(\.response)).sorted()
@@ -64,7 +91,7 @@ package struct JobReader {
                 "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
                     + "are not trained on")
         }
-        try checkSize(file: file.name, test: test?.name, fewest: JobSplits.fewestRows - (test == nil ? 0 : JobSplits.fewestMeasured))
+        try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
     }
 
     /// The rows of a file that can be used; a few that cannot are left out with a note.
@@ -156,7 +183,7 @@ package struct JobReader {
         if let test, counts[.sealed, default: 0] < JobSplits.fewestMeasured {
             throw JobError(
                 "\(test): \(counted(counts[.sealed, default: 0], "row")) with an answer are too few for a test; it needs at least "
-                    + "\(JobSplits.fewestMeasured), or leave --test out")
+                    + "\(JobSplits.fewestMeasured), or name the training file alone")
         }
     }
 }
@@ -191,12 +218,12 @@ extension JobReader {
     }
 
     private mutating func pairs(in file: File) throws -> [Job.Row] {
-        let content = try PreferenceFile(file.bytes, named: file.name), pairs = content.preferences.filter(\.isPair)
+        let content = try PreferenceFile(file.bytes, named: file.name), pairs = zip(content.lines, content.preferences).filter(\.1.isPair)
         let leftOut = content.omissions.count + content.preferences.count - pairs.count
         if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses to one turn") }
-        return pairs.enumerated().map { place, pair in
+        return pairs.map { line, pair in
             Job.Row(
-                line: place + 1, prompt: pair.question.prompt, reference: pair.chosen, response: pair.chosen, rejected: pair.rejected,
+                line: line, prompt: pair.question.prompt, reference: pair.chosen, response: pair.chosen, rejected: pair.rejected,
                 split: pair.question.split)
         }
     }

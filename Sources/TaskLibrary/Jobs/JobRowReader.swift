@@ -29,7 +29,9 @@ struct JobRowReader {
             return row
         }
         if hasDatabase {
-            row.response = columns.answer.flatMap { fields[$0] }?.anything.withoutOuterSpace
+            // Without a column of results, the query may stand wherever the row's shape has its answer.
+            let stated = columns.answer == nil && columns.solution != nil ? nil : try columns.answer(in: fields)
+            row.response = stated?.value.anything.withoutOuterSpace
             var query = row.response
             if query == nil, let column = columns.solution { query = try Self.query(returning: column, of: source, fields) }
             row.reference = query.map { QueryReference(setup: "", query: $0).text }
@@ -77,7 +79,9 @@ struct JobRowReader {
             return answer.value.anything.withoutOuterSpace
         case .shortAnswers:
             return RightAnswers.all(in: answer.value).first?.anything.withoutMarks.withoutOuterSpace
-        case .labels, .programs, .preferences:
+        case .labels:
+            return answer.value.anything.withoutMarks.withoutOuterSpace
+        case .programs, .preferences:
             return reference
         }
     }
@@ -122,5 +126,14 @@ struct JobRowReader {
         }
         return values.isEmpty
             ? "SELECT 1 WHERE 0" : "VALUES " + values.map { "(" + $0.joined(separator: ", ") + ")" }.joined(separator: ", ")
+    }
+}
+
+extension Job.Row {
+    /// A row of a job of queries, with a query that returns its stated result as the response.
+    package var withResultAsResponse: Job.Row {
+        var row = self
+        row.response = reference.flatMap { QueryReference($0) }.map { "SELECT * FROM (\($0.query))" }
+        return row
     }
 }

@@ -22,6 +22,8 @@ public struct PreferenceFile: Sendable {
     public let unit: RowUnit
     /// What the rows state, each once, in the order of the file.
     public private(set) var preferences: [GivenPreference] = []
+    /// The row of each of `preferences`.
+    private(set) var lines: [Int] = []
     /// Rows that state again what an earlier one does; they are left out.
     public private(set) var repetitions: [(line: Int, earlier: Int)]
     /// Rows that cannot be used, and why; they are left out.
@@ -73,6 +75,7 @@ public struct PreferenceFile: Sendable {
                 } else {
                     known[preference.id] = (found.number, row.doubt)
                     preferences.append(preference)
+                    lines.append(found.number)
                 }
             } catch {
                 faults.append(error.placed(in: found, unit: unit))
