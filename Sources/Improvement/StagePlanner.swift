@@ -158,7 +158,7 @@ struct StagePlanner: Sendable {
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
-        guard stages.isEmpty || training >= least else { return .failure(Ending(reason: "the time was used up")) }
+        guard stages.isEmpty || training >= least else { return .failure(Ending(reason: "too little time was left for another stage")) }
         guard stages.isEmpty || evaluation >= laterGateSeconds(samples: 1) else {
             return .failure(Ending(reason: "it stopped because one more gate would take evaluation beyond its share of the time"))
         }

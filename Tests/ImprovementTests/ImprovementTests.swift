@@ -24,7 +24,10 @@ struct ImprovementTests {
 
     /// Rows whose sign tells the label. Row 5 has the wrong one, and the last hundred have none.
     private func request(seconds: Double = 40) throws -> ImprovementRequest {
-        let rows = (0..<300).map { "\($0)\($0 % 2 == 0 ? " + " : " * ")1," + ($0 >= 200 ? "" : Self.labels[$0 == 5 ? 0 : $0 % 2]) }
+        let rows = (0..<300).map { (row: Int) -> String in
+            let sign = row.isMultiple(of: 2) ? "+" : "*", label = row == 5 ? Self.labels[0] : Self.labels[row % 2]
+            return "\(row) \(sign) 1,\(row >= 200 ? "" : label)"
+        }
         return ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + rows), seconds: seconds, model: "seedling")
     }
 

@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import Randomness
+import Reports
 import TaskLibrary
 import Testing
 
@@ -138,13 +139,13 @@ struct JobRecognitionTests {
     @Test("queries and results are checked on a database that cannot be changed")
     func queries() async throws {
         let rows =
-            (0..<30).map { #"{"question":"q\#($0)","query":"select name from city where people = \#(10 * $0)"}"# }
-            + (30..<99).map { #"{"question":"q\#($0)","result":[["c\#($0)", \#(10 * $0)]]}"# } + [#"{"question":"none","result":[]}"#]
+            (0..<20).map { #"{"question":"q\#($0)","query":"select name from city where people = \#(10 * $0)"}"# }
+            + (20..<99).map { #"{"question":"q\#($0)","result":[["c\#($0)", \#(10 * $0)]]}"# } + [#"{"question":"none","result":[]}"#]
         let path = try scratch.database(), before = FileManager.default.contents(atPath: path)
         let prepared = try await scratch.job("rows.jsonl", rows) { $0.database = path }
         #expect(prepared.instruction.hasSuffix("city(name, people)") && prepared.notes.contains { $0.contains("rows.jsonl:100") })
         // All queries are left to learn from.
-        #expect(prepared.job.answered(.train).count { $0.response != nil } == 30)
+        #expect(prepared.job.answered(.train).count { $0.response != nil } == 20)
         try await ProgramHost.with(.sandbox, in: RunEnvironment()) { host in
             let task = try JobTask(prepared.job, programs: host), problem = try #require(task.problems.first { $0.prompt == "q40" })
             var verdicts: [Bool] = []
@@ -154,7 +155,7 @@ struct JobRecognitionTests {
             #expect(verdicts == [true, false, false])
         }
         #expect(FileManager.default.contents(atPath: path) == before)
-        #expect(await refusal { _ = try await scratch.job("rows.jsonl", rows.prefix(30).map(\.self)) }.contains("--database"))
+        #expect(await refusal { _ = try await scratch.job("rows.jsonl", rows.prefix(20).map(\.self)) }.contains("--database"))
     }
 
     @Test(

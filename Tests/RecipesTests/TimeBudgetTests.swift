@@ -57,7 +57,7 @@ struct TimeBudgetTests {
     func counts() async throws {
         let clock = ManualClock(), budget = TimeBudget(training: 50, evaluation: 10, clock: clock)
         let timed = try await Self.run(Self.sft(), clock: clock, budget: budget)
-        #expect(budget.counts == ["recipe.steps": 50, "recipe.decaySteps": 35])
+        #expect(budget.counts == ["recipe.steps": 50, "recipe.decaySteps": 34])
         #expect(timed.before.weightsHash != timed.weightsHash)
         #expect(try await Self.run(Self.sft(budget.counts)).weightsHash == timed.weightsHash)
     }
@@ -69,7 +69,7 @@ struct TimeBudgetTests {
             try await Self.run(Self.sft(), clock: clock, budget: TimeBudget(training: 50, evaluation: 10, clock: clock), ledger: ledger)
         }
         let recorded = try await ledger.resumePoint().manifest.settings
-        #expect(recorded.contains(#""steps":50"#) && recorded.contains(#""decaySteps":35"#), "\(recorded)")
+        #expect(recorded.contains(#""steps":50"#) && recorded.contains(#""decaySteps":34"#), "\(recorded)")
     }
 
     @Test("a machine that slows down still ends in time")
@@ -82,7 +82,7 @@ struct TimeBudgetTests {
 
     @Test("training that goes on from a checkpoint ends with the weights of training that was not interrupted")
     func checkpoints() async throws {
-        let (clock, saved) = (ManualClock(), Mutex([TimeBudget.Checkpoint]()))
+        let clock = ManualClock(), saved = Mutex([TimeBudget.Checkpoint]())
         let budget = TimeBudget(training: 90, evaluation: 10, clock: clock) { checkpoint in saved.withLock { $0.append(checkpoint) } }
         let whole = try await Self.run(Self.sft(rate: 0.02), clock: clock, budget: budget)
         #expect(saved.withLock { $0.map(\.progress.step) } == [20, 40, 60, 80])

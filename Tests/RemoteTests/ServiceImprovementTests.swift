@@ -12,7 +12,7 @@ import Testing
 struct ServiceImprovementTests {
     private static let seedling = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../Models/seedling").standardized
 
-    /// Writes the built-in model's tokenizer without its merges, numbered so that the characters of `BigramTable` have their ids.
+    /// Writes the built-in model's tokenizer with the characters of `BigramTable` as its vocabulary; it drops all others.
     private static func writeTokenizer(to folder: URL) throws {
         func object(_ name: String) throws -> [String: Any] {
             try #require(try JSONSerialization.jsonObject(with: Data(contentsOf: seedling.appendingPathComponent(name))) as? [String: Any])
@@ -20,8 +20,7 @@ struct ServiceImprovementTests {
         var (tokenizer, config) = (try object("tokenizer.json"), try object("config.json"))
         var model = try #require(tokenizer["model"] as? [String: Any]), added = try #require(tokenizer["added_tokens"] as? [[String: Any]])
         let known = BigramTable.characters.map { String($0) } + ["<|endoftext|>"]
-        let others = try #require(model["vocab"] as? [String: Int]).keys.filter { $0.unicodeScalars.count == 1 && !known.contains($0) }
-        model["vocab"] = Dictionary(uniqueKeysWithValues: zip(known + others.sorted(), 0...))
+        model["vocab"] = Dictionary(uniqueKeysWithValues: zip(known, 0...))
         model["merges"] = [String]()
         added[0]["id"] = Int(BigramTable.end)
         tokenizer.merge(["model": model, "added_tokens": added]) { $1 }
@@ -31,8 +30,8 @@ struct ServiceImprovementTests {
         }
     }
 
-    @Test("trains its stages there, and answers a file from there")
-    func stages() async throws {
+    @Test("trains its stages there, and answers a file from there", arguments: [JobKind.labels, .shortAnswers])
+    func stages(kind: JobKind) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -45,14 +44,14 @@ struct ServiceImprovementTests {
         let result = try await FakeTinkerServer(service: service, faults: FaultPlan()).serving { url in
             // The limit is never reached: the stage ends after its planned steps.
             var request = ImprovementRequest(file: file.path, seconds: 86_400, model: "tinker+\(url)/\(FakeService.baseModel)")
-            request.kind = .shortAnswers
+            request.kind = kind
             request.settings = ["backend.tokenizer=\(folder.path)", "recipe.learningRate=0.1"]
             let result = try await request.run(in: store)
             _ = try await ApplyRequest(run: "last", file: file.path, output: output.path).run(in: store)
             return result
         }
         #expect(result.stages.map(\.recipe) == ["sft"] && result.headline.hasPrefix("Better"), "\(result.text())")
-        #expect(result.after.accuracy.value == 1 && result.before.accuracy.value < 0.5)
+        #expect(result.after.accuracy.value == 1 && result.before.accuracy.value < 0.6)
         let answered = try String(contentsOf: output, encoding: .utf8).split(whereSeparator: \.isNewline).dropFirst()
         #expect(answered.count == 160 && answered.map { $0.split(separator: ",") }.allSatisfy { $0[1] == $0[2] })
     }

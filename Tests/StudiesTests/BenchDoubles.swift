@@ -8,7 +8,8 @@ extension StudyBench {
     /// The bench of one cell, without a runner.
     static func alone(_ policy: any TrainablePolicy, seed: UInt64 = 1) async throws -> StudyBench {
         StudyBench(
-            policy: policy, base: try await policy.snapshot(), seed: seed, scale: .quick, clock: ManualClock(), cache: EvaluationCache(),
+            policy: policy, base: try await policy.snapshot(), seed: seed, scale: .quick, clock: ManualClock(),
+            cache: Systems.EvaluationCache(),
             events: { _ in })
     }
 }

@@ -8,7 +8,7 @@ import Testing
 struct SharedBeginningTests {
     @Test("is done once for each seed, and an arm that takes it over goes on as if it had done it")
     func once() async throws {
-        let (policy, cache) = (ScriptedPolicy(), EvaluationCache())
+        let (policy, cache) = (ScriptedPolicy(), Systems.EvaluationCache())
         let plan = TrainingPlan(sequencesPerStep: 4, optimizer: OptimizerParameters(learningRate: 0.05))
         let base = try await policy.snapshot()
         var (taught, ends) = ([UInt64](), [(hash: String, tokens: StudyTokens)]())

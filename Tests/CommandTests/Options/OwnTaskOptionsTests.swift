@@ -11,9 +11,8 @@ struct OwnTaskOptionsTests {
             ("judge:seedling", true), ("judge", true), ("judge:openai+http://127.0.0.1:1/v1#m", false), ("judges/check.py", false),
             ("judge.d/check", false), ("exact", false),
         ])
-    func judgesHere(verifier: String, isHere: Bool) {
-        var options = OwnTaskOptions()
-        options.verifier = verifier
+    func judgesHere(verifier: String, isHere: Bool) throws {
+        let options = try OwnTaskOptions.parse(["--verifier", verifier])
         #expect(options.request().judgesHere == isHere)
     }
 }
