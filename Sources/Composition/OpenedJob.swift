@@ -35,7 +35,8 @@ extension JobTask {
         let database = try job.header.database.map { try OpenedDatabase(path: $0.path) }
         if let database, database.file != job.header.database {
             throw BadInput(
-                "the database '\(database.file.path)' has changed since the job was prepared; restore it, or start 'autodidact improve' anew"
+                "the database '\(database.file.path)' has changed since the job was prepared; restore it, or start "
+                    + "'autodidact improve' anew"
             )
         }
         self.init(job, verifier: try programs.verifier(of: job.header.kind, database: database))

@@ -113,7 +113,9 @@ private struct AnswerSource {
         record = try improvement ?? ImprovementFolder.record(ofRun: run.manifest, in: store)
     }
 
-    /// The newest improvement if it is unfinished and no other run has begun since. The last run would then be an unintended one.
+    /// The newest improvement if it is unfinished and no other run has begun since.
+    ///
+    /// The last run would then be an unintended one.
     private static func unfinished(in store: RunStore) throws -> ImprovementRecord? {
         guard let record = try ImprovementFolder.all(in: store).last?.record(), record.result == nil else { return nil }
         guard let run = try store.runs().first?.manifest else { return record }

@@ -49,7 +49,9 @@ struct FinalTest {
     /// The rows that are answered however short the time is.
     private static let fewestRows = 16
 
-    /// Answers as many rows as `seconds` allow. The number depends on the clock alone, never on the verdicts.
+    /// Answers as many rows as `seconds` allow.
+    ///
+    /// The number depends on the clock alone, never on the verdicts.
     func run(of weights: PolicySnapshot, base: PolicySnapshot, known: EvaluationCache, seconds: Double) async throws -> Measurement {
         let (answers, watch) = (GreedyAnswers(family: job, policy: policy), Stopwatch(clock: clock))
         try await policy.restore(weights)

@@ -29,7 +29,9 @@ final class Improver {
     var id: String { record.id }
     private var environment: RunEnvironment { host.environment }
 
-    /// Prepares a new improvement. Bad input is refused before anything is written.
+    /// Prepares a new improvement.
+    ///
+    /// Bad input is refused before anything is written.
     init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
         let (environment, clock) = (host.environment, host.environment.world.clock)
         var watch = Stopwatch(clock: clock)
@@ -59,8 +61,8 @@ final class Improver {
             // The next measurement may come out a little slower.
             let enough = least < 75 ? "\(Int((1.3 * least / 5).rounded(.up)) * 5)s" : "\(Int((1.3 * least / 60).rounded(.up)))m"
             throw BadInput(
-                "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows and be tested on this machine; "
-                    + "give it at least --time \(enough), or take a smaller --model")
+                "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
+                    + "and be tested on this machine; give it at least --time \(enough), or take a smaller --model")
         }
 
         store = try openStore()
@@ -192,8 +194,8 @@ final class Improver {
         try save()
         try folder.removeCheckpoints()
         environment.notify(
-            "Stage \(number) was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → \(Figures.percent(stage.after)) "
-                + "of \(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))"))
+            "Stage \(number) was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → "
+                + "\(Figures.percent(stage.after)) of \(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))"))
     }
 
     // MARK: The test
@@ -298,7 +300,8 @@ extension JobTask {
         }
         guard let first = failures.first, 2 * failures.count > solved.count else { return }
         throw BadInput(
-            "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do \(failures.count - 1) more of the "
-                + "first \(solved.count); 'autodidact check \(files.rows.shellWord)' tries all of them")
+            "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do "
+                + "\(failures.count - 1) more of the first \(solved.count); "
+                + "'autodidact check \(files.rows.shellWord)' tries all of them")
     }
 }

@@ -31,8 +31,9 @@ struct JobFiles: Sendable, Codable {
             let found = tables.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
             guard found.count <= 1 else {
                 throw BadInput(
-                    "the folder '\(request.file)' has several \(words[0]) files (\(found.prefix(6).joined(separator: ", ").shown)); name the "
-                        + "file to learn from in place of the folder, and the test file with --test")
+                    "the folder '\(request.file)' has several \(words[0]) files "
+                        + "(\(found.prefix(6).joined(separator: ", ").shown)); name the file to learn from "
+                        + "in place of the folder, and the test file with --test")
             }
             return found.first.map { folder + $0 }
         }
@@ -117,7 +118,8 @@ struct PreparedJob {
         let cause = "do not fit into the model's context of \(policy.contextLength) tokens"
         guard 5 * tooLong.count <= job.rows.count else {
             throw BadInput(
-                "\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten them, or take another --model"
+                "\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten "
+                    + "them, or take another --model"
             )
         }
         notes.append("\(counted(tooLong.count, "row")) left out that \(cause) (\(files.place(of: first)))")

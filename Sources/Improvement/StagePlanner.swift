@@ -7,7 +7,9 @@ import Reports
 import Systems
 import TaskLibrary
 
-/// A stage before it runs. Its counts are upper limits, which the time budget lowers while it runs.
+/// A stage before it runs.
+///
+/// Its counts are upper limits, which the time budget lowers while it runs.
 struct StagePlan: Sendable, Hashable, Codable {
     let recipe: String
     /// The source of its training data, for people.

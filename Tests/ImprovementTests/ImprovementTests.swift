@@ -22,7 +22,9 @@ struct ImprovementTests {
         RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()), notify: notify)
     }
 
-    /// Rows whose sign tells the label. Row 5 has the wrong one, and the last hundred have none.
+    /// Rows whose sign tells the label.
+    ///
+    /// Row 5 has the wrong one, and the last hundred have none.
     private func request(seconds: Double = 40) throws -> ImprovementRequest {
         let rows = (0..<300).map { (row: Int) -> String in
             let sign = row.isMultiple(of: 2) ? "+" : "*", label = row == 5 ? Self.labels[0] : Self.labels[row % 2]

@@ -95,7 +95,8 @@ struct JobRecognitionTests {
         Shape(
             testDescription: "conversations",
             row: {
-                #"{"messages":[{"role":"system","content":"Sort."},{"role":"user","content":"m\#($0)"},{"role":"assistant","content":"k\#($0 % 2)"}]}"#
+                #"{"messages":[{"role":"system","content":"Sort."},{"role":"user","content":"m\#($0)"},"#
+                    + #"{"role":"assistant","content":"k\#($0 % 2)"}]}"#
             },
             kind: .labels, prompt: "m7", response: "k1"),
     ]

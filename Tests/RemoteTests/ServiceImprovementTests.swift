@@ -40,7 +40,9 @@ struct ServiceImprovementTests {
         let rows = (0..<160).map { "\($0)\(["B,c", "C,d", "D,b"][$0 % 3])\n" }
         try Data(("text,answer\n" + rows.joined()).utf8).write(to: file)
 
-        let (service, store) = (FakeService(), try RunStore(folder: folder.appendingPathComponent("store")))
+        var traits = FakeTraits.plain
+        traits.looks = 0
+        let (service, store) = (FakeService(traits), try RunStore(folder: folder.appendingPathComponent("store")))
         let result = try await FakeTinkerServer(service: service, faults: FaultPlan()).serving { url in
             // The limit is never reached: the stage ends after its planned steps.
             var request = ImprovementRequest(file: file.path, seconds: 86_400, model: "tinker+\(url)/\(FakeService.baseModel)")

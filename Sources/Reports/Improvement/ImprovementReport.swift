@@ -13,7 +13,8 @@ extension ImprovementResult {
     }
 
     var timeSpent: String {
-        "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), \(Figures.seconds(seconds.evaluate)) of it evaluating; \(ending)"
+        "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), "
+            + "\(Figures.seconds(seconds.evaluate)) of it evaluating; \(ending)"
     }
 
     /// The result for a terminal; `places` holds the options that the next commands must repeat.
@@ -59,7 +60,9 @@ extension ImprovementResult {
             + baselineVerdicts).joined(separator: "\n")
     }
 
-    /// The result as one HTML page that needs no network. Users' and models' text is shown as text, never as markup.
+    /// The result as one HTML page that needs no network.
+    ///
+    /// Users' and models' text is shown as text, never as markup.
     public var html: String {
         let root = tag("html", ["xmlns": "http://www.w3.org/1999/xhtml", "lang": "en"]) {
             HTMLReport.head(titled: "\(file) · \(id)")
@@ -105,7 +108,7 @@ extension ImprovementResult {
             ([job] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
             if let calibrationError {
                 tag("p", class: "feedback") {
-                    "On the test rows, the confidence that apply writes is off by \(Figures.fixed(100 * calibrationError, 1)) points on average."
+                    "On the test rows, apply's confidence is off by \(Figures.fixed(100 * calibrationError, 1)) points on average."
                 }
             }
         }

@@ -46,7 +46,9 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
 package struct Job: Sendable, Hashable {
     /// Everything about a job that is not a row.
     package struct Header: Sendable, Hashable, Codable {
-        /// The version of the file format. Its key sorts first, so a job file is known by its first bytes.
+        /// The version of the file format.
+        ///
+        /// Its key sorts first, so a job file is known by its first bytes.
         var autodidactJob = 1
         /// The name of the user's file, without folders.
         package var name: String

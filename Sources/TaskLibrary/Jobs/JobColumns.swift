@@ -9,7 +9,9 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var answer: String?
     /// The column of a worked solution, or of a query's result.
     package var solution: String?
-    /// The system message that all rows share. It becomes the system turn, so it is not repeated in the prompt.
+    /// The system message that all rows share.
+    ///
+    /// It becomes the system turn, so it is not repeated in the prompt.
     package var system: String?
 
     /// Columns with this prompt, and no others known.

@@ -46,7 +46,8 @@ package struct JobReader {
         if isPreferences {
             guard fields.prompt == nil && fields.answer == nil else {
                 throw JobError(
-                    "\(file.name): preferences are read from 'prompt', 'chosen' and 'rejected'; give the columns these names, and leave out --prompt-field and --answer-field"
+                    "\(file.name): preferences are read from 'prompt', 'chosen' and 'rejected'; give the columns "
+                        + "these names, and leave out --prompt-field and --answer-field"
                 )
             }
             testName = (test ?? foundTests.first)?.name

@@ -51,7 +51,9 @@ struct JobRowReader {
         return row
     }
 
-    /// Why a row's answer cannot be checked; nil if it can. A query may fail on the database or return nothing.
+    /// Why a row's answer cannot be checked; nil if it can.
+    ///
+    /// A query may fail on the database or return nothing.
     func objection(to row: Job.Row) async -> String? {
         guard header.kind == .queries, let reference = row.reference else { return nil }
         let problem = Problem(task: "", canonical: row.prompt, prompt: row.prompt, reference: reference, level: 1)

@@ -121,6 +121,7 @@ struct Workbook {
                 cells += repeatElement("", count: added)
                 cells[column] = text
             case .end("row"):
+                guard number > sheet.rows.last?.0 ?? 0 else { throw .damaged }
                 if !cells.allSatisfy({ $0.allSatisfy(\.isWhitespace) }) { sheet.rows.append((number, cells)) }
                 cells = []
             default: break
