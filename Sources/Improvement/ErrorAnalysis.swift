@@ -16,11 +16,11 @@ struct ErrorAnalysis {
     private var judged: [Episode] { measured.after.filter { $0.verdict.reward != nil } }
 
     /// The figures of the result; the caller adds the improvement's names, stages and times.
-    func result(beside baselines: Baselines) async -> ImprovementResult {
+    func result(beside baselines: Baselines, isChanged: Bool) async -> ImprovementResult {
         let judged = judged, right = judged.map(\.verdict.isCorrect)
         let pairs = zip(measured.before, measured.after).filter { $0.verdict.reward != nil && $1.verdict.reward != nil }
         var result = ImprovementResult(
-            after: .init("improved model", right: right),
+            after: .init(isChanged ? "improved model" : "unchanged model", right: right),
             before: .init("base model", right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect)))
         for (name, respond) in baselines.responders {
             var verdicts: [Bool] = []

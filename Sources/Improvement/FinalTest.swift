@@ -101,9 +101,11 @@ extension Calibration {
 
     /// The chance that a response of this logprob is right.
     ///
-    /// Half a right and half a wrong answer are added to each range, so that a few dozen rows never claim certainty.
+    /// Each range gets two more answers, one right by half and one by the model's own probability. So a few dozen rows never claim
+    /// certainty, and the responses within a range keep their order. Below all probabilities that were seen, confidence falls with them.
     func confidence(ofLogprob logprob: Double) -> Double {
-        let reached = [steps[0]] + steps.filter { $0.from <= exp(logprob) }
-        return reached.map { (Double($0.right) + 0.5) / (Double($0.answers) + 1) }.max() ?? 0
+        let own = exp(logprob), reached = [steps[0]] + steps.filter { $0.from <= own }
+        let chance = reached.map { (Double($0.right) + 0.5 + own) / (Double($0.answers) + 2) }.max() ?? 0
+        return own < steps[0].from ? chance * own / steps[0].from : chance
     }
 }

@@ -24,7 +24,8 @@ final class Improver {
     private let watch: Stopwatch
     /// Keeps a second process from continuing the same improvement.
     private let lock: StoredLedger
-    private let evaluations = EvaluationCache()
+    /// The evaluations of the last stages that sampled at one temperature.
+    private var evaluations = (temperature: String?.none, cache: EvaluationCache())
 
     var id: String { record.id }
     private var environment: RunEnvironment { host.environment }
@@ -169,7 +170,9 @@ final class Improver {
             try folder.removeCheckpoints(except: checkpoint.progress.step)
         }
         var loop = setup.loop { _ in }
-        (loop.timeBudget, loop.evaluations) = (budget, evaluations)
+        let temperature = plan.settings["evaluation.temperature"]
+        if temperature != evaluations.temperature { evaluations = (temperature, EvaluationCache()) }
+        (loop.timeBudget, loop.evaluations) = (budget, evaluations.cache)
         let summary = try await loop.run(setup.manifest), runID = setup.manifest.runID
         guard let generation = try store.generations(of: runID).first else {
             preconditionFailure("run \(runID) ended without a generation")
@@ -206,9 +209,10 @@ final class Improver {
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let seconds = max(0, min(limit - began, 0.19 * limit - record.evaluationSeconds))
         let test = FinalTest(job: job, policy: model.trained.policy, clock: environment.world.clock)
-        let measured = try await test.run(of: weights, base: model.base, known: evaluations, seconds: seconds)
+        let measured = try await test.run(of: weights, base: model.base, known: evaluations.cache, seconds: seconds)
         record.calibration = measured.calibration
-        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(beside: baselines)
+        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
+            beside: baselines, isChanged: stages.contains(where: \.isPromoted))
         (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary)
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)

@@ -156,7 +156,7 @@ extension Job {
         ]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [
-            "\(counted(train.count - unsolved, "answer")) to learn from",
+            "\(counted(train.count - unsolved, header.kind == .preferences ? "pair" : "answer")) to learn from",
             unsolved > 0 ? "\(counted(unsolved, "row")) with only \(header.kind == .programs ? "tests" : "a result")" : nil,
             unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil, "\(answered(.heldOut).count) held out for the gate",
             "\(answered(.sealed).count) for the test",

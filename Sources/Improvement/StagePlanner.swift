@@ -160,12 +160,13 @@ struct StagePlanner: Sendable {
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
+        guard var (plan, share) = candidate(after: stages, seconds: training) else {
+            return .failure(
+                Ending(reason: left < 0.25 * limit ? "all stages have run" : "it stopped because no further stage promised a gain"))
+        }
         guard stages.isEmpty || training >= least else { return .failure(Ending(reason: "too little time was left for another stage")) }
         guard stages.isEmpty || evaluation >= laterGateSeconds(samples: 1) else {
             return .failure(Ending(reason: "it stopped because one more gate would take evaluation beyond its share of the time"))
-        }
-        guard var (plan, share) = candidate(after: stages, seconds: training) else {
-            return .failure(Ending(reason: "it stopped because no further stage promised a gain"))
         }
         // No time is kept for a stage that could not run, or could not be evaluated.
         let thisGate = stages.isEmpty ? firstGateSeconds : laterGateSeconds(samples: 1)
@@ -175,6 +176,8 @@ struct StagePlanner: Sendable {
         let attempt = Double(1 + stages.reversed().prefix { !$0.isPromoted }.count)
         if attempt > 1 { plan.settings["gate.confidence"] = "\(1 - (1 - GateSettings().confidence) / (attempt * attempt))" }
         plan.settings["evaluation.problems"] = "\(heldOut)"
+        // After a short training the greedy answers may be right while nearly all samples at temperature 1 are still wrong.
+        if !stages.contains(where: \.isPromoted) { plan.settings["evaluation.temperature"] = "0.2" }
         // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
@@ -190,10 +193,11 @@ struct StagePlanner: Sendable {
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
         let (practises, labels) = (unsolved >= 16 || isOpenEnded, unlabelled >= 16)
         if given > 0 && runs(of: SFT.self).isEmpty {
-            // Given answers teach more than the model's own until it has seen each about three times.
-            let threePasses = 3 * Double(given) * costs.training / max(seconds, 1e-9)
+            // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
+            let rows = unsolved >= 16 || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
+            let needed = min(1, max(0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
-            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? min(1, max(0.35, threePasses)) : 1)
+            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? needed : 1)
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
         // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
@@ -214,14 +218,17 @@ struct StagePlanner: Sendable {
 
     private func rate(_ factor: Double) -> String { String(format: "%.2g", factor * defaults.rate) }
 
+    /// Six passes over the given answers, but enough steps for few rows, within 25 passes.
+    private var fineTuningSteps: Int {
+        let perPass = Double(given) / Double(defaults.batch)
+        return max(1, Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items))))
+    }
+
     private func fineTuning(rate factor: Double = 1) -> StagePlan {
-        // Six passes, but enough steps for few rows, within 25 passes.
-        let perPass = Double(given) / Double(defaults.batch),
-            steps = Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items)))
-        return StagePlan(
+        StagePlan(
             recipe: SFT.card.slug, source: "given answers",
             settings: [
-                "recipe.problems": "\(given)", "recipe.steps": "\(max(1, steps))", "recipe.sequencesPerStep": "\(defaults.batch)",
+                "recipe.problems": "\(given)", "recipe.steps": "\(fineTuningSteps)", "recipe.sequencesPerStep": "\(defaults.batch)",
                 "recipe.learningRate": rate(factor),
             ])
     }

@@ -10,7 +10,7 @@ extension CommandLineTests {
             ("runs shwo last", ["'runs shwo'", "did you mean 'runs show'"]),
             ("runs show", ["error: missing", "<name>", "see 'autodidact runs show --help'"]),
             ("run --sed 3", ["unknown option '--sed'; did you mean '--seed'? See 'autodidact run --help'"]),
-            ("run --frob", ["error: unknown option '--frob'; see 'autodidact run --help'"]),
+            ("run --quux", ["error: unknown option '--quux'; see 'autodidact run --help'"]),
             ("run --seed -1", ["--seed", "'-1'", "whole numbers from 0 up to 18446744073709551615"]),
             ("run --generations -1", ["'generations' is -1", "from 1 up to 1000"]),
             ("eval --model seedling --k -1", ["--k is -1", "from 1 up to 1000"]),

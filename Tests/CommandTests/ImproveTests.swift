@@ -25,7 +25,7 @@ extension CommandLineTests {
                     "\(repeated)")
 
                 let applied = try await place.run("apply", "last", "rows.csv", "--output", "out.jsonl")
-                #expect(applied.code == 0 && applied.output.hasPrefix("100 rows answered"), "\(applied)")
+                #expect(applied.code == 0 && applied.output.hasPrefix("100 rows written"), "\(applied)")
                 #expect(try await place.run("export", "last", "--model", "out").code == 0)
                 let card = try String(contentsOf: place.folder.appendingPathComponent("out/README.md"), encoding: .utf8)
                 #expect(card.contains("| linear model on words |"), "\(card)")

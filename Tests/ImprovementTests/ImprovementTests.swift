@@ -65,6 +65,22 @@ struct ImprovementTests {
         #expect(try (0.8..<1).contains(#require(cells[1].last.flatMap { Double($0) })))
     }
 
+    @Test("confidence keeps the model's order if every held-out answer was right, and falls below the probabilities that were seen")
+    func confidence() throws {
+        let calibration = try #require(
+            Calibration(Certainty(probabilities: (60..<100).map { Double($0) / 100 }, truths: Array(repeating: true, count: 40))))
+        let chances = [0.03, 0.7, 0.9, 1].map { calibration.confidence(ofLogprob: log($0)) }
+        #expect(chances[0] < 0.05 && chances[1] > 0.95 && chances[3] < 1 && zip(chances, chances.dropFirst()).allSatisfy { $0 < $1 })
+    }
+
+    @Test("a baseline wins if the interval of its lead excludes zero", arguments: [(5, "wins"), (1, "is ahead"), (0, "does as well")])
+    func baselines(errors: Int, verdict: String) {
+        let right = (0..<24).map { $0 >= errors }, all = Array(repeating: true, count: 24)
+        var result = ImprovementResult(after: .init("model", right: right), before: .init("base", right: right, improved: right))
+        result.baselines = [.init("rule", right: all, improved: right)]
+        #expect(result.baselineVerdicts.count == 1 && result.baselineVerdicts.allSatisfy { $0.hasPrefix("The rule " + verdict) })
+    }
+
     @Test("goes on after a stop between stages, and apply after a stop between rows")
     func resumption() async throws {
         let store = try scratch.store(), request = try request()

@@ -150,9 +150,10 @@ struct ApplyCommand: AsyncParsableCommand {
                 try await request.run(in: store, environment: environment)
             }
             let unanswered =
-                summary.unanswered > 0 ? "; \(summary.unanswered) have no response, because their prompt is empty or too long" : ""
+                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
             try console.show(
-                summary, text: "\(counted(summary.rows, "row")) answered by run \(summary.runID): \(summary.output)\(unanswered)")
+                summary, text: "\(counted(summary.rows, "row")) written to \(summary.output), answered by run \(summary.runID)\(unanswered)"
+            )
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)

@@ -35,11 +35,12 @@ extension ImprovementResult {
             ]
         }
         let options = places.store + places.models
-        let facts = [
-            ["time", timeSpent], ["report", report],
+        let uses = [
             ["use it", "autodidact apply \(runID) FILE --output OUT\(options)"], ["", "autodidact export \(runID) --model DIR\(options)"],
             ["", "autodidact serve \(runID)\(options)"],
         ]
+        let advice = [["next", "give it more --time or more rows, say what the task is with --instruction, or take a larger --model"]]
+        let facts = [["time", timeSpent], ["report", report]] + (isChanged ? uses : advice)
         let blocks = [
             headline,
             table(

@@ -186,11 +186,10 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     /// A sentence for each baseline that is at least as accurate as the improved model.
     public var baselineVerdicts: [String] {
-        baselines.filter { $0.accuracy.value >= after.accuracy.value }.map { baseline in
+        baselines.filter { $0.accuracy.value >= after.accuracy.value && $0.accuracy.value > 0 }.map { baseline in
             let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
-            guard (baseline.pValue ?? 1) < 0.05 else {
-                return "The \(baseline.name) does as well as the model: \(figures), within the noise."
-            }
+            if baseline.accuracy.value == after.accuracy.value { return "The \(baseline.name) does as well as the model: \(figures)." }
+            guard (baseline.difference?.high ?? 0) < 0 else { return "The \(baseline.name) is ahead, but within the noise: \(figures)." }
             return "The \(baseline.name) wins: \(figures). Use that, or give the model more time or take a larger one."
         }
     }

@@ -11,6 +11,9 @@ extension CommandLineTests {
         private static let sums = ["--task", "sums.jsonl", "--verifier", "number"]
         private static let vote = ["vote", "p.jsonl", "--by", "number", "--samples", "4", "--maximum-tokens", "20"]
 
+        /// It ends after its planned steps, in seconds.
+        private static let improve = ["improve", "signs.csv", "--model", "seedling", "--time", "20m"]
+
         /// How a command is typed.
         private enum Typing {
             /// As it stands, or with what a reader fills in; `plan` for `run` where that would take minutes.
@@ -48,6 +51,20 @@ extension CommandLineTests {
             ("autodidact report 1", .words(["report", run])), ("autodidact rollback", .words(["rollback", run])),
             ("autodidact rollback 1 --to 1", .words(["rollback", run, "--to", "0"])),
             ("autodidact study 1", .words(["study", "rlg", "--quick"])), ("autodidact study --atlas", .words(["study", "--atlas"])),
+            ("autodidact serve 1", .server(["serve", run])),
+            (
+                "autodidact run sft --task 1 --verifier judge:MODEL",
+                .words(["plan", "sft", "--task", "sums.jsonl", "--verifier", "judge:seedling"])
+            ),
+            (
+                "autodidact run kto --preferences 1 --task TASK",
+                .words(["plan", "kto", "--preferences", "marked.jsonl", "--task", "arithmetic"])
+            ),
+            ("autodidact improve", .words(improve)), ("autodidact improve FILE --time 20m", .parsed),
+            ("autodidact improve tickets.csv --time 20m", .parsed), ("autodidact improve 1 --model 1 --time 20m", .words(improve)),
+            ("autodidact improve --resume 1", .words(["improve", "--resume", "last"])),
+            ("autodidact apply", .words(["apply", "last", "signs.csv", "--output", "first.csv"])),
+            ("autodidact apply 1 FILE --output OUT", .words(["apply", "last", "signs.csv", "--output", "second.csv"])),
             ("autodidact runs delete 1", .words(["runs", "delete", run])), ("autodidact pretrain --steps 1 --seed 1", .parsed),
         ]
 
@@ -59,6 +76,11 @@ extension CommandLineTests {
                 try SumsFile.write(in: place)
                 try SumsFile.write(
                     in: place, named: "p.jsonl", SumsFile.rows.prefix(20).map { $0.replacing(/, "answer": [-0-9]+/, with: "") })
+                try SumsFile.write(
+                    in: place, named: "signs.csv", ["text,label"] + (0..<40).flatMap { ["\($0) + 1,sum", "\($0) * 1,product"] })
+                try SumsFile.write(
+                    in: place, named: "marked.jsonl",
+                    (0..<80).map { #"{"prompt": "\#($0)+1", "completion": "2", "label": \#($0 % 2 == 0)}"# })
                 let records = place.folder.appendingPathComponent("Atlas")
                 try FileManager.default.createDirectory(at: records, withIntermediateDirectories: true)
                 let record = Program.root.appendingPathComponent("Atlas/rlg.json")
@@ -75,12 +97,13 @@ extension CommandLineTests {
                     switch typing {
                     case .words(let words):
                         let takesModels =
-                            ["plan", "run", "eval", "export", "vote", "models"].contains(words[0]) && !words.contains("--help")
+                            ["plan", "run", "eval", "export", "vote", "models", "improve", "apply"].contains(words[0])
+                            && !words.contains("--help")
                         let typed = words.map { $0 == Self.run ? id : $0 } + (takesModels ? Self.models : [])
                         let outcome = try await Program.run(typed, in: place.folder)
                         #expect(outcome.code == 0, "\(advised): \(outcome)")
                     case .server(let words):
-                        let server = place.start(words + ["--listen", "0"] + Self.models)
+                        let server = place.start(words.map { $0 == Self.run ? id : $0 } + ["--listen", "0"] + Self.models)
                         #expect(await server.reaches { $0.contains("serving '") && $0.hasSuffix("\n") }, "\(advised)")
                         server.send(SIGTERM)
                         #expect(try await server.end().code == 0, "\(advised)")
