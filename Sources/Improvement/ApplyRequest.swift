@@ -138,6 +138,8 @@ private struct Answerer {
     private let policy: any Policy
     private let decoding: Decoding
     private let maximumTokens: Int
+    /// The line break with which the prompts of the run ended, if any.
+    private let promptEnding: String
     private let calibration: Calibration?
 
     /// The held-out problems on which a run without a recorded calibration is calibrated.
@@ -152,6 +154,7 @@ private struct Answerer {
         let space: ResponseSpace
         if let record = source.record, record.result?.weightsHash == source.run.weightsHash {
             (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
+            promptEnding = try trained.policy.promptEnding(for: record.header.kind)
         } else {
             let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
             guard task.family.card.maximumTurns == 1 else {
@@ -161,6 +164,7 @@ private struct Answerer {
             (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
             let answers = GreedyAnswers(family: task.family, policy: policy)
             let heldOut = space == .ranking ? [] : try answers.problems(.heldOut, atMost: Self.calibrationProblems)
+            promptEnding = !heldOut.isEmpty && heldOut.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
             if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
             calibration = Calibration(of: try await answers.episodes(on: heldOut))
         }
@@ -174,7 +178,7 @@ private struct Answerer {
         // Equal prompts are answered once.
         var (places, requests) = ([String: Int](), [SamplingRequest]())
         for case let prompt? in prompts where places[prompt] == nil {
-            let tokens = try policy.prompt(for: prompt)
+            let tokens = try policy.prompt(for: prompt + promptEnding)
             guard tokens.count + maximumTokens <= policy.contextLength else { continue }
             places[prompt] = requests.count
             requests.append(SamplingRequest(prompt: tokens, count: 1, key: SeedTree(root: 0)))

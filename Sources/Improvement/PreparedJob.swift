@@ -91,11 +91,15 @@ struct PreparedJob {
         instruction = parts.compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
-    /// Chooses the token limit from the lengths of the answers, and leaves out rows that do not fit into the model's context.
+    /// Ends prompts as the model needs, chooses the token limit, and leaves out rows that do not fit into the model's context.
     ///
     /// - Returns: The most tokens of a response.
     mutating func fit(to policy: any Policy) throws -> Int {
-        let header = job.header
+        let header = job.header, ending = try policy.promptEnding(for: header.kind)
+        if !ending.isEmpty {
+            for index in job.rows.indices { job.rows[index].prompt += ending }
+            notes.append("the model has no chat template, so each prompt ends with a line break; add one if you serve or export it")
+        }
         let responses = header.labels.isEmpty ? job.answered(.train).compactMap(\.response) : header.labels
         let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
         let lengths = try sample.map { try policy.encode($0).count }.sorted()
@@ -126,6 +130,15 @@ struct PreparedJob {
         let prompts = Set(tooLong.map(\.prompt))
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
+    }
+}
+
+extension Policy {
+    /// The text that ends each prompt of a job: a line break if the model has no chat template that marks the end of a turn.
+    ///
+    /// Without it, the prompt `15+2` with its answer `17` would begin like the prompt `15+21`. Pairs of preferences stay as written.
+    func promptEnding(for kind: JobKind) throws -> String {
+        try kind != .preferences && prompt(for: "1").last == encode("1").last ? "\n" : ""
     }
 }
 
