@@ -143,7 +143,7 @@ package struct RunConversation: TurnReader {
     package var templateArguments: [String: Bool] { encoder.format.templateArguments }
 
     package func opening(for prompt: String) -> (system: String?, user: String) {
-        let messages = encoder.addingInstruction(to: [Message(.user, prompt)])
+        let messages = encoder.prepared([Message(.user, prompt)])
         return (messages.first { $0.role == .system }?.content, messages.last?.content ?? prompt)
     }
 

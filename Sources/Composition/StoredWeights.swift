@@ -130,7 +130,9 @@ package struct WeightsRecord {
         let tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json"))
         let instructed: ChatTemplate?
         do {
-            instructed = try template.withDefaultInstruction(dossier.manifest.recordedInstruction, tokenizer: tokenizer)
+            instructed = try ConversationEncoder(ConversationFormat(running: template), tokenizer: tokenizer).instructed(
+                dossier.manifest.recordedInstruction
+            ).standaloneTemplate()
         } catch {
             // A run with a format by name may have a template that cannot be run; the export then points to the model card.
             return false

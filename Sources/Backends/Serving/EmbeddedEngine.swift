@@ -32,8 +32,6 @@ public final class EmbeddedEngine: GenerationEngine {
     public let weights: String?
     /// As the model's own chat template writes calls, and as text where it has no place for them; nil for a model that knows no messages.
     public let toolCallForm: ToolCallForm?
-    /// Whether tools are described in a message, and calls are text.
-    private let writesToolsAsText: Bool
 
     /// Prompt tokens that a step reads beside the tokens that it draws: who is being answered does not wait long for who comes.
     private static let promptTokens = 1024
@@ -51,9 +49,7 @@ public final class EmbeddedEngine: GenerationEngine {
         (self.model, self.conversation, self.adapter, self.limits, self.cores) = (model, conversation, adapter, limits, cores)
         self.weights = weights
         queue = RequestQueue(waitingAtMost: limits.waiting)
-        let own = ToolCallForm(writtenBy: conversation)
-        writesToolsAsText = own == nil && conversation.format != .plain
-        toolCallForm = writesToolsAsText ? .tagged : own
+        toolCallForm = conversation.toolCallForm
     }
 
     /// As many rows as a sampler would continue together, and not so many that their caches pass `bytes`; at least one.
@@ -106,32 +102,7 @@ public final class EmbeddedEngine: GenerationEngine {
                 throw .arguments("its chat template does not read '\(stranger.shown)'")
             }
         }
-        let isAboutTools = asked.tools != nil || asked.turns.contains { !$0.calls.isEmpty }
-        guard writesToolsAsText && isAboutTools else { return try written(asked) }
-        do {
-            // The description of the tools is a system message, and must not displace the instruction.
-            var instructed = asked
-            if let instruction = conversation.instruction, !asked.turns.contains(where: { $0.speaker == .system }) {
-                instructed.turns.insert(ConversationTurn(.system, instruction), at: 0)
-            }
-            return try written(instructed.withToolsAsText(hasSystem: true))
-        } catch {
-            // Some templates take no message of the system.
-            if asked.turns.contains(where: { $0.speaker == .system }) { throw error }
-            return try written(asked.withToolsAsText(hasSystem: false))
-        }
-    }
-
-    private func written(_ asked: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
-        do {
-            return try conversation.prompt(of: asked.turns.map { Message($0) }, tools: asked.tools, arguments: asked.arguments)
-        } catch {
-            switch error {
-            case .refusedByTemplate(_, let reason): throw .messages(reason)
-            case .textAlone: throw .tools(error.description)
-            default: throw .messages(error.description)
-            }
-        }
+        return try conversation.prompt(of: asked)
     }
 
     /// As the tokenizer spells it.
@@ -181,44 +152,6 @@ public final class EmbeddedEngine: GenerationEngine {
 
     private var stopTokens: Set<TokenID> {
         conversation.endOfTurn.map { model.endOfTextTokens.union([$0]) } ?? model.endOfTextTokens
-    }
-}
-
-extension Message {
-    fileprivate init(_ turn: ConversationTurn) {
-        let role: Role =
-            switch turn.speaker {
-            case .system: .system
-            case .user: .user
-            case .assistant: .assistant
-            case .tool: .tool
-            }
-        self.init(role, turn.text)
-        (name, callID) = (turn.name, turn.callID)
-        if !turn.calls.isEmpty { calls = turn.calls.map { Call(id: $0.id, name: $0.name, arguments: $0.arguments) } }
-    }
-}
-
-extension ToolCallForm {
-    /// The form in which a chat template writes a call; nil where it has no place for tools, or another form.
-    fileprivate init?(writtenBy conversation: ConversationEncoder) {
-        guard conversation.format.reads("tools") else { return nil }
-        // Mistral's templates take no other kind of id.
-        var (call, answer) = (Message(.assistant, ""), Message(.tool, "2"))
-        (call.calls, answer.callID) = ([Message.Call(id: "abcdefghi", name: "f", arguments: #"{"a": 1}"#)], "abcdefghi")
-        let tool =
-            #"[{"type": "function", "function": {"name": "f", "description": "", "parameters": {"type": "object", "properties": {}}}}]"#
-        // A template that does not take a call has no form of one.
-        guard let tokens = try? conversation.prompt(of: [Message(.user, "x"), call, answer], tools: tool, arguments: nil) else {
-            return nil
-        }
-        let text = conversation.tokenizer.decode(tokens, skipSpecial: false).filter { !$0.isWhitespace }
-        let forms: [(String, ToolCallForm)] = [
-            (#"<tool_call>{"name":"f","arguments":{"a":1}}"#, .tagged), (#"<tool_call>{"arguments":{"a":1},"name":"f"}"#, .tagged),
-            (#"[TOOL_CALLS][{"name":"f","arguments":{"a":1}"#, .listed), (#"{"name":"f","parameters":{"a":1}}"#, .bare),
-        ]
-        guard let (_, form) = forms.first(where: { text.contains($0.0) }) else { return nil }
-        self = form
     }
 }
 

@@ -10,8 +10,11 @@ public struct ConversationEncoder: Sendable {
     public let endOfTurn: Int32?
     /// The system message of every conversation that has none of its own; nil for the format's default.
     public internal(set) var instruction: String?
-    /// Whether the instruction is a turn of its own; otherwise it precedes the user's first text, with a blank line.
+    /// Whether a system message is a turn of its own; otherwise it precedes the user's next text, with a blank line.
     public internal(set) var hasSystemTurn = false
+    /// The syntax in which the model's own template writes tool calls; nil if it writes none that is known.
+    let ownToolCallSyntax: ToolCallSyntax?
+    var toolLayout = ToolLayoutCache()
 
     /// An encoder; every mark of the format must be an added token of the tokenizer.
     /// - Throws: `ConversationError.missingMark`, `.unfitMark`.
@@ -27,6 +30,7 @@ public struct ConversationEncoder: Sendable {
         }
         self.format = format
         self.tokenizer = tokenizer
+        (hasSystemTurn, ownToolCallSyntax) = (format.takesSystemMessages, ToolCallSyntax(of: format))
         if case .template(let layout) = format.layout {
             endOfTurn = Self.endOfTurn(under: layout, tokenizer)
         } else {
@@ -36,7 +40,7 @@ public struct ConversationEncoder: Sendable {
 
     /// An encoder of plain text.
     public init(plain tokenizer: BPETokenizer) {
-        (format, self.tokenizer, endOfTurn) = (.plain, tokenizer, nil)
+        (format, self.tokenizer, endOfTurn, ownToolCallSyntax) = (.plain, tokenizer, nil, nil)
     }
 
     /// The tokens of messages.
@@ -45,12 +49,10 @@ public struct ConversationEncoder: Sendable {
     /// - Precondition: A model's own template does not refuse the messages; where it may, `prompt(of:)` says so.
     public func tokens(of messages: [Message], opensReply: Bool) -> [Int32] {
         if case .template(let layout) = format.layout {
-            return tokenizer.encode(layout.partsTaken(of: addingInstruction(to: messages), opensReply: opensReply))
+            return tokenizer.encode(layout.partsTaken(of: prepared(messages), opensReply: opensReply))
         }
-        var dialogue = Dialogue(self)
-        dialogue.add(messages)
-        if opensReply { dialogue.openReply() }
-        return dialogue.tokens
+        let parts = format.turns(of: prepared(messages), from: 0).flatMap(\.parts) + [.template(opensReply ? format.replyOpening : "")]
+        return beginning + tokenizer.encode(parts, isContinuation: !beginning.isEmpty)
     }
 
     /// The tokens that stand before the first turn.
@@ -74,7 +76,7 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
     case noThinkingSwitch(file: String, wanted: Bool)
     /// The model's own template is asked for, and there is none.
     case noTemplate(format: String)
-    /// A format by name is to write more than messages of text.
+    /// The format `plain` is to write tools, or a format by name is given template arguments.
     case textAlone(format: String)
     /// There are several templates and none of them is the default.
     case noDefaultTemplate(file: String, names: [String])
@@ -88,6 +90,8 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
     case unexpectedTokens(at: Int, format: String, reason: String)
     /// A file cannot be written.
     case unwritable(file: String, reason: String)
+    /// No chat template can give the tokens of an encoder.
+    case noEquivalentTemplate(format: String)
 
     /// One sentence for people: what, where, and what to do.
     public var description: String {
@@ -111,7 +115,8 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
             return "the format \(format) is the model's own chat template, and the model has none; choose another, one of \(known)."
         case .textAlone(let format):
             return
-                "the format \(format) writes messages of text alone; for tools choose the model's own, \(ConversationFormat.ownTemplate)."
+                "the format \(format) writes messages of text alone; choose the model's own, \(ConversationFormat.ownTemplate), or for tools "
+                + "any other but plain."
         case .noDefaultTemplate(let file, let names):
             return
                 "\(file) holds the chat templates \(names.joined(separator: ", ").shown) and none called default; choose a format by name, "
@@ -128,6 +133,10 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
             return "token \(place) does not follow the format \(format): \(reason.shown); check that the tokens come from this format."
         case .unwritable(let file, let reason):
             return "\(file) cannot be written (\(reason.shown)); check the folder, its permissions and the free space."
+        case .noEquivalentTemplate(let format):
+            return
+                "no chat template gives the tokens of the format \(format) with this instruction, which may spell a special token; send "
+                + "the instruction as a system message."
         }
     }
 }
@@ -140,7 +149,7 @@ extension ConversationEncoder {
     public func observation(in tokens: [Int32]) throws(ConversationError) -> String {
         let mark: String
         switch format.layout {
-        case .plain: return tokenizer.decode(tokens)
+        case .plain: return format.endsLines ? tokenizer.decode(tokens).trimming("\n", at: .both) : tokenizer.decode(tokens)
         case .template(let layout): return try observation(in: tokens, under: layout)
         case .chatML: mark = ChatMLLayout.start
         case .headers: mark = HeaderLayout.start
@@ -164,27 +173,13 @@ extension ConversationEncoder {
     /// - Throws: `ConversationError.refusedByTemplate`, `.unusableTemplate`; never with a format by name.
     public func prompt(of messages: [Message]) throws(ConversationError) -> [Int32] {
         guard case .template(let layout) = format.layout else { return tokens(of: messages, opensReply: true) }
-        return tokenizer.encode(try layout.parts(of: addingInstruction(to: messages), opensReply: true))
-    }
-
-    /// The same by the model's own chat template, which is told of tools and of further values too, and writes calls of tools.
-    ///
-    /// - Parameters:
-    ///   - tools: A JSON list of definitions as `apply_chat_template` takes them; nil for none.
-    ///   - arguments: A JSON object; nil for none.
-    /// - Throws: Also `ConversationError.textAlone` for a format by name.
-    public func prompt(of messages: [Message], tools: String?, arguments: String?) throws(ConversationError) -> [Int32] {
-        if case .template(let layout) = format.layout {
-            return tokenizer.encode(try layout.parts(of: addingInstruction(to: messages), tools: tools, arguments: arguments))
-        }
-        guard tools == nil, arguments == nil, messages.allSatisfy({ $0.calls == nil }) else { throw .textAlone(format: format.name) }
-        return tokens(of: messages, opensReply: true)
+        return tokenizer.encode(try layout.parts(of: prepared(messages), opensReply: true))
     }
 
     /// The tokens of a question with the assistant's turn opened.
     public func prompt(for question: String) -> [Int32] {
         guard case .template(let layout) = format.layout else { return tokens(of: [Message(.user, question)], opensReply: true) }
-        return tokenizer.encode(layout.parts(ofQuestion: question, asked: addingInstruction))
+        return tokenizer.encode(layout.parts(ofQuestion: question, asked: prepared))
     }
 
     /// The tokens between an answer of the assistant and its next: the end of the turn where it was cut off, a user's turn that says the
@@ -193,7 +188,7 @@ extension ConversationEncoder {
     /// - Parameter isClosed: Whether the answer ended in the token that ends a turn.
     public func followUp(to text: String, isClosed: Bool) -> [Int32] {
         if case .template(let layout) = format.layout {
-            return tokens(behindAnswer: layout.parts(ofFollowUp: text, asked: addingInstruction), isClosed: isClosed)
+            return tokens(behindAnswer: layout.parts(ofFollowUp: text, asked: prepared), isClosed: isClosed)
         }
         var dialogue = Dialogue(self)
         dialogue.openReply()
@@ -404,7 +399,7 @@ public struct Dialogue: Sendable {
     public mutating func add(_ new: [Message]) {
         precondition(replyStart == nil, "the assistant's turn is open; give it a reply first")
         let start = messages.count
-        messages += messages.isEmpty ? encoder.addingInstruction(to: new) : new
+        messages += messages.isEmpty ? encoder.prepared(new) : new
         for turn in encoder.format.turns(of: messages, from: start) {
             let first = tokens.count
             append(turn.parts)
@@ -431,8 +426,8 @@ public struct Dialogue: Sendable {
         let range = first..<tokens.count
         lastAnswer = (messages.count, sampled.last == encoder.endOfTurn)
         if case .template = encoder.format.layout {
-        } else if let end = encoder.endOfTurn {
-            if sampled.last != end { tokens.append(end) }
+        } else {
+            if let end = encoder.endOfTurn, sampled.last != end { tokens.append(end) }
             append([.template(encoder.format.afterTurn)])
         }
         let said = sampled.last == encoder.endOfTurn ? sampled.dropLast() : sampled[...]

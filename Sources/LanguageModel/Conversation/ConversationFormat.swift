@@ -5,14 +5,15 @@ import Texts
 /// That is a matter of the model's own chat template, which is run; or of a format that is chosen by name and does what the templates of a
 /// family do. Either way the result equals that of transformers' `apply_chat_template` for messages of plain text, with three departures:
 ///
-/// - What a message says is plain text. A mark of the template spelled in it never becomes that mark, so that nobody can end a turn or
-///   open another by writing so.
-/// - Formats by name write messages of text alone; tools and their calls are a matter of the model's own template.
+/// - A special token spelled in a message stays text, so that nobody can end a turn or open another by writing one.
+/// - System messages and tools for which a format has no place are written into other messages (`ConversationEncoder`).
 /// - Where a template asks for today's date, a fixed one is written: equal runs must give equal tokens.
 public struct ConversationFormat: Hashable, Sendable {
     /// What it is called, such as `chatml`.
     public let name: String
     let layout: Layout
+    /// Whether each message of plain text ends in a line break.
+    var endsLines = false
 
     /// The kinds of layout.
     enum Layout: Hashable, Sendable {
@@ -25,6 +26,8 @@ public struct ConversationFormat: Hashable, Sendable {
 
     /// A model that knows no turns: the contents, one after another, without marks.
     public static let plain = ConversationFormat(name: "plain", layout: .plain)
+    /// Plain text in which each message ends in a line break, so that a model without a template can tell where a prompt ends.
+    public static let lines = ConversationFormat(name: "lines", layout: .plain, endsLines: true)
     /// ChatML as most fine-tuned models and SmolLM use it, without a system message by default.
     public static let chatML = ConversationFormat(name: "chatml", layout: .chatML(ChatMLLayout()))
     /// Qwen 1.5 and 2: ChatML with a system message by default.
@@ -52,7 +55,7 @@ public struct ConversationFormat: Hashable, Sendable {
     public static let llama31 = ConversationFormat(name: "llama3.1", layout: .headers(HeaderLayout(date: HeaderLayout.publishedDate)))
 
     /// All formats that need nothing of the model.
-    public static let all = [plain, chatML, qwen2, qwen25, qwen3, qwen3WithoutThinking, smolLM2, llama3, llama31]
+    public static let all = [plain, lines, chatML, qwen2, qwen25, qwen3, qwen3WithoutThinking, smolLM2, llama3, llama31]
 
     /// The name under which the format is taken from the model's own files.
     ///
@@ -76,6 +79,12 @@ public struct ConversationFormat: Hashable, Sendable {
         guard case .template(let layout) = layout, let thinking = layout.thinking else { return [:] }
         return Dictionary(uniqueKeysWithValues: layout.switches.map { ($0, thinking) })
     }
+
+    /// Whether messages are written one after another, without marks of turns.
+    public var isPlainText: Bool { layout == .plain }
+
+    /// The thinking switch of the model's own template; nil if it is left alone.
+    var ownThinking: Bool? { if case .template(let layout) = layout { layout.thinking } else { nil } }
 
     /// The model's own chat template; nil for formats by name.
     public var template: ChatTemplate? { if case .template(let layout) = layout { layout.template } else { nil } }
@@ -111,7 +120,7 @@ public struct ConversationFormat: Hashable, Sendable {
 
     /// What stands after the mark that ends a turn.
     var afterTurn: String {
-        if case .chatML = layout { "\n" } else { "" }
+        if case .chatML = layout { "\n" } else { endsLines ? "\n" : "" }
     }
 
     /// What opens the assistant's turn; under the model's own template that is a matter of the conversation.
@@ -128,7 +137,10 @@ public struct ConversationFormat: Hashable, Sendable {
         switch layout {
         case .template: []
         case .plain:
-            messages.indices.dropFirst(start).map { LaidOutTurn(messages: $0..<($0 + 1), parts: [.content(messages[$0].content)]) }
+            messages.indices.dropFirst(start).map { index in
+                let text = messages[index].content, isEnded = messages[index].role != .assistant && text.ends(in: "\n")
+                return LaidOutTurn(messages: index..<(index + 1), parts: [.content(isEnded ? text : text + afterTurn)])
+            }
         case .chatML(let layout): layout.turns(of: messages, from: start)
         case .headers(let layout): layout.turns(of: messages, from: start)
         }

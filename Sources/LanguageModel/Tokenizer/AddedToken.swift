@@ -30,6 +30,9 @@ public struct AddedToken: Hashable, Sendable {
         self.takesSpaceAfter = takesSpaceAfter
         self.isNormalized = isNormalized
     }
+
+    /// Whether it may stand in anybody's text: it is not special, nor spelled as the marks of turns are, which some files forget to flag.
+    var isText: Bool { !isSpecial && !content.hasPrefix("<|") && !content.hasPrefix("<｜") && !content.hasSuffix("_of_turn>") }
 }
 
 /// Finds added tokens in text: the leftmost first, of those that start together the longest.
@@ -180,6 +183,6 @@ extension TextFraming {
 public enum TextPart: Hashable, Sendable {
     /// Written by the program: added tokens in it are recognised.
     case template(String)
-    /// Written by a user or a model: always plain text, whatever it spells.
+    /// Written by a user or a model: special tokens spelled in it stay text.
     case content(String)
 }

@@ -23,8 +23,8 @@ public struct BPETokenizer: Sendable {
     private let ids: [Spelling: Int32]
     private let specialIDs: Set<Int32>
     private let encoder: PlainTextEncoder
-    private let rawMatcher: AddedTokenMatcher
-    private let normalizedMatcher: AddedTokenMatcher?
+    /// For all added tokens, and for those that may stand in anybody's text.
+    private let matchers: (all: Matchers, text: Matchers)
     private let allMatcher: AddedTokenMatcher
 
     /// A tokenizer from checked parts; `merges` holds the joined token of each pair.
@@ -40,11 +40,20 @@ public struct BPETokenizer: Sendable {
         specialIDs = Set(addedTokens.filter(\.isSpecial).map(\.id))
         text = TokenText(spellings.map { Self.bytes(of: $0, parts.decoder) })
         encoder = PlainTextEncoder(ids: ids, spellings: spellings, merges: merges, specialIDs: specialIDs, parts: parts)
-        let normalizer = parts.normalizer
-        rawMatcher = AddedTokenMatcher(addedTokens.filter { !$0.isNormalized })
-        let normalized = addedTokens.filter(\.isNormalized)
-        normalizedMatcher = normalized.isEmpty ? nil : AddedTokenMatcher(normalized) { normalizer.apply($0.content) }
+        matchers = (Matchers(addedTokens, parts.normalizer), Matchers(addedTokens.filter(\.isText), parts.normalizer))
         allMatcher = AddedTokenMatcher(addedTokens)
+    }
+
+    /// Finds added tokens before the text is normalised, and after it.
+    private struct Matchers {
+        let raw: AddedTokenMatcher?
+        let normalized: AddedTokenMatcher?
+
+        init(_ tokens: [AddedToken], _ normalizer: Normalizer) {
+            let (before, after) = (tokens.filter { !$0.isNormalized }, tokens.filter(\.isNormalized))
+            raw = before.isEmpty ? nil : AddedTokenMatcher(before)
+            normalized = after.isEmpty ? nil : AddedTokenMatcher(after) { normalizer.apply($0.content) }
+        }
     }
 
     /// How text is cut into words.
@@ -73,38 +82,41 @@ public struct BPETokenizer: Sendable {
 
     /// The tokens of a text.
     ///
-    /// By default a text such as "<|im_end|>" is encoded as the characters it consists of, so that nothing written by a user or a
-    /// model can pass for a mark. With `allowSpecial`, every added token is recognised in the text, the leftmost and longest
-    /// first, as the `tokenizers` library does: for templates that the program itself writes.
+    /// By default a special token such as "<|im_end|>" is encoded as the characters it consists of, so that nothing written by a user or
+    /// a model can pass for one; other added tokens, such as "<think>", are recognised. With `allowSpecial`, every added token is
+    /// recognised, the leftmost and longest first, as the `tokenizers` library does: for templates that the program itself writes.
     public func encode(_ text: String, allowSpecial: Bool = false) -> [Int32] {
         var tokens: [Int32] = []
-        guard allowSpecial, !addedTokens.isEmpty else {
-            encoder.append(normalized: parts.normalizer.apply(text), isStart: true, to: &tokens)
-            return tokens
+        append(text, finding: allowSpecial ? matchers.all : matchers.text, isStart: true, to: &tokens)
+        return tokens
+    }
+
+    private func append(_ text: String, finding matchers: Matchers, isStart: Bool, to tokens: inout [Int32]) {
+        guard matchers.raw != nil || matchers.normalized != nil else {
+            return encoder.append(normalized: parts.normalizer.apply(text), isStart: isStart, to: &tokens)
         }
         let whole = Array(text.utf8)
-        for piece in rawMatcher.pieces(of: whole) {
+        for piece in matchers.raw?.pieces(of: whole) ?? (whole.isEmpty ? [] : [.plain(0..<whole.count)]) {
             switch piece {
             case .token(let id): tokens.append(id)
             case .plain(let range):
                 let plain = parts.normalizer.apply(String(decoding: whole[range], as: UTF8.self))
-                for inner in normalizedMatcher?.pieces(of: plain) ?? [.plain(0..<plain.count)] {
+                for inner in matchers.normalized?.pieces(of: plain) ?? [.plain(0..<plain.count)] {
                     switch inner {
                     case .token(let id): tokens.append(id)
                     case .plain(let stretch):
-                        encoder.append(
-                            normalized: Array(plain[stretch]), isStart: range.lowerBound + stretch.lowerBound == 0, to: &tokens)
+                        let isFirst = isStart && range.lowerBound + stretch.lowerBound == 0
+                        encoder.append(normalized: Array(plain[stretch]), isStart: isFirst, to: &tokens)
                     }
                 }
             }
         }
-        return tokens
     }
 
     /// The tokens of a text that a program and its users wrote together.
     ///
-    /// Added tokens are recognised in the stretches that the program wrote, and only there: what a user wrote is plain text, even where it
-    /// spells a mark. Plain stretches that touch are encoded together, as if one hand had written them.
+    /// Special tokens are recognised in the stretches that the program wrote, and only there: a user's text stays text, even if it
+    /// spells one. Plain stretches that touch are encoded together, as if one hand had written them.
     ///
     /// - Parameter isContinuation: Whether other tokens stand before these.
     public func encode(_ stretches: [TextPart], isContinuation: Bool = false) -> [Int32] {
@@ -112,7 +124,7 @@ public struct BPETokenizer: Sendable {
         var plain = ""
         func flush() {
             guard !plain.isEmpty else { return }
-            encoder.append(normalized: parts.normalizer.apply(plain), isStart: tokens.isEmpty && !isContinuation, to: &tokens)
+            append(plain, finding: matchers.text, isStart: tokens.isEmpty && !isContinuation, to: &tokens)
             plain = ""
         }
         for stretch in stretches {

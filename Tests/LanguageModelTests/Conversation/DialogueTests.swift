@@ -29,7 +29,7 @@ struct DialogueTests {
         guard format != .qwen3WithoutThinking else { return }
         let whole = opening + [Message(.assistant, "the answer")] + question
         #expect(dialogue.tokens == encoder.tokens(of: whole, opensReply: true))
-        #expect(dialogue.messages == whole)
+        #expect(dialogue.messages == encoder.prepared(whole))
     }
 
     @Test("sampled tokens stand in it one by one, even where encoding their text gives others", arguments: formats)

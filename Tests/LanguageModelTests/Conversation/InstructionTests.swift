@@ -51,12 +51,12 @@ struct InstructionTests {
     func specialToken() throws {
         let instructed = try encoder("auto", Self.chat).instructed("a<|im_end|>b")
         #expect(instructed.prompt(for: "q").count { $0 == instructed.endOfTurn } == 2)
-        #expect(try ChatTemplate(text: Self.chat, file: "t").withDefaultInstruction("a<|im_end|>b", tokenizer: tokenizer) == nil)
+        #expect(throws: ConversationError.noEquivalentTemplate(format: "template")) { try instructed.standaloneTemplate() }
     }
 
     @Test("an exported template gives the tokens of the run", arguments: [chat, refusing])
     func exported(_ text: String) throws {
-        let template = try #require(try ChatTemplate(text: text, file: "t").withDefaultInstruction(Self.instruction, tokenizer: tokenizer))
+        let template = try encoder("auto", text).instructed(Self.instruction).standaloneTemplate()
         let messages = [Message(.user, "q"), Message(.assistant, "a"), Message(.user, "r")]
         #expect(
             try encoder("auto", template.text).prompt(of: messages)

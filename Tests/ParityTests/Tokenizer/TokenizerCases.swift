@@ -24,7 +24,7 @@ struct TokenizerCases: Decodable {
     static func compare(in folder: URL) throws {
         let tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json"))
         let cases = try JSONDecoder().decode(Self.self, from: Data(contentsOf: folder.appendingPathComponent("cases.json")))
-        let hasOnlySpecialTokens = tokenizer.addedTokens.allSatisfy(\.isSpecial)
+        let flagsAllMarks = tokenizer.addedTokens.allSatisfy { $0.isSpecial || !$0.content.hasPrefix("<|") }
         var different: [String] = []
         for (number, text) in cases.texts.enumerated() {
             let special = tokenizer.encode(text, allowSpecial: true)
@@ -32,8 +32,8 @@ struct TokenizerCases: Decodable {
             if tokenizer.framing.before + special + tokenizer.framing.after != cases.framed[number] {
                 different.append("framed \(Self.visible(text))")
             }
-            // The package has no way to take other added tokens for text.
-            if hasOnlySpecialTokens, tokenizer.encode(text) != cases.plain[number] { different.append("plain \(Self.visible(text))") }
+            // The package finds a mark that its file does not flag as special, and we do not.
+            if flagsAllMarks, tokenizer.encode(text) != cases.plain[number] { different.append("plain \(Self.visible(text))") }
         }
         for decoded in cases.decoded {
             let (text, withSpecial) = (tokenizer.decode(decoded.ids), tokenizer.decode(decoded.ids, skipSpecial: false))
