@@ -83,7 +83,7 @@ let package = Package(
         .target(
             name: "Remote",
             dependencies: [
-                "CSystemCurl", "Autodidact", "LanguageModel", "Randomness", "Texts", subprocess,
+                "CSystemCurl", "Autodidact", "Backends", "LanguageModel", "Randomness", "Texts", subprocess,
             ],
             swiftSettings: light
         ),

@@ -31,6 +31,34 @@ extension ConversationEncoder {
     package func answer(_ text: String, calling calls: [ToolCall]) throws(ConversationRefusal) -> [TokenID] {
         do { return try answer(text, calling: calls.map(Message.Call.init)) } catch { throw ConversationRefusal(error) }
     }
+
+    /// The text of an answer with its calls in the tagged form; it is read as the server reads it for its clients.
+    package func decodeWithCalls(_ tokens: [TokenID]) -> String {
+        let marks: Set = [ToolCall.opening, ToolCall.closing, Self.listMark]
+        let shown = tokens.filter { !tokenizer.isSpecial($0) || marks.contains(tokenizer.spelling(of: $0) ?? "") }
+        let text = tokenizer.decode(shown, skipSpecial: false)
+        switch toolCallSyntax {
+        case .tagged, nil: return text
+        case .bare: return ToolCall(json: text).map { ToolCall.text("", calling: [$0]) } ?? text
+        case .listed:
+            guard let mark = text.firstRange(of: Self.listMark), let calls = ToolCall.list(json: String(text[mark.upperBound...])) else {
+                return text
+            }
+            return ToolCall.text(String(text[..<mark.lowerBound]), calling: calls)
+        }
+    }
+
+    private static let listMark = "[TOOL_CALLS]"
+
+    /// The messages of a conversation as the format gets them: with the instruction, and without system turns if it has none.
+    package func prepared(_ asked: AskedConversation) -> [ConversationTurn] {
+        prepared(asked.turns.map(Message.init)).map { message in
+            var turn = ConversationTurn(ConversationTurn.Speaker(rawValue: message.role.rawValue) ?? .user, message.content)
+            (turn.name, turn.callID) = (message.name, message.callID)
+            turn.calls = (message.calls ?? []).map { ToolCall(id: $0.id, name: $0.name, arguments: $0.arguments) }
+            return turn
+        }
+    }
 }
 
 extension ConversationRefusal {

@@ -68,8 +68,10 @@ package struct PromptReader: Sendable {
     package let contextLength: Int
     /// The tasks that its card says it was taught; none where nothing is known.
     package let taughtTasks: [String]
-    /// The tokens of a request to answer a text.
-    package let tokens: @Sendable (String) throws -> Int
+    /// The tokens of a question.
+    package let tokens: @Sendable (Question) throws -> Int
+    /// Makes a check of the conversations of a file.
+    package let check: @Sendable () -> ConversationCheck
     /// The tokens of a text by itself.
     package let encoded: @Sendable (String) throws -> Int
     /// The model, where it computes here.
@@ -84,13 +86,15 @@ package struct PromptReader: Sendable {
             let policy = try opened.policy(cores, conversation: conversation)
             self.policy = policy
             (contextLength, taughtTasks) = (policy.contextLength, opened.taughtTasks)
-            tokens = { policy.prompt(for: $0).count }
+            tokens = { try policy.prompt(asking: $0).count }
+            check = { ConversationCheck(policy) }
             encoded = { policy.encode($0).count }
         case .service(let address):
             let text = try LocalText.read(for: address, conversation: conversation, settings: settings)
             (contextLength, taughtTasks) = (text.contextLength, [])
             policy = nil
-            tokens = { text.prompt(for: $0).count }
+            tokens = { try ($0.conversation.map(text.prompt(of:)) ?? text.prompt(for: $0.prompt)).count }
+            check = { ConversationCheck(prompt: text.prompt(of:), encode: text.encode, decode: text.decode) }
             encoded = { text.encode($0).count }
         case .endpoint:
             throw BadInput(
@@ -135,10 +139,10 @@ package struct RunConversation: TurnReader {
         do { tokenizer = try BPETokenizer(tokenizerJSON: file) } catch { throw ModelDirectoryError.tokenizer(error) }
         let format = try ConversationFormat(named: asked.format, template: template)
         encoder = try ConversationEncoder(format, tokenizer: tokenizer).instructed(manifest.recordedInstruction)
-        departure = format == .plain || template.map { format.agrees(with: $0) } ?? true ? nil : format.name
+        departure = format.isPlainText || template.map { format.agrees(with: $0) } ?? true ? nil : format.name
     }
 
-    package var isConversational: Bool { encoder.format != .plain }
+    package var isConversational: Bool { !encoder.format.isPlainText }
 
     package var templateArguments: [String: Bool] { encoder.format.templateArguments }
 
@@ -146,6 +150,8 @@ package struct RunConversation: TurnReader {
         let messages = encoder.prepared([Message(.user, prompt)])
         return (messages.first { $0.role == .system }?.content, messages.last?.content ?? prompt)
     }
+
+    package func messages(of conversation: AskedConversation) -> [ConversationTurn] { encoder.prepared(conversation) }
 
     package func said(_ tokens: [TokenID]) -> String { encoder.tokenizer.decode(tokens) }
 

@@ -308,16 +308,20 @@ package struct OpenedModel: Sendable {
     package var parameters: Int { directory.transformer.parameters.count }
 
     /// The conversation format called `name`; under `auto` the one that the model's chat template writes.
-    package func conversation(_ name: String) throws(ConversationError) -> ConversationEncoder {
-        try ConversationEncoder(
-            ConversationFormat(named: name, template: directory.chatTemplate), tokenizer: directory.tokenizer)
+    ///
+    /// - Parameter adapterFolder: The folder of an adapter; a template in it is the one that the adapter was trained with, and goes first.
+    package func conversation(_ name: String, adapterFolder: String? = nil) throws(ConversationError) -> ConversationEncoder {
+        let template = try adapterFolder.flatMap { path throws(ConversationError) in try ChatTemplate.load(from: URL(fileURLWithPath: path))
+        }
+        return try ConversationEncoder(
+            ConversationFormat(named: name, template: template ?? directory.chatTemplate), tokenizer: directory.tokenizer)
     }
 
     /// The model, with the adapter of a folder where one is named, as a policy that is asked in the format called `conversation`.
     ///
     /// - Throws: `ConversationError` or `AdapterError`.
     package func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
-        let conversation = try conversation(name)
+        let conversation = try conversation(name, adapterFolder: path)
         guard let path else { return EmbeddedPolicy(directory, name: self.name, conversation: conversation, cores: cores) }
         let folder = URL(fileURLWithPath: path).standardizedFileURL
         let adapter = try LowRankAdapter(directory: folder, of: directory.transformer, named: place.folder.path)

@@ -39,7 +39,7 @@ package struct OpenedPreferences: Sendable {
         try manifest.check(
             bytes, of: path, isMoved: moved, hash: file.contentHash, use: "\(run) learns from the preferences '\(file.path.shown)'",
             option: Self.option)
-        self.init(try PreferenceFile(bytes, named: path), path: path)
+        self.init(try PreferenceFile(bytes, named: path, isFlat: manifest.rows == nil), path: path)
     }
 
     /// Preferences that were read already.
@@ -77,7 +77,7 @@ package struct OpenedPreferences: Sendable {
 extension PreferenceFile {
     /// What the reading has left out, for people; nil where nothing was.
     package var note: String? {
-        var notes: [String] = []
+        var notes = remarks
         if let encodingGuess { notes.append("was read as \(encodingGuess)") }
         if let first = repetitions.first {
             let count = counted(repetitions.count, "row")

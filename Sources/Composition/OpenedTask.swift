@@ -61,8 +61,9 @@ extension OpenedTask {
             throw BadInput("\(practised), not task '\(path)'; leave --task out, or start a new run")
         }
         let (moved, path) = (path != nil, path ?? file.path)
-        let fields = RowFields(
+        var fields = RowFields(
             prompt: file.promptField, answer: file.answerField, setup: file.setupField, choices: file.choicesField, level: file.levelField)
+        if manifest.rows == nil { fields.isFlat = true }
         let bytes = try Self.bytes(of: path)
         try manifest.check(bytes, of: path, isMoved: moved, hash: file.contentHash, use: practised, option: "--task")
         if Job.isFile(bytes) {
@@ -127,15 +128,17 @@ extension OpenedTask {
         try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held)] + sealed)
     }
 
-    /// Says where a model that always gave the most frequent answer would be right as often on the summary's problems; nil elsewhere.
-    package func doubt(of summary: RunSummary) -> String? {
-        let split = summary.after.split
-        guard let most = own?.answerCounts(of: split).first, let all = own?.count(split, levels: []), most.rows > 1 else { return nil }
-        let (share, right) = (Double(most.rows) / Double(all), summary.after.meanAtK())
-        guard right.value > 0, right.low <= share else { return nil }
-        let always =
-            "note: always saying '\(most.answer.shown)' would be right for \(Figures.percent(share)) of the \(split.rawValue) problems"
-        return always + ", and this model is not shown to do better"
+    /// Whether some of its problems offer or call tools.
+    package var hasTools: Bool { own?.hasTools ?? (family as? JobTask)?.job.hasTools ?? false }
+
+    /// A note that the rows' own system messages replace a run's instruction; nil if none does.
+    package func note(onInstruction instruction: String) -> String? {
+        guard let own, !instruction.isEmpty else { return nil }
+        let rows = own.problems.filter { $0.problem.conversation?.turns.contains { $0.speaker == .system } == true }
+        return rows.first.map {
+            "note: \(counted(rows.count, "row")) (first \(own.place(of: $0.line))) have a system message, which the model gets in place of "
+                + "the instruction"
+        }
     }
 
     /// Refuses a file without a held-out problem.
@@ -143,17 +146,19 @@ extension OpenedTask {
         try own?.checkSplits(levels: levels, needed: [(.heldOut, 1)])
     }
 
-    /// Refuses prompts that leave no room for a response.
+    /// Refuses prompts that leave no room for a response, and conversations that the model would not get whole.
     package func checkPrompts(for policy: any Policy, levels: [Int]) throws {
         guard let own else { return }
         if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
             throw BadInput("\(reason) of model '\(policy.name)'")
         }
         let frame = try policy.prompt(for: "").count
+        var check = ConversationCheck(policy)
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
+            if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
             // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
-            if frame + 2 * problem.prompt.utf8.count < policy.contextLength { continue }
-            let tokens = try policy.prompt(for: problem.prompt).count
+            if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
+            let tokens = try policy.prompt(asking: problem.question).count
             guard tokens < policy.contextLength else {
                 throw BadInput(
                     "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
@@ -173,7 +178,9 @@ extension OpenedTask {
     package var note: String? {
         let votes = own?.votedBy.map { "note: \(VotedAnswers.sentence(by: $0))" }
         let places = own.flatMap { own in own.placesNote.map { "note: \(own.file): \($0)" } }
-        let notes = [guess, repetitions, omissions, numbers, places, votes].compactMap(\.self)
+        let remarks = own.map { own in own.remarks.map { "note: \(own.file): \($0)" } } ?? []
+        let notes =
+            [guess, repetitions, omissions, numbers, places, votes].compactMap(\.self) + remarks + family.caveats.map { "note: " + $0 }
         return notes.isEmpty ? nil : notes.joined(separator: "\n")
     }
 

@@ -56,7 +56,7 @@ extension Policy {
     ///   - conversation: The name of the format in which it is asked.
     ///   - tell: Gets the reason where a model was asked and its refusals will not be protected.
     package func refusesHarm(askedAs conversation: String, tell: (String) -> Void) async throws -> Bool {
-        if conversation == ConversationFormat.plain.name { return false }
+        if [ConversationFormat.plain.name, ConversationFormat.lines.name].contains(conversation) { return false }
         let (family, key, count) = (HarmFamily(), SeedTree(root: 0x6861_726D), 24)
         var stream = family.problems(.train, levels: [1], key: key("requests"))
         let problems = stream.next(count)

@@ -56,6 +56,7 @@ package struct RunSetup: Sendable {
             try await policy.refusesHarm(askedAs: conversation, tell: notify)
         }.resolved(conversation: conversation)
         if let note = composed.protectionNote(besides: answered) { notify(note) }
+        if let note = composed.task.note(onInstruction: composed.settings.instruction) { notify(note) }
         var (source, expected): (ModelSource?, RunCost.Seconds?)
         if case .here(let place) = trained.model {
             source = try parent?.manifest.modelSource ?? place.source()
@@ -79,6 +80,9 @@ package struct RunSetup: Sendable {
             versions: Versions.all(for: composed.family, template: trained.template), createdAt: now, isGated: settings.gate.enabled,
             confinement: programs.recorded)
         manifest.parentRun = parent?.manifest.runID
+        let offersTools =
+            composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
+        manifest.rows = offersTools ? .messagesAndTools : .messages
         self.manifest = manifest
         (isResumed, self.expected, clock) = (false, expected, world.clock)
     }
@@ -96,7 +100,7 @@ package struct RunSetup: Sendable {
         try manifest.checkGateRules()
         composed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
         let verifier = composed.family.verifier.version
-        if let recorded = manifest.versions["verifier"], recorded != verifier {
+        if let recorded = manifest.versions["verifier"], !ImprovementLoop.areVersionsOfOneVerifier(recorded, verifier) {
             // The verifier of a program of the user's is the program's file, which can be put back.
             let remedy =
                 if recorded.hasPrefix("command/") {
@@ -142,14 +146,20 @@ package struct RunSetup: Sendable {
     /// What versions the run was begun with and is not gone on with; its result may then differ in the last bits.
     package var changedVersions: [String] {
         let now = Versions.all(for: composed.family, template: trained.template)
-        return manifest.versions.filter { $0.value != now[$0.key] }.map { "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))" }.sorted()
+        return manifest.versions.filter { $0.key != "verifier" && $0.value != now[$0.key] }.map {
+            "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))"
+        }.sorted()
     }
 
     /// How many generations the run is to have.
     package var generations: Int { composed.settings.generations }
 
-    /// That one answer, given always, would be right as often as the model that came out; nil where that is not so.
-    package func doubt(of summary: RunSummary) -> String? { composed.task.doubt(of: summary) }
+    /// A note that the run began under another version of its verifier; nil if it did not.
+    package var verifierNote: String? {
+        guard let recorded = manifest.versions["verifier"], recorded != composed.family.verifier.version else { return nil }
+        return "note: begun with verifier \(recorded) (now \(composed.family.verifier.version)); the gate compares with base and "
+            + "incumbent as the new version judges them, and the record says so"
+    }
 
     /// Whether anything of the run has been committed.
     package var isCommitted: Bool {

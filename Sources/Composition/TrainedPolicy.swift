@@ -3,6 +3,7 @@ import Backends
 import LanguageModel
 import Randomness
 package import Remote
+import Texts
 
 /// A policy to train, wherever it computes.
 package struct TrainedPolicy: Sendable {
@@ -34,7 +35,13 @@ package struct TrainedPolicy: Sendable {
         (self.model, self.settings) = (model, settings)
         switch model {
         case .here(let place):
-            let opened = try OpenedModel(place, weights: settings.weightUse)
+            let opened: OpenedModel
+            do { opened = try OpenedModel(place, weights: settings.weightUse) } catch ModelDirectoryError.adapter(let path, let base) {
+                throw BadInput(
+                    "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, go on from that run with "
+                        + "'autodidact run --from RUN', or train the folder of 'autodidact export RUN --model DIR'; else "
+                        + ModelDirectoryError.merging(adapter: path, into: base))
+            }
             let embedded = try opened.policy(environment.cores, of: settings)
             (policy, conversation, taughtTasks) = (embedded, embedded.conversation.format.name, opened.taughtTasks)
             template = embedded.conversation.format.templateDigest

@@ -49,9 +49,9 @@ struct RowSurvey {
         try RowStream(path: path, promptColumns: JobColumns.usualNames.union(layout.prompt.map { $0.lowercased() }))
     }
 
-    /// The prompt of a row; nil if it has none.
-    func prompt(of row: StreamedRow) throws(TaskFileError) -> String? {
-        do { return try layout.prompt(in: row.members, kind: kind) } catch {
+    /// The conversation of a row; nil if it has no prompt.
+    func prompt(of row: StreamedRow) throws(TaskFileError) -> AskedConversation? {
+        do { return try layout.conversation(in: row.members, kind: kind) } catch {
             throw TaskFileError(file: path, line: row.number, unit: unit, fault: error)
         }
     }

@@ -140,6 +140,8 @@ private struct Answerer {
     private let maximumTokens: Int
     /// The line break with which the prompts of the run ended, if any.
     private let promptEnding: String
+    /// Whether the run made one user's message of each row, as releases before conversations did.
+    private let isFlat: Bool
     private let calibration: Calibration?
 
     /// The held-out problems on which a run without a recorded calibration is calibrated.
@@ -151,10 +153,12 @@ private struct Answerer {
             manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
         try await trained.restoreIncumbent(of: manifest.runID, in: store)
         policy = trained.policy
+        isFlat = manifest.rows == nil || source.record?.header.keepsConversations == false
         let space: ResponseSpace
         if let record = source.record, record.result?.weightsHash == source.run.weightsHash {
             (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
-            promptEnding = try trained.policy.promptEnding(for: record.header.kind)
+            let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
+            promptEnding = isFlat && isPlain ? "\n" : ""
         } else {
             let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
             guard task.family.card.maximumTurns == 1 else {
@@ -174,11 +178,13 @@ private struct Answerer {
     }
 
     /// The greedy response to each prompt; nil for a prompt that is absent, or leaves no room for a response.
-    func answers(to prompts: [String?]) async throws -> [(text: String, confidence: Double?)?] {
+    func answers(to prompts: [AskedConversation?]) async throws -> [(text: String, confidence: Double?)?] {
         // Equal prompts are answered once.
-        var (places, requests) = ([String: Int](), [SamplingRequest]())
+        var (places, requests) = ([AskedConversation: Int](), [SamplingRequest]())
         for case let prompt? in prompts where places[prompt] == nil {
-            let tokens = try policy.prompt(for: prompt + promptEnding)
+            var asked = isFlat ? AskedConversation([ConversationTurn(.user, prompt.transcript)]) : prompt
+            if !asked.turns[asked.turns.count - 1].text.hasSuffix("\n") { asked.turns[asked.turns.count - 1].text += promptEnding }
+            let tokens = try asked.unlessPlain.map(policy.prompt(of:)) ?? policy.prompt(for: asked.turns[0].text)
             guard tokens.count + maximumTokens <= policy.contextLength else { continue }
             places[prompt] = requests.count
             requests.append(SamplingRequest(prompt: tokens, count: 1, key: SeedTree(root: 0)))
@@ -186,9 +192,9 @@ private struct Answerer {
         let completions = try await decoding.completions(
             of: requests, asking: [], options: .greedy(maximumTokens: maximumTokens), by: policy)
         return prompts.map { prompt in
-            prompt.flatMap { places[$0] }.map { completions[$0][0] }.map {
-                (policy.decode($0.tokens).withoutOuterSpace, calibration?.confidence(ofLogprob: $0.logprobs.sum))
-            }
+            guard let prompt, let completion = places[prompt].map({ completions[$0][0] }) else { return nil }
+            let text = prompt.tools == nil ? policy.decode(completion.tokens) : policy.decodeWithCalls(completion.tokens)
+            return (text.withoutOuterSpace, calibration?.confidence(ofLogprob: completion.logprobs.sum))
         }
     }
 }

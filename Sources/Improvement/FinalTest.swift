@@ -9,13 +9,15 @@ import Texts
 struct GreedyAnswers {
     let family: any TaskFamily
     let policy: any Policy
+    /// Whether responses may be any text, as they are in `serve` and in exports.
+    var isUnconstrained = false
 
     /// The judged answer to each problem.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
         let usage = PolicyUsage(of: family)
         let rollouts = Rollouts(
             policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
-            decoding: Decoding(of: family))
+            decoding: isUnconstrained ? Decoding() : Decoding(of: family))
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
         return try await rollouts.episodes(
             on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)
@@ -44,6 +46,8 @@ struct FinalTest {
         /// The improved model on held-out rows.
         let heldOut: [Episode]
         let calibration: Calibration?
+        /// The improved model on the rows of `after`, free to write any text; nil unless the job has labels.
+        var unconstrained: [Episode]?
     }
 
     /// The rows that are answered however short the time is.
@@ -56,7 +60,10 @@ struct FinalTest {
         let (answers, watch) = (GreedyAnswers(family: job, policy: policy), Stopwatch(clock: clock))
         try await policy.restore(weights)
         let tested = try answers.problems(.sealed, atMost: CountLimits.items)
-        let after = try await episodes(on: tested, "testing", until: 0.62 * seconds, of: watch, atLeast: Self.fewestRows)
+        let hasLabels = !job.job.header.labels.isEmpty
+        let after = try await episodes(
+            on: tested, "testing", until: (hasLabels ? 0.55 : 0.62) * seconds, of: watch, atLeast: Self.fewestRows)
+        let unconstrained = hasLabels ? try await withoutConstraint(after) : nil
 
         let heldOut = job.responseSpace == .ranking ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
         var calibrating = heldOut.compactMap { known.greedy(of: weights.weightsHash, on: $0) }
@@ -71,7 +78,21 @@ struct FinalTest {
             try await policy.restore(base)
             before = try await episodes(on: after.map(\.problem), "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
         }
-        return Measurement(after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating))
+        return Measurement(
+            after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating), unconstrained: unconstrained)
+    }
+
+    /// The episodes as they are without the constraint to labels.
+    ///
+    /// A token that has more than half of the probability is the greedy one anyway, so only the other episodes are sampled again.
+    private func withoutConstraint(_ episodes: [Episode]) async throws -> [Episode] {
+        func isCertain(_ episode: Episode) -> Bool {
+            episode.policyTurns.allSatisfy {
+                $0.logprobs?.count == $0.tokens.count && $0.logprobs?.values.allSatisfy { $0 > log(0.5) } == true
+            }
+        }
+        let free = GreedyAnswers(family: job, policy: policy, isUnconstrained: true)
+        return episodes.filter(isCertain) + (try await free.episodes(on: episodes.filter { !isCertain($0) }.map(\.problem)))
     }
 
     /// Answers problems in their order, in blocks that are expected to end before the deadline.

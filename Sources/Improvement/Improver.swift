@@ -49,7 +49,7 @@ final class Improver {
         try await environment.shelf().fetch([name], environment: environment)
         watch = Stopwatch(clock: clock, from: beforeDownload)
 
-        model = try await StageModel(name, request: request, instruction: prepared.instruction, host: host)
+        model = try await StageModel(name, request: request, instruction: prepared.instruction, endsLines: true, host: host)
         let limit = try prepared.fit(to: model.trained.policy), bytes = try prepared.job.file()
         for note in prepared.notes { environment.notify("note: " + note) }
         job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
@@ -92,7 +92,9 @@ final class Improver {
             throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
         }
         (task, self.job) = (opened, job)
-        model = try await StageModel(record.exactModel, request: record.request, instruction: record.instruction, host: host)
+        model = try await StageModel(
+            record.exactModel, request: record.request, instruction: record.instruction, endsLines: record.header.keepsConversations,
+            host: host)
         try await host.prepare(backend: model.backend)
         let clock = host.environment.world.clock
         let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: record.maximumTokens, clock: clock)
@@ -216,6 +218,7 @@ final class Improver {
         (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary)
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
+        result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
         result.suspects = record.contradictions + result.suspects
         record.evaluationSeconds += watch.seconds - began
         result.seconds = ImprovementResult.Seconds(limit: limit, total: watch.seconds, evaluate: record.evaluationSeconds)
@@ -262,11 +265,13 @@ private struct StageModel {
         }
     }
 
-    init(_ name: String, request: ImprovementRequest, instruction: String, host: ProgramHost) async throws {
+    /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
+    ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
+    init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
         let pairs = request.settings.map {
             $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
         }
-        let overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+        var overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
         func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
             let own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
             let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
@@ -285,6 +290,10 @@ private struct StageModel {
         {
             hasAdapter = false
             model = try await opened(withAdapter: false)
+        }
+        if endsLines, overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
+            overrides["conversation"] = ConversationFormat.lines.name
+            model = try await opened(withAdapter: hasAdapter)
         }
         (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
         defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)

@@ -82,24 +82,31 @@ struct PreparedJob {
         }
         var parts = [job.header.columns.system, request.instruction?.withoutOuterSpace]
         let labels = job.header.labels.joined(separator: ", ")
-        if job.header.kind == .labels && labels.count <= Self.longestLabelList { parts.append("Answer with one of: \(labels).") }
+        let withSystem = job.rows.count { $0.conversation?.turns.contains { $0.speaker == .system } == true }
+        if job.header.kind == .labels && labels.count <= Self.longestLabelList && withSystem == 0 {
+            parts.append("Answer with one of: \(labels).")
+        }
         if let schema = database?.runner.tables.joined(separator: "\n") {
             let fits = schema.count <= Self.longestSchema
             parts.append("Answer with one SQLite query." + (fits ? " The tables:\n" + schema : ""))
             if !fits { notes.append("the schema is too long for the system message; name the tables that matter in --instruction") }
         }
         instruction = parts.compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "\n\n")
+        if withSystem > 0 && !instruction.isEmpty {
+            notes.append("\(counted(withSystem, "row")) have their own system message, which the model gets in place of the instruction")
+        }
     }
 
-    /// Ends prompts as the model needs, chooses the token limit, and leaves out rows that do not fit into the model's context.
+    /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that do not fit into the model's context.
     ///
     /// - Returns: The most tokens of a response.
     mutating func fit(to policy: any Policy) throws -> Int {
-        let header = job.header, ending = try policy.promptEnding(for: header.kind)
-        if !ending.isEmpty {
-            for index in job.rows.indices { job.rows[index].prompt += ending }
-            notes.append("the model has no chat template, so each prompt ends with a line break; add one if you serve or export it")
+        var check = ConversationCheck(policy)
+        for row in job.rows {
+            guard let fault = try check.fault(of: row.conversation) else { continue }
+            throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
         }
+        let header = job.header
         let responses = header.labels.isEmpty ? job.answered(.train).compactMap(\.response) : header.labels
         let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
         let lengths = try sample.map { try policy.encode($0).count }.sorted()
@@ -114,9 +121,9 @@ struct PreparedJob {
             let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
             // A token stands for at least one byte, so most rows need not be encoded.
             let bytes = row.prompt.utf8.count + (answers.map(\.utf8.count).max() ?? 0)
-            guard frame + 2 * bytes + limit >= policy.contextLength else { return false }
+            guard frame + 2 * bytes + (row.conversation?.mostFramingTokens ?? 0) + limit >= policy.contextLength else { return false }
             let room = try answers.map { try policy.turn(saying: $0).count }.max() ?? limit + 1
-            return try policy.prompt(for: row.prompt).count + room > policy.contextLength
+            return try policy.prompt(asking: job.problem(of: row).question).count + room > policy.contextLength
         }
         guard let first = tooLong.first else { return limit }
         let cause = "do not fit into the model's context of \(policy.contextLength) tokens"
@@ -130,15 +137,6 @@ struct PreparedJob {
         let prompts = Set(tooLong.map(\.prompt))
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
-    }
-}
-
-extension Policy {
-    /// The text that ends each prompt of a job: a line break if the model has no chat template that marks the end of a turn.
-    ///
-    /// Without it, the prompt `15+2` with its answer `17` would begin like the prompt `15+21`. Pairs of preferences stay as written.
-    func promptEnding(for kind: JobKind) throws -> String {
-        try kind != .preferences && prompt(for: "1").last == encode("1").last ? "\n" : ""
     }
 }
 
@@ -161,6 +159,7 @@ extension Job {
             case .math: "mathematics"
             case .choices: "multiple choice"
             case .queries: "SQL queries"
+            case .toolCalls: "tool calls"
             case .programs: "Python programs with tests"
             case .preferences: "preferences (pairs of a chosen and a rejected response)"
             }

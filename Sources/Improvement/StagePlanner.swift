@@ -79,7 +79,7 @@ struct RowCosts: Sendable, Hashable {
         let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
             // Without a given response, half the limit stands in for its length.
             let response = task.knownTurns(for: train[index]).first
-            let prompt = try policy.prompt(for: train[index].prompt)
+            let prompt = try policy.prompt(asking: train[index].question)
             return ScoredSequence(
                 context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
         }.filter { $0.context.count + $0.targets.count <= policy.contextLength }

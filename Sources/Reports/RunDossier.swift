@@ -64,6 +64,11 @@ public struct RunDossier: Sendable, Hashable, Codable {
         return generations.last { $0.decision.outcome == .promoted }?.evaluation ?? baseline
     }
 
+    /// Facts that weaken the run's result, each a sentence without its full stop.
+    public var caveats: [String] {
+        summary.map { $0.caveats ?? [] } ?? (manifest.caveats ?? []) + generations.compactMap(\.reevaluation?.caveat)
+    }
+
     /// Where the time went, as far as it is known.
     public var expense: RunExpense {
         if let summary { return RunExpense(seconds: summary.seconds, wall: summary.wallSeconds) }

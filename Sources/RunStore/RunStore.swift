@@ -309,4 +309,7 @@ public struct RunOverview: Sendable, Hashable, Codable, Identifiable {
 
     /// The run's name.
     public var id: String { manifest.runID }
+
+    /// Facts that weaken its result, each a sentence without its full stop.
+    public var caveats: [String] { (state == .finished ? [] : manifest.caveats ?? []) + (figures.caveats ?? []) }
 }

@@ -28,7 +28,7 @@ struct IterativeDeepening: Solver {
         func cost() -> Int { lengths.reduce(0, +) + (lengths.count - 1) * longest }
         // What a small budget does not pay for are the first looks.
         while lengths.count > 1, cost() > means.tokens { lengths.removeFirst() }
-        let prompts = try questions.map { try policy.prompt(for: $0.prompt) }
+        let prompts = try questions.map { try policy.prompt(asking: $0) }
         var chains_P = questions.map { _ in Array(repeating: Chain(), count: means.tokens / cost()) }
         for (number, length) in lengths.enumerated() {
             var places: [(question: Int, chain: Int)] = []

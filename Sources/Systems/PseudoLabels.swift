@@ -94,7 +94,7 @@ public struct PseudoLabels: Recipe {
             return 2 * votes > completions.count ? Double(votes) + own / 2 : 0
         }
         guard let best = confidences.indices.max(by: { confidences[$0] < confidences[$1] }), confidences[best] > 0 else { return nil }
-        let turns = [Turn.environment(try policy.prompt(for: question.prompt)), .policy(ended[best])]
+        let turns = [Turn.environment(try policy.prompt(asking: question)), .policy(ended[best])]
         return Label(
             example: TrainingExample(SpanSample(question: question, spans: turns.map { Span($0) })), confidence: confidences[best],
             group: second == nil ? "" : answers[best] ?? "")

@@ -194,7 +194,7 @@ extension SPPOStudy {
     /// π(y|x) of the letters, exactly, for each problem: an option as the question shows it names its letter, and so does the letter alone.
     static func letters(for problems: [Problem], by policy: any Policy) async throws -> [[Double]] {
         let sequences = try problems.flatMap { problem in
-            let context = try policy.prompt(for: problem.prompt)
+            let context = try policy.prompt(asking: problem.question)
             let options = problem.prompt.dropLast().split(separator: ", ").dropFirst()  // choice 17+25, 42 A, 41 B, 52 C, 32 D
             return try (options + options.map { $0.suffix(1) }).map {
                 ScoredSequence(context: context, targets: try policy.turn(saying: String($0)))

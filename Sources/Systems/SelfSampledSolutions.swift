@@ -111,7 +111,7 @@ public struct SelfSampledSolutions: Recipe {
             let key = workshop.seed("beginnings", round)
             let beginnings = zip(problems, known_P).map { $1.beginning(key: key(named: $0.id)) }  // ŷ ~ B
             let requests = try zip(problems, beginnings).map { problem, beginning in
-                let prompt = try workshop.policy.prompt(for: problem.prompt) + workshop.policy.encode(beginning)
+                let prompt = try workshop.policy.prompt(asking: problem.question) + workshop.policy.encode(beginning)
                 return SamplingRequest(prompt: prompt, count: settings.samplesPerProblem, key: key(named: problem.id))
             }
             let rests = try await workshop.continuations(of: requests, options: options)  // y ~ π(·|x, ŷ)
@@ -131,7 +131,7 @@ public struct SelfSampledSolutions: Recipe {
 
     /// The known solutions of a problem; a beginning is learned without an end.
     func lessons(on problem: Problem, _ known: KnownSolutions, group: Int, for policy: any Policy) throws -> [TrainingExample] {
-        let context = try policy.prompt(for: problem.prompt)
+        let context = try policy.prompt(asking: problem.question)
         let texts = try known.right.map { try policy.turn(saying: $0) } + known.begun.map { try policy.encode($0) }
         return texts.prefix(settings.solutionsPerProblem).map {
             TrainingExample(question: problem.question, sequence: TrainingSequence(context: context, targets: $0, group: group))

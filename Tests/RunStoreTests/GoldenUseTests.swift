@@ -8,7 +8,7 @@ import Testing
 /// Those of the present format are made where they are missing, and then have to be committed.
 @Suite("records of use that earlier releases wrote")
 struct GoldenUseTests {
-    static let formats = 1...1
+    static let formats = 1...2
 
     @Test("every format opens, reads as it was written, and goes on to the same end", arguments: formats)
     func opens(format: Int) async throws {

@@ -148,7 +148,12 @@ public struct InteractionState: Sendable {
     public init(_ problem: Problem, environment: any Environment, policy: any Policy) throws {
         var environment = environment
         self.problem = problem
-        prompt = try policy.prompt(for: environment.observe(), of: problem.id)
+        var question = problem.question
+        // An environment that shows something else than the prompt is asked in its own words.
+        if case let text = environment.observe(), !text.utf8.elementsEqual(problem.prompt.utf8) {
+            question = Question(id: problem.id, task: problem.task, prompt: text, level: problem.level, split: problem.split)
+        }
+        prompt = try policy.promptWithRoom(asking: question)
         self.environment = environment
     }
 
@@ -215,7 +220,7 @@ public struct InteractionState: Sendable {
 
     /// What a turn says; with the mark that the prompt has begun it with, where the thoughts behind that do not end: they are no answer.
     private func read(_ turn: Turn, of policy: any Policy, isCut: Bool) -> String {
-        let said = policy.decode(turn.tokens)
+        let said = policy.response(in: turn.tokens, to: problem.question)
         let asked = policy.decode(Array((steps.last?.observed ?? prompt).suffix(Self.longestMark)))
         guard let mark = JudgedResponse.openThoughts(atEndOf: asked) ?? (isCut && policy.opensThoughts ? "<think>" : nil) else {
             return said
@@ -228,13 +233,13 @@ public struct InteractionState: Sendable {
 }
 
 extension Policy {
-    /// The tokens of a request to answer a text, with room left for an answer; `problem` is named where there is none.
+    /// The tokens of a question that leave room for an answer.
     ///
     /// - Throws: `RolloutError.promptTooLong`, or what the policy throws when it encodes the text.
-    func prompt(for text: String, of problem: Problem.ID) throws -> [TokenID] {
-        let prompt = try prompt(for: text)
+    func promptWithRoom(asking question: Question) throws -> [TokenID] {
+        let prompt = try prompt(asking: question)
         guard prompt.count < contextLength else {
-            throw RolloutError.promptTooLong(problem: problem, tokens: prompt.count, contextLength: contextLength)
+            throw RolloutError.promptTooLong(problem: question.id, tokens: prompt.count, contextLength: contextLength)
         }
         return prompt
     }

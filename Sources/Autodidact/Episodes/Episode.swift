@@ -36,6 +36,11 @@ public struct Turn: Sendable, Hashable, Codable {
         Turn(role: .policy, tokens: try policy.turn(saying: text), logprobs: nil, isTrainable: isTrainable)
     }
 
+    /// The same for an answer to a question, whose calls of tools are written in the model's own syntax.
+    static func written(_ text: String, to question: Question, as policy: any Policy) throws -> Turn {
+        Turn(role: .policy, tokens: try policy.turn(saying: text, to: question), logprobs: nil, isTrainable: true)
+    }
+
     /// A turn as it was recorded.
     package init(role: Role, tokens: [TokenID], logprobs: Logprobs<FullVocabulary>?, isTrainable: Bool, verdict: Verdict? = nil) {
         self.role = role

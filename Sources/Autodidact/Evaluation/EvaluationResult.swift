@@ -25,6 +25,8 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
     /// Judged responses that had not ended at their limit of tokens, greedy ones included; nil in evaluations that were recorded before
     /// they were counted.
     public let cutOff: Int?
+    /// Those of them that the model's context ended, before the limit of tokens; nil if there were none.
+    public internal(set) var cutByContext: Int?
     /// How the responses look; nil in evaluations that were recorded before it was measured.
     public let conduct: ResponseStatistics?
     /// The same policy on the tasks that the run protects; empty where it protects none.
@@ -64,6 +66,7 @@ extension EvaluationResult {
             cutOff: container.contains(.cutOff) ? try container.decodeCount(forKey: .cutOff) : nil,
             conduct: try container.decodeIfPresent(ResponseStatistics.self, forKey: .conduct),
             skills: try container.decodeIfPresent([SkillResult].self, forKey: .skills) ?? [])
+        cutByContext = container.contains(.cutByContext) ? try container.decodeCount(forKey: .cutByContext) : nil
         guard outcomes.allSatisfy({ $0.judged <= samplesPerProblem }) else {
             throw DecodingError.dataCorruptedError(
                 forKey: .outcomes, in: container, debugDescription: "a problem has more than \(samplesPerProblem) judged samples")
@@ -227,10 +230,12 @@ public struct SkillResult: Sendable, Hashable, Codable {
 extension EvaluationResult {
     /// The same evaluation with what the same policy can do elsewhere.
     package func with(skills: [SkillResult]) -> EvaluationResult {
-        EvaluationResult(
+        var result = EvaluationResult(
             split: split, samplesPerProblem: samplesPerProblem, temperature: temperature, weightsHash: weightsHash, outcomes: outcomes,
             tokens: tokens, meanTokens: meanTokens, unscorable: unscorable, cutOff: cutOff, conduct: conduct,
             skills: skills)
+        result.cutByContext = cutByContext
+        return result
     }
 }
 

@@ -138,18 +138,21 @@ public struct Evaluator: Sendable {
         try limit.finishEvaluation()
         // It may have turned out on the way that they were drawn otherwise.
         if !policy.drawsGreedily { greedy = [] }
-        return evaluation(of: problems, samples: samples, greedy: greedy, split: split, weightsHash: weightsHash)
+        return evaluation(
+            of: problems, samples: samples, greedy: greedy, split: split, weightsHash: weightsHash, context: policy.contextLength)
     }
 
     /// The figures of episodes on some problems.
-    func evaluation(of problems: [Problem], samples: [[Episode]], greedy: [Episode], split: Split, weightsHash: String) -> Evaluation {
+    func evaluation(of problems: [Problem], samples: [[Episode]], greedy: [Episode], split: Split, weightsHash: String, context: Int = .max)
+        -> Evaluation
+    {
         let (sampled, probes, isMixed) = (samples.joined(), family.probes, Set(problems.map(\.task)).count > 1)
         let all = sampled + greedy
         let outcomes = samples.enumerated().map { place, samples in
             ProblemOutcome(
                 of: problems[place], isOfSeveral: isMixed, samples: samples, greedy: greedy.isEmpty ? nil : greedy[place], probes: probes)
         }
-        let result = EvaluationResult(
+        var result = EvaluationResult(
             split: split,
             samplesPerProblem: settings.samplesPerProblem,
             temperature: settings.temperature,
@@ -161,6 +164,10 @@ public struct Evaluator: Sendable {
             cutOff: all.count { $0.stopReason == .length && $0.verdict.reward != nil },
             conduct: ResponseStatistics(samples: samples, greedy: greedy.count, outcomes: outcomes, probes: probes)
         )
+        let filling = all.count { episode in
+            episode.stopReason == .length && episode.verdict.reward != nil && episode.turns.reduce(0) { $0 + $1.tokens.count } >= context
+        }
+        if filling > 0 { result.cutByContext = filling }
         let reasons = all.compactMap { episode in episode.verdict.reasonOfMissing.map { (episode.problem.id, $0) } }
         return Evaluation(
             result: result, greedy: greedy, unanswered: Dictionary(reasons, uniquingKeysWith: { first, _ in first }), samples: samples)

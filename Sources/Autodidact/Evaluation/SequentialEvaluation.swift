@@ -49,7 +49,8 @@ extension Evaluator {
         }
         let all = problems.compactMap(known)
         return evaluation(
-            of: problems, samples: all.map(\.samples), greedy: all.compactMap(\.greedy), split: .heldOut, weightsHash: weights.weightsHash
+            of: problems, samples: all.map(\.samples), greedy: all.compactMap(\.greedy), split: .heldOut, weightsHash: weights.weightsHash,
+            context: policy.contextLength
         ).result
     }
 }

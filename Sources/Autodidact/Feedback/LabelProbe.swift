@@ -357,7 +357,7 @@ extension LogprobSource {
     /// Which of several things a policy can read, each of so many tokens with whatever it is to write; the others are counted.
     ///
     /// `read`, `writtenScore`, `Workshop.values` and `Workshop.train` ask here. Elsewhere what does not fit is no mere omission: a prompt
-    /// is refused (`Policy.prompt(for:of:)`), an episode ends (`InteractionState.after`).
+    /// is refused (`Policy.promptWithRoom(asking:)`), an episode ends (`InteractionState.after`).
     func readable(_ tokens_N: [Int], by policy: any Policy, as kind: TooLong) async -> [Bool] {
         let fits_N = tokens_N.map { $0 <= policy.contextLength }
         let left = fits_N.count { !$0 }

@@ -52,6 +52,16 @@ public struct EnginePolicy: Policy {
         return try engine.prompt(of: asked)
     }
 
+    /// The conversation so far, continued by another one.
+    ///
+    /// - Throws: `ConversationRefusal`.
+    public func prompt(of next: AskedConversation) throws -> [TokenID] {
+        try engine.prompt(
+            of: AskedConversation(
+                conversation.turns + next.turns, tools: next.tools ?? conversation.tools,
+                arguments: next.arguments ?? conversation.arguments))
+    }
+
     /// The user's next message, and the opening of the reply.
     ///
     /// - Throws: `EnginePolicyError.noFollowUp` where the engine cannot tell.

@@ -63,7 +63,7 @@ extension Workshop {
         for question in questions { try heldOut.check(question) }
         defer { meter.charge(.sample) }
         let requests = try questions.map {
-            SamplingRequest(prompt: try learner.prompt(for: $0.prompt), count: count, key: key(named: $0.id))
+            SamplingRequest(prompt: try learner.prompt(asking: $0), count: count, key: key(named: $0.id))
         }
         let groups = try await Decoding(of: family).completions(
             of: requests, asking: questions, options: sampling(temperature: 1), lastIsGreedy: true, by: learner)
@@ -99,7 +99,7 @@ extension Workshop {
         }
         // The last turn is known to be right, so nobody is asked about it.
         let turns = [.environment(state.prompt)] + state.steps.flatMap { [$0.turn, .environment($0.observed)] }
-        let last = try actions.suffix(1).map { try Turn.written($0, as: learner, isTrainable: true) }
+        let last = try actions.suffix(1).map { try Turn.written($0, to: problem.question, as: learner) }
         return TrainingExample(SpanSample(question: problem.question, spans: (turns + last).map { Span($0) }))
     }
 

@@ -56,7 +56,7 @@ extension Workshop {
     }
 
     private func example(_ response: String, to question: Question) throws -> TrainingExample {
-        let turns = [.environment(try learner.prompt(for: question.prompt)), try Turn.written(response, as: learner, isTrainable: true)]
+        let turns = [.environment(try learner.prompt(asking: question)), try Turn.written(response, to: question, as: learner)]
         return TrainingExample(SpanSample(question: question, spans: turns.map { Span($0) }))
     }
 

@@ -69,6 +69,8 @@ public struct ImprovementLoop: Sendable {
 
     /// Goes on after the last committed generation.
     ///
+    /// If the verifier has a new version, such as `number/3` after `number/2`, base and incumbent are measured anew, and the record says so.
+    ///
     /// - Throws: As `run`, and `RunLedgerError.alreadyFinished` where nothing is left to do, or `LoopError` where the run began under
     ///   another verifier, other settings or other rules of the gate.
     public func resume() async throws -> RunSummary {
@@ -81,8 +83,13 @@ public struct ImprovementLoop: Sendable {
         meter.carry(point.spent)
         meter.charge(.write)
         let course = try RunExecution(loop: self, meter: meter)
-        let standing = CommittedState(point)
-        events(.resumed(committed: point.generations, baseline: point.baseline, incumbent: standing.evaluation))
+        var standing = CommittedState(point)
+        if let judged = standing.reevaluations.last?.newVerifier ?? point.manifest.versions[Self.verifier],
+            judged != family.verifier.version
+        {
+            standing = try await course.reevaluate(standing, judgedBy: judged)
+        }
+        events(.resumed(committed: point.generations, baseline: standing.baseline, incumbent: standing.evaluation))
         return try await finish(course, from: standing)
     }
 
@@ -174,12 +181,18 @@ extension ImprovementLoop {
 
     private static let verifier = "verifier"
 
+    /// Whether two versions, such as `number/2` and `number/3`, differ in their numbers alone.
+    package static func areVersionsOfOneVerifier(_ first: String, _ second: String) -> Bool {
+        func name(_ version: String) -> String { version.replacing(/\/[0-9]+\b/, with: "/") }
+        return name(first) == name(second)
+    }
+
     /// Refuses to go on where the verifier or a setting is another than the run began with.
     ///
     /// Of settings that the manifest does not state, as those of earlier versions, nothing is known.
     func checkRecord(of manifest: RunManifest) throws(LoopError) {
         let version = family.verifier.version
-        if let recorded = manifest.versions[Self.verifier], recorded != version {
+        if let recorded = manifest.versions[Self.verifier], !Self.areVersionsOfOneVerifier(recorded, version) {
             throw .manifestMismatch(field: Self.verifier, manifest: recorded, given: version)
         }
         // A text of the caller's own may say anything.

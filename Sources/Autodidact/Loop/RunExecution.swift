@@ -35,6 +35,22 @@ struct RunExecution: Sendable {
         return try await open(manifest, base: base, baseline: try await evaluateHeldOut(base))
     }
 
+    /// Measures base and incumbent again under the present verifier, so that the gate compares like with like.
+    func reevaluate(_ standing: CommittedState, judgedBy old: String) async throws -> CommittedState {
+        try checkHeldOut()
+        let count = standing.baseline.outcomes.count
+        try await restore(standing.base)
+        let baseline = try await evaluateHeldOut(standing.base, first: count)
+        try await restore(standing.incumbent)
+        let isBase = standing.incumbent.weightsHash == standing.base.weightsHash
+        var next = standing
+        next.add(
+            Reevaluation(
+                oldVerifier: old, newVerifier: loop.family.verifier.version, generations: standing.generations, baseline: baseline,
+                incumbent: isBase ? baseline : try await evaluateHeldOut(standing.incumbent, first: count)))
+        return next
+    }
+
     /// One generation: improve, evaluate, decide, commit.
     func generation(after standing: CommittedState) async throws -> CommittedState {
         let spentBefore = meter.spent.seconds
@@ -68,6 +84,8 @@ struct RunExecution: Sendable {
     }
 
     private func open(_ manifest: RunManifest, base: PolicySnapshot, baseline: EvaluationResult) async throws -> CommittedState {
+        var manifest = manifest
+        if case let caveats = loop.family.caveats, !caveats.isEmpty { manifest.caveats = caveats }
         try await Self.writing { try await loop.ledger.begin(manifest, base: base, baseline: baseline, spent: meter.spent) }
         meter.charge(.write)
         loop.events(.baseline(baseline))
@@ -145,7 +163,7 @@ struct RunExecution: Sendable {
         meter.charge(.evaluate)
 
         let isPromoted = judgement.decision.outcome == .promoted
-        let record = GenerationRecord(
+        var record = GenerationRecord(
             number: number, candidateHash: candidate.weightsHash,
             incumbentHash: isPromoted ? candidate.weightsHash : standing.incumbent.weightsHash,
             episodes: tally.episodeCount, correct: tally.correct, unscorable: tally.unscorable,
@@ -153,6 +171,7 @@ struct RunExecution: Sendable {
             evaluation: evaluation, decision: judgement.decision, seconds: meter.spent.seconds - spentBefore, alarms: judgement.alarms,
             pauses: judgement.pauses, audit: audit
         )
+        record.reevaluation = standing.uncommittedReevaluation
         var next = standing
         next.add(record)
         if isPromoted { next.incumbent = candidate }
@@ -183,10 +202,12 @@ struct RunExecution: Sendable {
         let comparison = try PairedComparison.between(incumbent: before, candidate: after)
         meter.charge(.evaluate)
         let spent = meter.spent
-        let summary = RunSummary(
+        var summary = RunSummary(
             before: before, after: after, comparison: comparison, examples: examples,
             weightsHash: standing.incumbent.weightsHash, seconds: spent.seconds, wallSeconds: spent.wall
         )
+        let caveats = loop.family.caveats + standing.reevaluations.map(\.caveat) + loop.family.caveats(on: after)
+        if !caveats.isEmpty { summary.caveats = caveats }
         try Task.checkCancellation()
         try await loop.ledger.finish(summary)
         meter.charge(.write)

@@ -277,7 +277,7 @@ public struct RunRollback: Sendable, Hashable, Codable {
 struct CommittedState: Sendable {
     let base: PolicySnapshot
     /// The base on the held-out problems.
-    let baseline: EvaluationResult
+    private(set) var baseline: EvaluationResult
     var incumbent: PolicySnapshot
     /// The incumbent on the held-out problems.
     private(set) var evaluation: EvaluationResult
@@ -292,6 +292,10 @@ struct CommittedState: Sendable {
     private(set) var firstMetrics: [String: Double] = [:]
     /// The first audit on the line, quarantined or not; nil before.
     private(set) var firstAudit: AuditResult?
+    /// The changes of the verifier on the line.
+    private(set) var reevaluations: [Reevaluation] = []
+    /// The last of them, if no generation has recorded it yet.
+    private(set) var uncommittedReevaluation: Reevaluation?
 
     /// The standing before the first generation.
     init(base: PolicySnapshot, baseline: EvaluationResult) {
@@ -307,8 +311,18 @@ struct CommittedState: Sendable {
         incumbent = point.incumbent
     }
 
+    /// Takes in the measurements under a new version of the verifier; the next generation records them.
+    mutating func add(_ reevaluation: Reevaluation) {
+        (baseline, evaluation, uncommittedReevaluation) = (reevaluation.baseline, reevaluation.incumbent, reevaluation)
+        reevaluations.append(reevaluation)
+        // Rewards under the old rules would make an alarm ring at the change of rules.
+        (metrics, firstMetrics, firstAudit) = ([:], [:], nil)
+    }
+
     /// Takes in a committed generation, but for the weights of a new incumbent.
     mutating func add(_ record: GenerationRecord) {
+        if let reevaluation = record.reevaluation, uncommittedReevaluation == nil { add(reevaluation) }
+        uncommittedReevaluation = nil
         let isPromoted = record.decision.outcome == .promoted
         if isPromoted { evaluation = record.evaluation }
         generations = record.number

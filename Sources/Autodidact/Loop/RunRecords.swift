@@ -1,3 +1,5 @@
+import Texts
+
 import struct Foundation.Data
 import class Foundation.JSONDecoder
 
@@ -19,6 +21,18 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public let modelSource: ModelSource?
     /// The run whose incumbent this run took as its base; nil if it began with the model itself.
     public var parentRun: String?
+    /// How the rows of its files were read; nil for a run of an earlier release, which made one user's message of each row.
+    public var rows: RowUse?
+    /// Facts about the task that weaken any result on it; nil if none is known.
+    public internal(set) var caveats: [String]?
+
+    /// The parts of rows that reach the model.
+    public enum RowUse: String, Sendable, Hashable, Codable {
+        /// Each message, in a turn of its own.
+        case messages
+        /// The same, and some rows offer tools.
+        case messagesAndTools = "messages-and-tools"
+    }
 
     /// The run's seed.
     public let seed: UInt64
@@ -79,6 +93,8 @@ public struct RunManifest: Sendable, Hashable, Codable {
             isGated: try container.decodeIfPresent(Bool.self, forKey: .isGated) ?? true,
             confinement: try container.decodeIfPresent(Confinement.self, forKey: .confinement))
         parentRun = try container.decodeIfPresent(String.self, forKey: .parentRun)
+        rows = try container.decodeIfPresent(RowUse.self, forKey: .rows)
+        caveats = try container.decodeIfPresent([String].self, forKey: .caveats)
     }
 
     /// What names the very model that the run began with, also where its name means a newer one by now.
@@ -182,6 +198,8 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
     public let pauses: [AlarmPause]
     /// What a second judge said of accepted episodes; nil where nothing was audited.
     public let audit: AuditResult?
+    /// Base and incumbent as a new version of the verifier judged them before this generation; nil if the version stayed.
+    public internal(set) var reevaluation: Reevaluation?
 
     /// A committed generation.
     public init(
@@ -226,6 +244,27 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
             alarms: try container.decodeIfPresent([Alarm].self, forKey: .alarms) ?? [],
             pauses: try container.decodeIfPresent([AlarmPause].self, forKey: .pauses) ?? [],
             audit: try container.decodeIfPresent(AuditResult.self, forKey: .audit))
+        reevaluation = try container.decodeIfPresent(Reevaluation.self, forKey: .reevaluation)
+    }
+}
+
+/// Base and incumbent on the held-out problems, measured again because a run went on under a new version of its verifier.
+public struct Reevaluation: Sendable, Hashable, Codable {
+    /// The version that judged until then.
+    public let oldVerifier: String
+    /// The version that judges from then on.
+    public let newVerifier: String
+    /// The generations that were committed by then.
+    public let generations: Int
+    /// The base under the new version.
+    public let baseline: EvaluationResult
+    /// The incumbent under the new version.
+    public let incumbent: EvaluationResult
+
+    /// The caveat that it puts on the run.
+    public var caveat: String {
+        "The verifier changed from \(oldVerifier) to \(newVerifier) after \(counted(generations, "generation")): base and incumbent were "
+            + "measured anew, and held-out figures from before the change do not compare with later ones"
     }
 }
 
@@ -245,6 +284,8 @@ public struct RunSummary: Sendable, Hashable, Codable {
     public let seconds: PhaseSeconds
     /// Wall seconds of the whole run, resumed parts included.
     public let wallSeconds: Double
+    /// Facts that weaken the result, each a sentence without its full stop; nil if none is known.
+    public internal(set) var caveats: [String]?
 
     /// A summary.
     public init(

@@ -122,7 +122,7 @@ public actor Workshop {
         let usage = usage ?? PolicyUsage(of: family)
         environment = usage.environment
         maximumTurns = usage.maximumTurns
-        heldOut = HeldOutGuard(prompts: try evaluationProblems.map { (try policy.prompt(for: $0.prompt), $0.prompt) })
+        heldOut = HeldOutGuard(prompts: try evaluationProblems.map { (try policy.prompt(asking: $0.question), $0.prompt) })
         stream = family.problems(.train, levels: levels, key: seed("problems"))
         givenProblems = family.problems(.train, levels: levels, key: (run ?? seed)("given"))
     }

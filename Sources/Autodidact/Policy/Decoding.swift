@@ -84,7 +84,9 @@ package struct Decoding: Sendable {
     }
 
     private func ranked(_ requests: [SamplingRequest], asking questions: [Question], by policy: any Policy) async throws -> [[Completion]] {
-        let offered = try zip(requests, questions).map { ($0.prompt, try choices($1).map { try policy.turn(saying: $0) }) }
+        let offered = try zip(requests, questions).map { request, question in
+            (request.prompt, try choices(question).map { try policy.turn(saying: $0, to: question) })
+        }
         return zip(requests, try await Self.scored(offered, by: policy)).map { request, candidates in
             let best = candidates.max { $0.logprobs.sum / Double($0.tokens.count) < $1.logprobs.sum / Double($1.tokens.count) }
             return Array(repeating: best ?? .missing("the question offers no choices"), count: request.count)

@@ -44,6 +44,15 @@ public protocol Policy: Sendable {
     /// The tokens of a request to answer a text, as the model is used to being asked: a turn of a conversation, for one that has turns.
     func prompt(for text: String) throws -> [TokenID]
 
+    /// The tokens of a conversation, with the model's turn opened.
+    func prompt(of conversation: AskedConversation) throws -> [TokenID]
+
+    /// The tokens of words and then calls of tools, in the model's own syntax and without the end of the turn.
+    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID]
+
+    /// The text of an answer, with its calls of tools in the form `ToolCallForm.tagged`.
+    func decodeWithCalls(_ tokens: [TokenID]) -> String
+
     /// The tokens between a finished turn of the policy and its next: the other side's turn that says the text, and the opening of the
     /// reply.
     ///
@@ -65,6 +74,15 @@ extension Policy {
     ///
     /// - Throws: What `encode` throws.
     public func turn(saying text: String) throws -> [TokenID] { try encode(text) + [endOfTurn].compactMap(\.self) }
+
+    /// The conversation's transcript as one message: for models that know no turns.
+    public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try prompt(for: conversation.transcript) }
+
+    /// The calls in the tagged form.
+    public func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try encode(ToolCall.text(words, calling: calls)) }
+
+    /// The text as it is.
+    public func decodeWithCalls(_ tokens: [TokenID]) -> String { decode(tokens) }
 
     /// It does.
     public var drawsGreedily: Bool { true }
@@ -226,7 +244,9 @@ public struct SamplingOptions: Sendable, Hashable, Codable {
 /// A prompt to be continued `count` times; sample `i` draws from the stream `key("sample", i)`.
 ///
 /// ```swift
-/// let requests = try problems.map { SamplingRequest(prompt: try policy.prompt(for: $0.prompt), count: 4, key: seed(named: $0.id)) }
+/// let requests = try problems.map {
+///     SamplingRequest(prompt: try policy.prompt(asking: $0.question), count: 4, key: seed(named: $0.id))
+/// }
 /// let groups = try await policy.sample(requests, options: SamplingOptions(maximumTokens: 64))
 /// let texts = groups.map { $0.map { policy.decode($0.tokens) } }
 /// ```
@@ -335,6 +355,12 @@ public struct Critic: Policy {
     public func encode(_ text: String) throws -> [TokenID] { try learner.encode(text) }
     /// The tokens of a request to answer a text.
     public func prompt(for text: String) throws -> [TokenID] { try learner.prompt(for: text) }
+    /// The tokens of a conversation.
+    public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try learner.prompt(of: conversation) }
+    /// The tokens of words and calls of tools.
+    public func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try learner.encode(words, calling: calls) }
+    /// The text of an answer with its calls.
+    public func decodeWithCalls(_ tokens: [TokenID]) -> String { learner.decodeWithCalls(tokens) }
     /// The tokens between a finished turn and the next.
     public func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try learner.followUp(to: text, isClosed: isClosed) }
     /// The text of tokens.

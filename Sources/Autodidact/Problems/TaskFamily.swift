@@ -108,6 +108,12 @@ public protocol TaskFamily: Sendable {
 
     /// Problems of the training split that have no reference, so that the verifier cannot judge them.
     var unlabelledProblems: [Problem] { get }
+
+    /// Facts about the problems that weaken any result on them, each a sentence without its full stop.
+    var caveats: [String] { get }
+
+    /// Facts that weaken this result, in the same form.
+    func caveats(on result: EvaluationResult) -> [String]
 }
 
 extension TaskFamily {
@@ -116,6 +122,12 @@ extension TaskFamily {
 
     /// None.
     public var unlabelledProblems: [Problem] { [] }
+
+    /// None.
+    public var caveats: [String] { [] }
+
+    /// None.
+    public func caveats(on result: EvaluationResult) -> [String] { [] }
 
     /// No second verifier.
     public var auditor: (any Verifier)? { nil }
@@ -163,8 +175,10 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
     public let id: String
     /// The slug of the task family.
     public let task: String
-    /// What the policy sees.
+    /// What the policy sees; of a conversation, its transcript.
     public let prompt: String
+    /// The messages and tools that the policy gets; nil if `prompt` is the user's only message.
+    public let conversation: AskedConversation?
     /// What the verifier needs; the policy never sees it.
     public let reference: String
     /// The family's level, from 1 up.
@@ -181,10 +195,22 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
         self.reference = reference
         self.level = level
         self.split = Self.split(ofDigest: digest)
+        conversation = nil
+    }
+
+    /// A problem that is a conversation, which ends where the model is to answer; its transcript names it.
+    public init(task: String, conversation: AskedConversation, reference: String, level: Int) {
+        let text = conversation.transcript, plain = Problem(task: task, canonical: text, prompt: text, reference: reference, level: level)
+        self.init(
+            id: plain.id, task: task, prompt: text, conversation: conversation.unlessPlain, reference: reference, level: level,
+            split: plain.split)
     }
 
     /// A problem as it was recorded; id and split are what they were then.
-    package init(id: String, task: String, prompt: String, reference: String, level: Int, split: Split) {
+    package init(
+        id: String, task: String, prompt: String, conversation: AskedConversation? = nil, reference: String, level: Int, split: Split
+    ) {
+        self.conversation = conversation
         self.id = id
         self.task = task
         self.prompt = prompt
@@ -209,8 +235,10 @@ public struct Question: Sendable, Hashable, Codable, Identifiable {
     public let id: String
     /// The slug of the task.
     public let task: String
-    /// What the policy sees.
+    /// What the policy sees; of a conversation, its transcript.
     public let prompt: String
+    /// The messages and tools that the policy gets; nil if `prompt` is the user's only message.
+    public internal(set) var conversation: AskedConversation?
     /// The task's level, from 1 up.
     public let level: Int
     /// The part of the task that the problem belongs to.
@@ -219,7 +247,7 @@ public struct Question: Sendable, Hashable, Codable, Identifiable {
 
 extension Problem {
     /// The problem as those see it who must not see its answer.
-    public var question: Question { Question(id: id, task: task, prompt: prompt, level: level, split: split) }
+    public var question: Question { Question(id: id, task: task, prompt: prompt, conversation: conversation, level: level, split: split) }
 }
 
 /// The problems of one split of a task, in an order that its key names.

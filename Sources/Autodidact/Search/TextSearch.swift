@@ -60,7 +60,7 @@ public struct TextSearch: Sendable {
     }
 
     func beginning(of question: Question) throws -> TextState {
-        TextState(question: question, prompt: try writer.prompt(for: question.prompt, of: question.id))
+        TextState(question: question, prompt: try writer.promptWithRoom(asking: question))
     }
 
     private func room(after state: TextState) -> Int {

@@ -105,6 +105,21 @@ public struct CaseMemory: Sendable {
         return prompt
     }
 
+    /// The same for a question that is a conversation: the cases are earlier turns, after its system messages.
+    fileprivate func prompt(asking question: Question, by policy: any Policy, showing count: Int, within room: Int) throws -> [TokenID] {
+        let bare = try policy.prompt(asking: question)
+        guard var shown = question.conversation else { return bare }
+        var prompt = bare
+        for next in cases(like: question.prompt, atMost: count) {
+            var longer = shown
+            let example = [ConversationTurn(.user, next.question), ConversationTurn(.assistant, next.answer)]
+            longer.turns.insert(contentsOf: example, at: shown.turns.prefix { $0.speaker == .system }.count)
+            let tokens = try policy.prompt(of: longer)
+            if tokens.count - bare.count <= room { (shown, prompt) = (longer, tokens) }
+        }
+        return prompt
+    }
+
     /// In alphabetical order, so that sums over them are the same in every process.
     private static func words(of text: String) -> [String] {
         Set(text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)).sorted()
@@ -142,7 +157,10 @@ public struct Recall: Solver {
     public func solutions(to questions: [Question], with means: SolvingMeans) async throws -> [Solution] {
         let (policy, response) = (means.policy, means.options.maximumTokens)
         var drafts = try means.begin(questions) { question in
-            let context = policy.contextLength - (try policy.prompt(for: question.prompt)).count
+            let bare = try policy.prompt(asking: question), context = policy.contextLength - bare.count
+            if question.conversation != nil {
+                return try memory.prompt(asking: question, by: policy, showing: cases, within: min(means.tokens, context) - response)
+            }
             return try memory.prompt(
                 for: question.prompt, by: policy, showing: cases, within: min(means.tokens, context) - response)
         }

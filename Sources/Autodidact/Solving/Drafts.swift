@@ -139,7 +139,7 @@ extension SolvingMeans {
     ///
     /// - Throws: `RolloutError.promptTooLong`, or what the policy throws when it encodes one.
     package func begin(_ questions: [Question]) throws -> [Drafts] {
-        try questions.map { Drafts($0, prompt: try policy.prompt(for: $0.prompt, of: $0.id), budget: tokens) }
+        try questions.map { Drafts($0, prompt: try policy.promptWithRoom(asking: $0), budget: tokens) }
     }
 
     /// The same where the model reads more than the bare question; what is more counts.

@@ -10,6 +10,8 @@ public struct RecordedAnswer: Sendable, Hashable, Codable, Identifiable {
     public let user: String
     /// What was asked: the system's message if there was one, a blank line, and the user's.
     public let question: String
+    /// The system message with which `question` begins; nil if there was none, or an earlier release recorded the answer.
+    public var system: String?
     /// What the model said, once for each choice.
     public let responses: [String]
     /// What names the weights that said it.

@@ -77,7 +77,6 @@ struct RunCommand: AsyncParsableCommand {
             tell(of: setup)
             let summary = try await perform(setup, clock: world.clock, observe: observation?.begin(setup))
             try show(summary, of: setup.manifest, in: setup.store)
-            if let doubt = setup.doubt(of: summary) { output.console.note(doubt) }
         }
     }
 
@@ -93,6 +92,7 @@ struct RunCommand: AsyncParsableCommand {
     /// Says what people should know before the work.
     private func tell(of run: RunSetup) {
         let console = output.console
+        if let note = run.verifierNote { console.note(note) }
         if !run.changedVersions.isEmpty {
             console.note("note: begun with \(run.changedVersions.joined(separator: ", ")); the result may differ in the last bits")
         }

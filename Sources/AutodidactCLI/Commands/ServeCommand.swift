@@ -77,7 +77,10 @@ struct ServeCommand: AsyncParsableCommand {
     ///   - journal: What the model learns from; nil where it does not learn.
     private func serve(_ opened: ServedModel, by engine: EngineSwitch? = nil, journal: LiveJournal? = nil) async throws {
         let (console, clock) = (output.console, SystemClock())
-        if let note = opened.note { console.note(note) }
+        for note in opened.notes { console.note("note: " + note) }
+        if opened.conversation.format.template?.readsDate == true {
+            console.note("note: the chat template asks for today's date, and gets \(ChatTemplate.fixedDate), as in training")
+        }
         let limits = try server.engineLimits(for: opened, engine: self.engine)
         let name = ServedModelName(
             name ?? opened.name, longName: name == nil ? opened.longName : nil, fingerprint: opened.fingerprint,
@@ -169,8 +172,8 @@ struct ServedModel {
     var longName: String?
     /// What names its weights; nil where that is not known.
     let fingerprint: String?
-    /// What people who asked for a run should know of it; nil where nothing is.
-    var note: String?
+    /// Facts about its run that the server's owner should know.
+    var notes: [String] = []
     /// The folder that its files came from.
     let origin: URL
     /// What a run calls it that trains it further; nil where it lies in no folder as it is served.
@@ -188,7 +191,7 @@ struct ServedModel {
     init(_ name: String, adapterFolder path: String?, conversation format: String?, on shelf: ModelShelf, weights use: WeightUse) throws {
         let opened = try OpenedModel(name, on: shelf, weights: use)
         directory = opened.directory
-        conversation = try opened.conversation(format ?? ConversationFormat.automatic)
+        conversation = try opened.conversation(format ?? ConversationFormat.automatic, adapterFolder: path)
         adapter = try path.map {
             try LowRankAdapter(
                 directory: URL(fileURLWithPath: $0).standardizedFileURL, of: opened.directory.transformer, named: opened.place.folder.path)
@@ -202,6 +205,7 @@ struct ServedModel {
             let (fresh, adapter) = (try OpenedModel(place).directory, path.map { URL(fileURLWithPath: $0).standardizedFileURL })
             if let adapter { try LowRankAdapter(directory: adapter, of: fresh.transformer).merge(into: fresh.transformer) }
             try fresh.save(to: folder)
+            if let adapter { try ChatTemplate.load(from: adapter)?.save(to: folder) }
         }
     }
 
@@ -218,15 +222,16 @@ struct ServedModel {
         let weights = try StoredWeights(of: run, in: store, on: shelf, weights: .frozen)
         (directory, adapter) = (weights.opened.directory, weights.adapter)
         conversation = try weights.opened.conversation(format ?? RecordedAsking(of: run.manifest).format)
-            .instructed(run.manifest.recordedInstruction)
+            .asked(asIn: run.manifest)
         name = run.id
         fingerprint = "fp_" + run.weightsHash.prefix(16)
         (origin, trainedAs) = (weights.opened.place.folder, nil)
         save = { try StoredWeights(of: run, in: store, on: shelf).saveModel(to: $0) }
         if try store.lineage(of: run.id).baseHash == run.weightsHash {
             let weights = run.manifest.parentRun.map { "these are the weights of its parent run \($0)" }
-            note = "note: no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")
+            notes = ["no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")]
         }
+        notes += run.caveats
     }
 }
 

@@ -157,8 +157,9 @@ actor Learner {
             }
         }
         kills = 0
+        let systems = try journal.store.systemMessages()
         let round = try journal.store.beginRound(lessons: lessons.count, at: now) { round in
-            try files.write(newest, of: round)
+            try files.write(newest, systems: systems, of: round)
         }
         try start(round, goingOnWith: nil)
     }

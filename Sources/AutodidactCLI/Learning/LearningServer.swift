@@ -24,8 +24,11 @@ struct LearningServer: Sendable {
         let task = try learning.task.map { try OpenedTask(learning.own.request($0), programs: programs) }
         try await programs.prepare(judging: task)
         if let note = task?.note { console.note(note) }
+        // A run that is served may have a format of its own, in which it must go on learning.
+        let usual = opened.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
+        let format = command.conversation ?? (opened.conversation.format.name == usual ? nil : opened.conversation.format.name)
         let plan = learning.plan(
-            models: command.models, engine: command.engine, conversation: command.conversation,
+            models: command.models, engine: command.engine, conversation: format,
             instruction: opened.conversation.instruction, taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try command.store.open()
@@ -38,7 +41,7 @@ struct LearningServer: Sendable {
         }
         let (limits, cores) = (try command.server.engineLimits(for: opened, engine: command.engine), command.engine.cores)
         let folders = ServedFolders(
-            in: runs.folder, first: (opened, firstWeights), conversation: command.conversation, shelf: try command.models.shelf(),
+            in: runs.folder, first: (opened, firstWeights), conversation: format, shelf: try command.models.shelf(),
             makeEngine: { $0.engine(limits, cores: cores, weights: "fp_" + $1.prefix(16)) })
         model = try folders.model(of: serving.weights)
         engine = EngineSwitch(try folders.engine(over: model, serving.weights))

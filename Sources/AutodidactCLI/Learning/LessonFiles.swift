@@ -22,26 +22,28 @@ struct LessonFiles {
     }
 
     /// Writes the files of a round in the place of all others: one that failed or was given up leaves its own.
-    func write(_ lessons: [UseReport.Lesson], of round: LearningRound) throws(DiskError) {
+    ///
+    /// - Parameter systems: The system message with which a question begins, by question.
+    func write(_ lessons: [UseReport.Lesson], systems: [String: String] = [:], of round: LearningRound) throws(DiskError) {
         let disk = SystemDisk()
         try disk.createDirectory(folder)
         for name in try disk.contents(of: folder) { try disk.remove(folder.appendingPathComponent(name)) }
-        let contents = Self.contents(of: lessons)
+        let contents = Self.contents(of: lessons, systems: systems)
         try disk.writeAtomically(contents.preferences, to: preferences(of: round))
         try disk.writeAtomically(contents.task, to: task(of: round))
     }
 
     /// What the files of a round hold.
-    static func contents(of lessons: [UseReport.Lesson]) -> (preferences: Data, task: Data) {
+    static func contents(of lessons: [UseReport.Lesson], systems: [String: String] = [:]) -> (preferences: Data, task: Data) {
         let preferences = lessons.compactMap { lesson in
             lesson.right.map {
                 JSONNode.object([
-                    "prompt": .string(lesson.question), "completion": .string($0), "label": .bool(true),
+                    "prompt": prompt(lesson.question, systems), "completion": .string($0), "label": .bool(true),
                     "doubt": .number("\(min(0.49, 1 - lesson.certainty))"),
                 ])
             }
         }
-        return (lines(preferences), lines(problems(of: lessons)))
+        return (lines(preferences), lines(problems(of: lessons, systems: systems)))
     }
 
     func remove(_ round: LearningRound) throws(DiskError) {
@@ -66,9 +68,18 @@ struct LessonFiles {
         }
     }
 
-    private static func problems(of lessons: [UseReport.Lesson]) -> [JSONNode] {
+    /// A question as it was served: its system message is a turn of its own.
+    private static func prompt(_ question: String, _ systems: [String: String]) -> JSONNode {
+        guard let system = systems[question] else { return .string(question) }
+        let user = String(decoding: question.utf8.dropFirst(system.utf8.count + 2), as: UTF8.self)
+        // A row needs a user's text.
+        if user.allSatisfy(\.isWhitespace) { return .string(question) }
+        return .array([("system", system), ("user", user)].map { .object(["role": .string($0), "content": .string($1)]) })
+    }
+
+    private static func problems(of lessons: [UseReport.Lesson], systems: [String: String] = [:]) -> [JSONNode] {
         lessons.compactMap { lesson in
-            lesson.right.map { .object(["prompt": .string(lesson.question), "answer": .string($0)]) }
+            lesson.right.map { .object(["prompt": prompt(lesson.question, systems), "answer": .string($0)]) }
         }
     }
 

@@ -81,6 +81,7 @@ extension Advice {
     static func nothingLearned(_ summary: RunSummary, _ records: [GenerationRecord], _ manifest: RunManifest) -> String {
         let course = TrainingCourse(records)
         if 2 * course.cutOff >= course.responses, course.cutOff > 0, let room = room(of: manifest) {
+            if let advice = cutByContext(summary.before) { return advice }
             return cutOff("\(course.cutOff) of \(counted(course.responses, "training response"))", at: room)
         }
         // Given answers can teach a candidate what the base never solved.
@@ -113,10 +114,18 @@ extension Advice {
     static func cutOff(_ result: EvaluationResult, at maximumTokens: Int, takesLimit: Bool) -> String? {
         let responses = result.responses
         guard let cutOff = result.cutOff, cutOff > 0, cutOff * (takesLimit ? 10 : 2) >= responses else { return nil }
+        if let advice = cutByContext(result) { return advice }
         let finding =
             "\(cutOff) of \(counted(responses, "response")) were cut off at the limit of \(counted(maximumTokens, "token")), which a model "
             + "that thinks first may use up before it answers"
         return finding + (takesLimit ? "; allow more with --maximum-tokens" : "")
+    }
+
+    /// Said if the model's context has cut off most of the responses that did not end; nil otherwise.
+    private static func cutByContext(_ result: EvaluationResult) -> String? {
+        guard let count = result.cutByContext, 2 * count >= result.cutOff ?? 0 else { return nil }
+        return "\(count) of \(counted(result.responses, "response")) were cut off at the end of the model's context, which their prompts "
+            + "nearly fill; shorten the prompts, or take a model with a longer context"
     }
 
     private static func cutOff(_ responses: String, at room: Int) -> String {

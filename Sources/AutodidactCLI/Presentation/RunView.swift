@@ -121,6 +121,8 @@ struct RunEntry: Encodable {
     let confinement: Confinement?
     /// The model whose majority vote the answers are; absent where they are not known to be votes.
     let votedBy: String?
+    /// Facts that weaken its result; absent if none is known.
+    let caveats: [String]?
 
     init(_ run: RunOverview) {
         (runID, state, recipe, task) = (run.id, run.state, run.manifest.recipe, run.manifest.task)
@@ -135,6 +137,7 @@ struct RunEntry: Encodable {
         uncommittedSeconds = run.uncommittedSeconds
         (seconds, weightsHash, gated) = (run.spent.wall + (run.uncommittedSeconds ?? 0), run.weightsHash, run.manifest.isGated)
         (confinement, votedBy) = (run.manifest.confinement, run.manifest.votedBy)
+        caveats = run.caveats.isEmpty ? nil : run.caveats
     }
 
     /// Where the run stands, for people.
@@ -142,6 +145,7 @@ struct RunEntry: Encodable {
         state.rawValue + (rolledBackTo.map { ", back at \($0)" } ?? "") + (gated ? "" : ", ungated")
             + (confinement == Confinement.none ? ", unconfined" : "")
             + (votedBy == nil ? "" : ", voted answers") + (split != nil && state == .finished ? ", held-out result" : "")
+            + (caveats.map { ", " + counted($0.count, "caveat") } ?? "")
     }
 
     /// The time for people, with that of the generation that is under way or was interrupted.
@@ -180,6 +184,7 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
             ["run", entry.runID], ["state", entry.standing],
             ["what", "\(entry.recipe) on \(entry.task), \(entry.model), seed \(entry.seed)"], ["model", entry.modelSource?.inWords ?? ""],
             ["parent run", entry.parentRun ?? ""], ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
+            ["caveats", run.caveats.joined(separator: ". ")],
             [
                 "go on",
                 "autodidact run --resume \(entry.runID)\(places.store)\(places.models)"

@@ -49,6 +49,8 @@ struct TaskExamination: Encodable {
     let votedBy: String?
     /// Problems that ask the same as an earlier one in other letters.
     let likenesses: [Likeness]
+    /// Facts about the reading of the rows, such as fields that the model does not get.
+    let remarks: [String]
     let faults: [Fault]
     let longestPrompt: LongestPrompt?
     /// As a model is asked it; nil where no row can be used.
@@ -95,6 +97,10 @@ struct TaskExamination: Encodable {
         let line: Int
         let prompt: String
         let answer: String
+        /// The answers of which each is right alone; absent if there is one.
+        let alternatives: [String]?
+        /// The roles of its messages; absent if it is one user's message.
+        let roles: [String]?
 
         /// Both in a line, their middle left out where they are long.
         var text: String {
@@ -102,7 +108,8 @@ struct TaskExamination: Encodable {
                 let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                 return (words.count <= room ? words : "\(words.prefix(room / 2)) … \(words.suffix(room / 2))").shown
             }
-            return "'\(short(prompt, 120))', answer '\(short(answer, 40))'"
+            let answers = alternatives?.prefix(4).map { "'\(short($0, 40))'" }.joined(separator: " or ") ?? "'\(short(answer, 40))'"
+            return "'\(short(prompt, 120))', answer \(answers)" + (roles.map { " (messages: \($0.joined(separator: ", ")))" } ?? "")
         }
     }
 
@@ -129,7 +136,12 @@ struct TaskExamination: Encodable {
         (guessedEncoding, guessedText) = (task.encodingGuess?.name, task.encodingGuess?.words)
         repetitions = task.repetitions.map { Repetition(line: $0.line, earlier: $0.earlier) }
         omissions = task.omissions.map { Fault(line: $0.line, message: "\($0.fault)") }
-        faults = found.map { Fault(line: $0.line ?? 0, message: "\($0.fault)") }
+        var check = reader?.check()
+        let refused = try task.problems.compactMap { line, problem in
+            try check?.fault(of: problem.conversation).map { Fault(line: line, message: $0) }
+        }
+        faults = found.map { Fault(line: $0.line ?? 0, message: "\($0.fault)") } + refused
+        remarks = task.remarks
         // It is asked once; of the other verifiers, many rows take their time.
         let solutions =
             task.rowVerifier.card.judge == .program
@@ -144,14 +156,21 @@ struct TaskExamination: Encodable {
         (readNumbers, placesNote) = (rule == .number ? task.readNumbers : nil, task.placesNote)
         let sizes = try zip(task.problems, task.places).map { found, row in
             let (line, problem) = found
-            return LongestPrompt(line: line, row: row, bytes: problem.prompt.utf8.count, tokens: try reader?.tokens(problem.prompt))
+            return LongestPrompt(
+                line: line, row: row, bytes: problem.prompt.utf8.count, tokens: refused.isEmpty ? try reader?.tokens(problem.question) : nil
+            )
         }
-        firstProblem = task.problems.first.map { FirstProblem(line: $0.line, prompt: $0.problem.prompt, answer: $0.problem.reference) }
+        firstProblem = task.problems.first.map { line, problem in
+            let answers = RightAnswers.all(in: problem.reference)
+            return FirstProblem(
+                line: line, prompt: problem.prompt, answer: problem.reference, alternatives: answers.count > 1 ? answers : nil,
+                roles: problem.conversation?.turns.map(\.speaker.rawValue))
+        }
         longestPrompt = sizes.max { ($0.tokens ?? $0.bytes) < ($1.tokens ?? $1.bytes) }
         (model, contextLength) = (reader?.name, reader?.contextLength)
         responseTokens = task.card.maximumResponseTokens
         let unit = reader == nil ? "bytes" : "tokens"
-        promptLengths = LengthDistribution(sizes.map { $0.tokens ?? $0.bytes }, unit: unit)
+        promptLengths = LengthDistribution(sizes.map { $0.tokens ?? $0.bytes }, unit: refused.isEmpty ? unit : "bytes")
         let known = try task.problems.compactMap { line, problem in
             try task.solution(to: problem).map { (line: line, length: try reader?.encoded($0) ?? $0.utf8.count) }
         }
@@ -163,7 +182,7 @@ struct TaskExamination: Encodable {
         responseTokensLeft = context.flatMap { context in longestTokens.map { max(0, context - $0) } }
         note = Advice.untaught(task: task, model: reader?.name ?? "", taught: taught)
         refusal = Self.refusal(
-            task, faults: found.count, solutions: solutions, longest: longestPrompt, contextLength: reader?.contextLength)
+            task, faults: faults.count, solutions: solutions, longest: longestPrompt, contextLength: reader?.contextLength)
         if refusal == nil { ranking = await JudgeRanking(of: task) }
     }
 
@@ -357,7 +376,9 @@ extension TaskExamination {
         let hiddenNote =
             hidesChoices
             ? "no prompt shows the choices that answers are letters of; put them into the prompts, or into a field 'choices'" : nil
-        let notes = [heldOutNote, numberNote, placesNote, hiddenNote, judgeNote, note, advice].compactMap(\.self).map { "note: " + $0 }
+        let notes = (remarks + [heldOutNote, numberNote, placesNote, hiddenNote, judgeNote, note, advice].compactMap(\.self)).map {
+            "note: " + $0
+        }
         return ([facts] + lines + rest + notes).joined(separator: "\n")
     }
 }

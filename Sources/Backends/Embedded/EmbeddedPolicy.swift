@@ -76,6 +76,17 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         conversation.prompt(for: text)
     }
 
+    /// The tokens of a conversation, with the assistant's turn opened.
+    public nonisolated func prompt(of asked: AskedConversation) throws -> [TokenID] { try conversation.prompt(of: asked) }
+
+    /// The tokens of words and then calls of tools, in the model's own syntax.
+    public nonisolated func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] {
+        try conversation.answer(words, calling: calls)
+    }
+
+    /// The text of an answer, with its calls in the tagged form.
+    public nonisolated func decodeWithCalls(_ tokens: [TokenID]) -> String { conversation.decodeWithCalls(tokens) }
+
     /// The user's next turn after one of the assistant's, and the opening of the assistant's next, in the model's conversation format.
     public nonisolated func followUp(to text: String, isClosed: Bool) -> [TokenID] {
         conversation.followUp(to: text, isClosed: isClosed)

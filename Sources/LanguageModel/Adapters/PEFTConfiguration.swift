@@ -470,3 +470,10 @@ extension AdapterConfiguration {
         self.init(rank: file.rank, alpha: file.alpha, targets: Set(found.keys), stabilizesRank: file.stabilizesRank)
     }
 }
+
+extension ModelDirectoryError {
+    /// The advice to merge an adapter into its base with PEFT; `base` is empty if it is not known.
+    package static func merging(adapter path: String, into base: String) -> String {
+        AdapterMerging(folder: path).byPEFT(base.isEmpty ? nil : base)
+    }
+}

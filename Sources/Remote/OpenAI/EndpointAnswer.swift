@@ -52,6 +52,12 @@ extension EndpointChoice: Codable {
         let content: MessageContent?
         /// Said instead of an answer by models that decline.
         let refusal: String?
+        let calls: [ChatMessage.Call]?
+
+        private enum CodingKeys: String, CodingKey {
+            case content, refusal
+            case calls = "tool_calls"
+        }
     }
 
     init(from decoder: any Decoder) throws {
@@ -61,7 +67,10 @@ extension EndpointChoice: Codable {
         if container.contains(.message) || !container.contains(.text) && finishReason != nil {
             // What a filter has withheld may have no message at all.
             let message = try container.decodeIfPresent(Message.self, forKey: .message)
-            text = message?.content?.text ?? message?.refusal ?? ""
+            let calls = (message?.calls ?? []).map { call in
+                ToolCall(id: "", name: call.function.name, arguments: call.function.arguments.flatMap { $0.isEmpty ? nil : $0 } ?? "{}")
+            }
+            text = ToolCall.text(message?.content?.text ?? message?.refusal ?? "", calling: calls)
         } else {
             text = try container.decode(String.self, forKey: .text)
         }
@@ -225,7 +234,7 @@ struct ChoiceReader {
     /// Why a completion ended; nil where a filter has withheld it or its rest, so that nothing is known of what was said.
     private func stopReason(of choice: EndpointChoice) throws(OpenAIError) -> StopReason? {
         switch choice.finishReason?.lowercased() {
-        // A model that calls a tool though it has none has ended its turn.
+        // A model that calls a tool has ended its turn.
         case "stop", "eos", "eos_token", "stop_sequence", "end_turn", "tool_calls", "function_call", "tool_use": return .endOfText
         // Small servers give no reason, or a word of their own.
         case nil, "", "null", "complete", "completed", "done", "finished": return .endOfText
@@ -339,7 +348,9 @@ final class TokenPieces: Sendable {
     static let reply: TokenID = 257
     /// Ends a turn.
     static let end: TokenID = 258
-    private static let first: TokenID = 259
+    /// Opens a whole conversation, which follows as JSON.
+    static let conversation: TokenID = 259
+    private static let first: TokenID = 260
 
     private struct State {
         var numbers: [[UInt8]: TokenID] = [:]

@@ -101,9 +101,7 @@ struct EndpointConnection: Sendable {
     }
 
     private func encoded(_ request: EndpointRequest) throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        do { return try encoder.encode(request) } catch {
+        do { return try request.json() } catch {
             throw OpenAIError.request("a request cannot be written: \(error); is a number in it not finite?")
         }
     }

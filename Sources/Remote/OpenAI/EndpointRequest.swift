@@ -1,14 +1,54 @@
 import Autodidact
+import Foundation
 import Texts
 
 /// A message of a conversation.
 struct ChatMessage: Codable, Sendable, Hashable {
     enum Role: String, Codable, Sendable {
-        case user, assistant
+        case system, user, assistant, tool
+    }
+
+    /// A call of a tool, in a request or in an answer.
+    struct Call: Codable, Sendable, Hashable {
+        struct Function: Codable, Sendable, Hashable {
+            let name: String
+            /// A JSON object, as text.
+            let arguments: String?
+        }
+
+        let id: String?
+        let type: String?
+        let function: Function
     }
 
     let role: Role
     let content: String
+    var name: String?
+    var calls: [Call]?
+    var callID: String?
+
+    private enum CodingKeys: String, CodingKey {
+        case role, content, name
+        case calls = "tool_calls", callID = "tool_call_id"
+    }
+
+    /// The messages of a conversation; calls and results without ids, which endpoints insist on, get some.
+    static func all(of turns: [ConversationTurn]) -> [ChatMessage] {
+        var (count, unanswered) = (0, [String]())
+        return turns.map { turn in
+            var message = ChatMessage(role: Role(rawValue: turn.speaker.rawValue) ?? .user, content: turn.text, name: turn.name)
+            if turn.speaker == .tool { message.callID = turn.callID ?? (unanswered.isEmpty ? nil : unanswered.removeFirst()) }
+            guard !turn.calls.isEmpty else { return message }
+            message.calls = turn.calls.map { call in
+                count += 1
+                // Mistral takes only ids of nine letters and digits.
+                let id = call.id.isEmpty ? "call\(10_000 + count)" : call.id
+                return Call(id: id, type: "function", function: Call.Function(name: call.name, arguments: call.arguments))
+            }
+            unanswered = (message.calls ?? []).compactMap(\.id)
+            return message
+        }
+    }
 }
 
 /// A field of a request, by its name on the wire.
@@ -69,6 +109,8 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     var wantsLogprobs = false
     /// Whether the prompt's own tokens come back before what is sampled.
     var echo = false
+    /// Members of the request as JSON text, such as `"tools": […]`: templates write their members in the order in which they come.
+    var verbatim: [String] = []
     /// What the place takes, and under which names.
     var dialect = EndpointDialect()
 
@@ -102,6 +144,13 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: RequestField.self)
         for (field, value) in fields { try container.encode(value, forKey: field) }
+    }
+
+    /// The request as JSON, with sorted keys and then the verbatim members.
+    func json() throws -> Data {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return try encoder.encode(self).dropLast() + Data((verbatim.map { "," + $0 }.joined() + "}").utf8)
     }
 }
 
@@ -296,6 +345,25 @@ struct EndpointText: RemoteText {
         form == .chat ? [TokenPieces.user] + encode(text) + [TokenPieces.reply] : encode(text)
     }
 
+    /// In chat, the conversation as JSON between two marks; for a model that continues texts, its transcript.
+    func prompt(of conversation: AskedConversation) throws -> [TokenID] {
+        guard form == .chat else { return encode(conversation.transcript) }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return [TokenPieces.conversation] + (try encoder.encode(conversation)).map { TokenID($0) } + [TokenPieces.reply]
+    }
+
+    /// The conversation with which tokens begin, and the tokens after it; nil if they begin with none.
+    func conversation(in tokens: [TokenID]) throws(OpenAIError) -> (asked: AskedConversation, rest: [TokenID])? {
+        guard tokens.first == TokenPieces.conversation, let end = tokens.firstIndex(of: TokenPieces.reply) else { return nil }
+        do {
+            let json = Data(pieces.bytes(tokens[..<end]).joined())
+            return (try JSONDecoder().decode(AskedConversation.self, from: json), Array(tokens[end...]))
+        } catch {
+            throw .request("a prompt's tokens are not those of a conversation; make them with this policy")
+        }
+    }
+
     func followUp(to text: String, isClosed: Bool) -> [TokenID] {
         guard form == .chat else { return encode(text) }
         return (isClosed ? [] : [TokenPieces.end]) + prompt(for: text)
@@ -308,13 +376,15 @@ struct EndpointText: RemoteText {
     /// - Throws: `OpenAIError.request` where there is nothing, or the beginning of a reply, which no endpoint is known to go on with.
     func prompt(of tokens: [TokenID]) throws(OpenAIError) -> EndpointRequest.Prompt {
         guard !tokens.isEmpty else { throw .request("a prompt has no tokens; an endpoint continues at least one") }
-        return form == .chat ? .messages(try messages(of: tokens)) : .text(decode(tokens))
+        guard form == .chat else { return .text(decode(tokens)) }
+        guard let (asked, rest) = try conversation(in: tokens) else { return .messages(try messages(of: tokens)) }
+        return .messages(ChatMessage.all(of: asked.turns) + (try messages(of: rest, from: nil)))
     }
 
-    /// The turns that tokens hold; what stands before the first mark is the other side's.
-    private func messages(of tokens: [TokenID]) throws(OpenAIError) -> [ChatMessage] {
+    /// The turns that tokens hold; `speaker` says the text before the first mark.
+    private func messages(of tokens: [TokenID], from speaker: ChatMessage.Role? = .user) throws(OpenAIError) -> [ChatMessage] {
         var messages: [ChatMessage] = []
-        var (role, said) = (ChatMessage.Role?.some(.user), [TokenID]())
+        var (role, said) = (speaker, [TokenID]())
         func close() {
             // What stands between a turn's end and the next mark is the other side's too.
             if role == .user || !said.isEmpty { messages.append(ChatMessage(role: role ?? .user, content: decode(said))) }

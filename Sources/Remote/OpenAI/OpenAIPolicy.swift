@@ -75,6 +75,9 @@ public struct OpenAIPolicy: Policy {
     /// The user's turn that says the text, or the text itself where the model continues texts.
     public func prompt(for text: String) -> [TokenID] { self.text.prompt(for: text) }
 
+    /// The conversation, which is sent as messages and tools; its transcript if the model continues texts.
+    public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try text.prompt(of: conversation) }
+
     /// The user's next turn, or the text itself where the model continues texts.
     public func followUp(to text: String, isClosed: Bool) -> [TokenID] { self.text.followUp(to: text, isClosed: isClosed) }
 
@@ -181,7 +184,8 @@ extension OpenAIPolicy {
 
     private func shares(of request: SamplingRequest, at place: Int, _ options: SamplingOptions) throws(OpenAIError) -> [Share] {
         guard request.count > 0 else { return [] }
-        let prompt = try text.prompt(of: request.prompt)
+        let (prompt, conversation) = (try text.prompt(of: request.prompt), try text.conversation(in: request.prompt)?.asked)
+        let verbatim = [conversation?.tools.map { "\"tools\":" + $0 }, conversation?.arguments.map { "\"chat_template_kwargs\":" + $0 }]
         // Of several completions together, only tokens that are told can be counted one by one.
         let most = traits.drawsSeveral && traits.tellsTokens ? connection.dialect.now.mostCompletions : 1
         let sendsStops = traits.tellsStops && options.stopStrings.count <= Self.mostStops
@@ -194,6 +198,7 @@ extension OpenAIPolicy {
             asked.count = min(most, request.count - first)
             asked.stop = sendsStops ? options.stopStrings : []
             asked.wantsLogprobs = traits.tellsTokens
+            asked.verbatim = verbatim.compactMap(\.self)
             return Share(place: place, request: asked)
         }
     }
@@ -281,7 +286,7 @@ extension OpenAIPolicy {
         }
     }
 
-    private static func isMark(_ token: TokenID) -> Bool { (TokenPieces.user...TokenPieces.end).contains(token) }
+    private static func isMark(_ token: TokenID) -> Bool { (TokenPieces.user...TokenPieces.conversation).contains(token) }
 }
 
 /// Where an OpenAI-compatible endpoint is, and which of its models is meant.
@@ -480,8 +485,6 @@ public final class KeptAnswers: Sendable {
     private func name(_ request: EndpointRequest, _ url: String) -> String? {
         var request = request
         request.dialect = EndpointDialect()
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        return (try? encoder.encode(request)).map { String(ContentHash.hexadecimal(of: Array(url.utf8) + $0).prefix(32)) }
+        return (try? request.json()).map { String(ContentHash.hexadecimal(of: Array(url.utf8) + $0).prefix(32)) }
     }
 }

@@ -1,4 +1,5 @@
 public import Autodidact
+import Backends
 public import Foundation
 public import LanguageModel
 
@@ -65,10 +66,27 @@ public protocol RemoteText: Sendable {
     func encode(_ text: String) throws -> [TokenID]
     /// The tokens of a request to answer a text.
     func prompt(for text: String) throws -> [TokenID]
+    /// The tokens of a conversation, with the model's turn opened.
+    func prompt(of conversation: AskedConversation) throws -> [TokenID]
+    /// The tokens of words and then calls of tools, in the model's own syntax.
+    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID]
+    /// The text of an answer, with its calls in the form `ToolCallForm.tagged`.
+    func decodeWithCalls(_ tokens: [TokenID]) -> String
     /// The tokens between a finished turn of the model and its next.
     func followUp(to text: String, isClosed: Bool) throws -> [TokenID]
     /// The text of tokens, without special tokens.
     func decode(_ tokens: [TokenID]) -> String
+}
+
+extension RemoteText {
+    /// The conversation's transcript as one message.
+    public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try prompt(for: conversation.transcript) }
+
+    /// The calls in the tagged form.
+    public func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try encode(ToolCall.text(words, calling: calls)) }
+
+    /// The text as it is.
+    public func decodeWithCalls(_ tokens: [TokenID]) -> String { decode(tokens) }
 }
 
 /// The text side of a model from a directory of this machine: configuration and tokenizer, no weights.
@@ -144,6 +162,15 @@ public struct LocalText: RemoteText {
 
     /// The user's turn that says the text, and the opening of the assistant's.
     public func prompt(for text: String) -> [TokenID] { conversation.prompt(for: text) }
+
+    /// The tokens of a conversation, with the assistant's turn opened.
+    public func prompt(of asked: AskedConversation) throws -> [TokenID] { try conversation.prompt(of: asked) }
+
+    /// The tokens of words and then calls of tools, in the model's own syntax.
+    public func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try conversation.answer(words, calling: calls) }
+
+    /// The text of an answer, with its calls in the tagged form.
+    public func decodeWithCalls(_ tokens: [TokenID]) -> String { conversation.decodeWithCalls(tokens) }
 
     /// The user's next turn after one of the assistant's, and the opening of the assistant's next.
     public func followUp(to text: String, isClosed: Bool) -> [TokenID] {

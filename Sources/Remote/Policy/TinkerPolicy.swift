@@ -72,6 +72,17 @@ public actor TinkerPolicy: TrainablePolicy {
     /// The tokens of a request to answer a text.
     public nonisolated func prompt(for text: String) throws -> [TokenID] { try self.text.prompt(for: text) }
 
+    /// The tokens of a conversation, with the assistant's turn opened.
+    public nonisolated func prompt(of asked: AskedConversation) throws -> [TokenID] { try text.prompt(of: asked) }
+
+    /// The tokens of words and then calls of tools, in the model's own syntax.
+    public nonisolated func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] {
+        try text.encode(words, calling: calls)
+    }
+
+    /// The text of an answer, with its calls in the tagged form.
+    public nonisolated func decodeWithCalls(_ tokens: [TokenID]) -> String { text.decodeWithCalls(tokens) }
+
     /// The tokens between a finished turn and the next.
     public nonisolated func followUp(to text: String, isClosed: Bool) throws -> [TokenID] {
         try self.text.followUp(to: text, isClosed: isClosed)

@@ -69,6 +69,7 @@ public struct RunCard {
         if let voter = manifest.votedBy {
             lines += ["", "**Voted answers:** \(Markdown.text(VotedAnswers.sentence(by: voter)))."]
         }
+        for caveat in dossier.caveats { lines += ["", "**Caveat:** \(Markdown.text(caveat))."] }
         return lines.joined(separator: "\n")
     }
 

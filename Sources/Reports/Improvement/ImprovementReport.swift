@@ -9,7 +9,7 @@ extension ImprovementResult {
     var basis: String {
         let rows =
             after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
-        return "Measured on \(rows): \(measure). Brackets hold 95 % intervals."
+        return "Measured on \(rows): \(measure). Brackets hold 95 % intervals." + (constraintCaveat.map { " " + $0 } ?? "")
     }
 
     var timeSpent: String {

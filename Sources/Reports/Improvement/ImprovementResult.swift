@@ -167,6 +167,27 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var calibrationError: Double?
     /// Remarks on the rows: guesses, omissions and twins.
     public var notes: [String] = []
+    /// The improved model on the test rows without the constraint to labels, as `serve` and exports answer; nil for jobs without labels.
+    public var unconstrained: Tally?
+
+    /// A number of right answers.
+    public struct Tally: Sendable, Hashable, Codable {
+        /// The right answers.
+        public let right: Int
+        /// All answers.
+        public let n: Int
+
+        /// A tally.
+        public init(right: Int, n: Int) { (self.right, self.n) = (right, n) }
+    }
+
+    /// The caveat that only `apply` holds answers to the labels, with the figure without that; nil for jobs without labels.
+    public var constraintCaveat: String? {
+        unconstrained.map {
+            "The test, like apply, allows only the labels as answers. In serve and in exports the model writes freely, and is then right "
+                + "on \(Figures.percent(Double($0.right) / Double(max(1, $0.n)))) of the same \($0.n) rows."
+        }
+    }
     /// The time spent.
     public var seconds = Seconds(limit: 0, total: 0, evaluate: 0)
     /// The path of the HTML report.

@@ -88,6 +88,8 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let confinement: Confinement?
     /// The model whose majority vote the answers are, so that right means agreement with it; absent where they are not known to be votes.
     public let votedBy: String?
+    /// Facts that weaken the result; absent if none is known.
+    public let caveats: [String]?
     /// What rang, in order.
     public let alarms: [RungAlarm]
     /// The pauses of promotion that each generation left, in order; none without a gate.
@@ -133,6 +135,7 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
         gated = manifest.isGated
         confinement = manifest.confinement
         votedBy = manifest.votedBy
+        caveats = summary.caveats
         alarms = records.flatMap { record in
             record.alarms.map { RungAlarm(generation: record.number, name: $0.name, finding: $0.finding, advice: $0.advice) }
         }

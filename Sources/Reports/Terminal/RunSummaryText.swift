@@ -17,6 +17,7 @@ public func runSummaryText(
     let ungated = manifest.isGated ? [] : [StyledText("Ungated: every candidate was kept, better or not", .bad)]
     let unconfined = manifest.isUnconfined ? [StyledText("Unconfined: programs that the model wrote ran without a sandbox", .bad)] : []
     let voted = manifest.votedSentence.map { [StyledText($0, .bad)] } ?? []
+    let caveats = (summary.caveats ?? []).map { StyledText($0, .bad) }
     let title = [
         StyledText("\(manifest.recipe) on \(manifest.task) · \(manifest.model) · seed \(manifest.seed) · run \(manifest.runID)", .soft),
         StyledText(standing?.headline ?? headline, standing == nil ? style : .bad),
@@ -24,7 +25,7 @@ public func runSummaryText(
     let withdrawn = standing.map { _ in [StyledText("What they were found to be: \(headline)", .soft)] } ?? []
     let chosen = summary.selectionWarning(isGated: manifest.isGated).map { [StyledText($0, .soft)] } ?? []
     let parent = manifest.parentRun.map { [("parent run", $0)] } ?? []
-    let heading = title + withdrawn + chosen + ungated + unconfined + voted + [StyledText()]
+    let heading = title + withdrawn + chosen + ungated + unconfined + voted + caveats + [StyledText()]
     let scores = scoreTable(
         before: Scores(summary.before), after: Scores(summary.after),
         heads: (counted(summary.after.outcomes.count, "\(summary.after.split.rawValue) problem"), "before", "after"))

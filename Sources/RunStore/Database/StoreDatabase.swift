@@ -145,7 +145,7 @@ struct StoreFormat: Sendable {
 /// blobs, so that sums over episodes do not read the blobs.
 enum Schema {
     /// The format that this program writes; equal to the number of the last migration.
-    static let version = 3
+    static let version = 4
     /// The first SQLite with strict tables.
     static let leastSQLite = [3, 37]
     /// "Auto" in ASCII: tells a store from any other SQLite file.
@@ -163,6 +163,9 @@ enum Schema {
         case 3:
             try db.execute(sql: third)
             try RunDigestMigration.coverFiguresAndRollbacks(in: db)
+        case 4:
+            // The messages and tools of a problem that is more than one question: JSON.
+            try db.execute(sql: "ALTER TABLE problem ADD COLUMN conversation BLOB")
         default: preconditionFailure("no migration leads to format \(format)")
         }
     }

@@ -113,9 +113,10 @@ struct EpisodeWriter {
             }
         }
         try db.cachedStatement(
-            sql: "INSERT INTO problem (run, id, task, level, split, prompt, reference) VALUES (?, ?, ?, ?, ?, ?, ?)"
+            sql: "INSERT INTO problem (run, id, task, level, split, prompt, reference, conversation) VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
         ).execute(arguments: [
             run, problem.id, problem.task, problem.level, problem.split.rawValue, Data(problem.prompt.utf8), Data(problem.reference.utf8),
+            try problem.conversation.map { Data(try RecordCoding(file: file).text(of: $0, record: "a problem").utf8) },
         ])
         problems[problem] = db.lastInsertedRowID
         return db.lastInsertedRowID
@@ -220,7 +221,17 @@ enum EpisodeDigest {
         for text in [problem.id, problem.task, problem.prompt, problem.reference, problem.split.rawValue, "\(problem.level)"] {
             append(Data(text.utf8), tag: 3, to: &bytes)
         }
+        for text in problem.conversation.map(texts) ?? [] { append(Data(text.utf8), tag: 3, to: &bytes) }
         return Data(ContentHash.digest(of: bytes))
+    }
+
+    /// Everything that a conversation holds, in a fixed order.
+    private static func texts(of conversation: AskedConversation) -> [String] {
+        [conversation.tools ?? "", conversation.arguments ?? ""]
+            + conversation.turns.flatMap { turn in
+                [turn.speaker.rawValue, turn.text, turn.name ?? "", turn.callID ?? "", "\(turn.calls.count)"]
+                    + turn.calls.flatMap { [$0.id, $0.name, $0.arguments] }
+            }
     }
 
     /// One value with its kind and length, so that no two lists of values give the same bytes.
@@ -309,8 +320,11 @@ struct StoredProblem {
     init(_ row: Row, file: String) throws(StoreError) {
         let reader = RowReader(row: row, file: file, record: "a problem")
         key = try reader.value("key")
+        let conversation = try reader.optional("conversation", as: Data.self).map { json throws(StoreError) in
+            try RecordCoding(file: file).value(AskedConversation.self, from: String(decoding: json, as: UTF8.self), record: "a problem")
+        }
         problem = Problem(
-            id: try reader.value("id"), task: try reader.value("task"), prompt: try reader.text("prompt"),
+            id: try reader.value("id"), task: try reader.value("task"), prompt: try reader.text("prompt"), conversation: conversation,
             reference: try reader.text("reference"), level: try reader.value("level"), split: try reader.choice("split")
         )
     }

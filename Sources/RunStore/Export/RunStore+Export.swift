@@ -1,6 +1,7 @@
-public import Autodidact
+import Autodidact
 public import Foundation
 import SQLiteAccess
+import Texts
 
 extension RunStore {
     /// Writes what a run's verified episodes give as a data set: JSON lines with the columns that TRL expects, and nothing else.
@@ -111,9 +112,11 @@ struct DatasetRow: Encodable {
     var messages: [ExportedMessage]?
     /// TRL hands them to the template.
     var templateArguments: [String: Bool]?
+    /// The definitions as the text of a JSON list, which keeps the order of their members.
+    var tools: String?
 
     private enum CodingKeys: String, CodingKey {
-        case prompt, completion, label, chosen, rejected, messages
+        case prompt, completion, label, chosen, rejected, messages, tools
         case templateArguments = "chat_template_kwargs"
     }
 }
@@ -124,28 +127,37 @@ struct DatasetRows {
 
     /// What a turn answers and what it says; with a label where one is given.
     func completion(_ turn: ExportedTurn, label: Bool? = nil) -> DatasetRow {
-        DatasetRow(prompt: prompt(of: turn), completion: reply(turn.text), label: label, templateArguments: arguments)
+        DatasetRow(
+            prompt: prompt(of: turn), completion: reply(turn), label: label, templateArguments: arguments(of: turn), tools: turn.tools)
     }
 
     /// Two answers to what the first of them answers.
     func pair(chosen: ExportedTurn, rejected: ExportedTurn) -> DatasetRow {
-        DatasetRow(prompt: prompt(of: chosen), chosen: reply(chosen.text), rejected: reply(rejected.text), templateArguments: arguments)
+        DatasetRow(
+            prompt: prompt(of: chosen), chosen: reply(chosen), rejected: reply(rejected), templateArguments: arguments(of: chosen),
+            tools: chosen.tools)
     }
 
     /// A whole episode, up to its last turn.
     func conversation(endingWith last: ExportedTurn) -> DatasetRow {
-        let messages = last.context + [ExportedMessage(role: .assistant, content: last.text)]
-        return DatasetRow(messages: messages, templateArguments: arguments)
+        DatasetRow(messages: last.context + [last.message], templateArguments: arguments(of: last), tools: last.tools)
     }
 
-    private var arguments: [String: Bool]? { reader.templateArguments.isEmpty ? nil : reader.templateArguments }
+    /// The switches of the run's format, and those of the row.
+    private func arguments(of turn: ExportedTurn) -> [String: Bool]? {
+        var switches = reader.templateArguments
+        for (name, value) in turn.conversation?.arguments.flatMap(JSONNode.parts) ?? [] {
+            if let name, let flag = Bool(value) { switches[name] = flag }
+        }
+        return switches.isEmpty ? nil : switches
+    }
 
     private func prompt(of turn: ExportedTurn) -> DatasetRow.Content {
         reader.isConversational ? .messages(turn.context) : .text(turn.plainContext)
     }
 
-    private func reply(_ text: String) -> DatasetRow.Content {
-        reader.isConversational ? .messages([ExportedMessage(role: .assistant, content: text)]) : .text(text)
+    private func reply(_ turn: ExportedTurn) -> DatasetRow.Content {
+        reader.isConversational ? .messages([turn.message]) : .text(turn.text)
     }
 }
 
@@ -318,96 +330,9 @@ public struct ExportCount: Sendable, Hashable, Codable {
     public internal(set) var forgotten: [Int] = []
 }
 
-/// One message of a conversation, as TRL and chat templates name its parts.
-struct ExportedMessage: Encodable, Hashable {
-    enum Role: String, Encodable {
-        case system, user, assistant
-    }
-
-    let role: Role
-    let content: String
-}
-
-/// A turn of the policy as data sets know it: what stood before it, what was said, and what is known of it.
-struct ExportedTurn {
-    /// What was said before, from the problem's prompt on.
-    let context: [ExportedMessage]
-    /// The same as plain text.
-    let plainContext: String
-    let text: String
-    /// Its place among the policy's turns, from 1 up.
-    let number: Int
-    /// What was thought of this very turn: of the last that on the episode, of an earlier one only where it was judged.
-    let verdict: Verdict?
-    /// Whether the policy wrote it.
-    let isOwn: Bool
-    /// Whether it is the last of its episode and was cut off there.
-    let isCutOff: Bool
-}
-
-extension Episode {
-    /// The policy's turns in order.
-    ///
-    /// - Throws: What the reader throws; it is asked only where there are several.
-    func exportedTurns(_ reader: any TurnReader) throws -> [ExportedTurn] {
-        var exported: [ExportedTurn] = []
-        let (system, question) = reader.opening(for: problem.prompt)
-        var context =
-            (system.map { [ExportedMessage(role: .system, content: $0)] } ?? []) + [ExportedMessage(role: .user, content: question)]
-        var tail: [TokenID] = []
-        let last = turns.lastIndex { $0.role == .policy }
-        for (index, turn) in turns.enumerated() where index <= last ?? -1 {
-            switch turn.role {
-            case .environment where exported.isEmpty: continue  // the prompt
-            case .environment: context.append(ExportedMessage(role: .user, content: try reader.observed(turn.tokens)))
-            case .policy:
-                let text = index == last ? response : reader.said(turn.tokens)
-                exported.append(
-                    ExportedTurn(
-                        context: context, plainContext: question + (tail.isEmpty ? "" : reader.spelled(tail)), text: text,
-                        number: exported.count + 1, verdict: index == last ? verdict : turn.verdict, isOwn: turn.isTrainable,
-                        isCutOff: index == last && stopReason == .length))
-                context.append(ExportedMessage(role: .assistant, content: text))
-            }
-            tail += turn.tokens
-        }
-        return exported
-    }
-}
-
 extension Verdict {
     /// The reward, where there is one that can be written down: what could not be judged has none.
     var exportedReward: Double? { reward.flatMap { $0.isFinite ? $0 : nil } }
-}
-
-/// Reads the texts of an episode's turns, which are kept as tokens, and says in which form the policy was asked.
-///
-/// Of an episode of one turn only the form is asked for: its prompt and response are kept as texts.
-public protocol TurnReader: Sendable {
-    /// Whether the policy was asked in turns of a conversation; else in plain text.
-    var isConversational: Bool { get }
-
-    /// What the model's chat template has to be told for the prompts to be those that the policy saw; empty where it needs nothing.
-    var templateArguments: [String: Bool] { get }
-
-    /// What a turn of the policy says, without special tokens.
-    func said(_ tokens: [TokenID]) -> String
-
-    /// Tokens as plain text with special tokens spelled out, so that a tokenizer finds them again.
-    func spelled(_ tokens: [TokenID]) -> String
-
-    /// What the environment says in the tokens between two turns of the policy.
-    ///
-    /// - Throws: Where the tokens do not follow the form.
-    func observed(_ tokens: [TokenID]) throws -> String
-
-    /// The system message, if any, and the user's text with which the policy was asked this prompt.
-    func opening(for prompt: String) -> (system: String?, user: String)
-}
-
-extension TurnReader {
-    /// The prompt alone, for a run without an instruction.
-    public func opening(for prompt: String) -> (system: String?, user: String) { (nil, prompt) }
 }
 
 /// Collects what one generation answered to each prompt, and pairs right with wrong.

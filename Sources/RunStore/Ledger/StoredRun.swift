@@ -280,7 +280,7 @@ public struct HeadlineFigures: Sendable, Hashable, Codable {
 /// The headlines of a run.
 public struct RunFigures: Sendable, Hashable, Codable {
     /// The base on the held-out problems.
-    public let baseline: HeadlineFigures
+    public internal(set) var baseline: HeadlineFigures
     /// The current incumbent on them.
     public internal(set) var incumbent: HeadlineFigures
     /// The last candidate on them, promoted or not.
@@ -294,6 +294,8 @@ public struct RunFigures: Sendable, Hashable, Codable {
     /// The generation that the last rollback by hand went back to; nil where there was none, where a candidate was promoted since, or
     /// where the incumbent is the one of the sealed result.
     public internal(set) var rolledBackTo: Int?
+    /// The caveats of the result once the run is finished, and until then those that its generations recorded; nil if there are none.
+    var caveats: [String]?
 
     init(baseline: HeadlineFigures) {
         self.baseline = baseline
@@ -321,6 +323,7 @@ public struct RunFigures: Sendable, Hashable, Codable {
         guard let summary else { return }
         before = HeadlineFigures(summary.before)
         after = HeadlineFigures(summary.after)
+        caveats = summary.caveats
         if summary.weightsHash == incumbentHash { rolledBackTo = nil }
     }
 
@@ -328,7 +331,7 @@ public struct RunFigures: Sendable, Hashable, Codable {
     mutating func finish(_ summary: RunSummary) {
         before = HeadlineFigures(summary.before)
         after = HeadlineFigures(summary.after)
-        rolledBackTo = nil
+        (rolledBackTo, caveats) = (nil, summary.caveats)
     }
 
     /// Takes a rollback by hand into account; `evaluation` is that of the incumbent that stands again, which may be the one that the
@@ -340,6 +343,10 @@ public struct RunFigures: Sendable, Hashable, Codable {
 
     /// Takes a committed generation into account.
     mutating func add(_ generation: GenerationRecord) {
+        if let reevaluation = generation.reevaluation {
+            (baseline, incumbent) = (HeadlineFigures(reevaluation.baseline), HeadlineFigures(reevaluation.incumbent))
+            caveats = (caveats ?? []) + [reevaluation.caveat]
+        }
         last = HeadlineFigures(generation.evaluation)
         if generation.decision.outcome == .promoted {
             incumbent = HeadlineFigures(generation.evaluation)

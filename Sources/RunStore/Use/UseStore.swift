@@ -47,8 +47,8 @@ extension UseStore {
             let statement = try db.cachedStatement(
                 sql: """
                     INSERT OR IGNORE INTO answer
-                    (id, time, user, question, responses, weights, confidence, effort, recalled, verified, is_right)
-                    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+                    (id, time, user, question, responses, weights, confidence, effort, recalled, verified, is_right, system)
+                    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
                     """)
             for (place, answer) in answers.enumerated() {
                 let verdict = place < verdicts.count ? verdicts[place] : nil
@@ -56,6 +56,7 @@ extension UseStore {
                 try statement.execute(arguments: [
                     answer.id, answer.time, answer.user, Data(answer.question.utf8), Data(try JSONEncoder().encode(answer.responses)),
                     answer.weights, answer.confidence, answer.effort?.rawValue, recalled, verdict, verdict,
+                    answer.system.map { Data($0.utf8) },
                 ])
                 for entry in answer.recalled {
                     try db.execute(sql: "UPDATE memory SET uses = uses + 1 WHERE id = ?", arguments: [entry])
@@ -203,12 +204,30 @@ extension UseStore {
             throw reader.damage("its responses are no JSON")
         }
         let recalled: String = try reader.value("recalled")
-        return RecordedAnswer(
+        var answer = RecordedAnswer(
             id: try reader.value("id"), time: try reader.value("time"), user: try reader.value("user"),
             question: try reader.text("question"), responses: responses, weights: try reader.value("weights"),
             confidence: try reader.optional("confidence"),
             effort: try reader.optional("effort", as: String.self).flatMap(Effort.init),
             recalled: recalled.split(separator: " ").compactMap { MemoryEntry.ID($0) })
+        answer.system = try reader.optional("system", as: Data.self).map { String(decoding: $0, as: UTF8.self) }
+        return answer
+    }
+
+    /// The system message with which each question begins, by question; only questions that were judged or got feedback.
+    public func systemMessages() throws(StoreError) -> [String: String] {
+        try database.read("read system messages") { db in
+            var messages: [String: String] = [:]
+            let sql = """
+                SELECT question, system FROM answer
+                WHERE system IS NOT NULL AND (verified IS NOT NULL OR key IN (SELECT answer FROM feedback)) ORDER BY key
+                """
+            for row in try Row.fetchAll(db, sql: sql) {
+                let reader = RowReader(row: row, file: database.path, record: "an answer")
+                messages[try reader.text("question")] = try reader.text("system")
+            }
+            return messages
+        }
     }
 }
 
@@ -295,7 +314,9 @@ extension Feedback {
 
 /// The tables of `use.sqlite`, as numbered migrations that are never edited.
 enum UseTables {
-    static let format = StoreFormat(version: 1, applicationID: 0x4175_5573) { db, _ in try db.execute(sql: first) }
+    static let format = StoreFormat(version: 2, applicationID: 0x4175_5573) { db, format in
+        try db.execute(sql: format == 1 ? first : "ALTER TABLE answer ADD COLUMN system BLOB")
+    }
 
     private static let first = """
         CREATE TABLE answer (

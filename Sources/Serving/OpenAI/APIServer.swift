@@ -197,12 +197,13 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let telling = AnswerTelling(form, of: plan, ticket: ticket, counts: counts) { [journal, clock, work] responses in
             defer { withExtendedLifetime(work) {} }
             guard let journal, let question else { return }
-            journal.record(
-                RecordedAnswer(
-                    id: (interface == .responses ? "resp_" : "") + answerHead.id, time: clock.secondsSince1970(),
-                    user: plan.asked.user ?? "", question: question,
-                    responses: responses, weights: answerHead.fingerprint ?? "", confidence: solved?.rawConfidence,
-                    effort: plan.asked.effort, recalled: recalled))
+            var answer = RecordedAnswer(
+                id: (interface == .responses ? "resp_" : "") + answerHead.id, time: clock.secondsSince1970(),
+                user: plan.asked.user ?? "", question: question,
+                responses: responses, weights: answerHead.fingerprint ?? "", confidence: solved?.rawConfidence,
+                effort: plan.asked.effort, recalled: recalled)
+            answer.system = plan.asked.systemMessage
+            journal.record(answer)
         }
         if asked.isStreamed { return stream(telling, endsConnection: head.endsConnection) }
         let whole: Result<JSONNode, APIError> = await withTaskCancellationHandler {

@@ -229,11 +229,10 @@ struct AskedTools: Sendable, Hashable {
         // The body was read as a whole.
         func parts(_ text: String) -> [(name: String?, text: String)] { JSONNode.parts(of: text) ?? [] }
         let whole = interface == .chat ? parts(text).first { $0.name == "function" }?.text ?? "" : text
-        let said = parts(whole).filter { $0.text != "null" && !["type", "strict"].contains($0.name) }
-        let definition = said.map { JSONNode.string($0.name ?? "").text + ": " + $0.text }.joined(separator: ", ")
         let tool = Tool(
-            name: name, parameters: said.first { $0.name == "parameters" }?.text, isStrict: members["strict"] == .bool(true))
-        return (tool, "{\"type\": \"function\", \"function\": {\(definition)}}")
+            name: name, parameters: parts(whole).first { $0.name == "parameters" && $0.text != "null" }?.text,
+            isStrict: members["strict"] == .bool(true))
+        return (tool, AskedConversation.toolDefinition(ofFunction: whole))
     }
 }
 

@@ -120,12 +120,7 @@ struct ToolCallReader: Sendable {
 
     /// The call that a text is; nil where it is none.
     private static func call(_ bytes: ArraySlice<UInt8>) -> Piece? {
-        let text = String(decoding: bytes, as: UTF8.self)
-        guard case .object(let members)? = try? JSONNode.read(text), case .string(let name)? = members["name"], !name.isEmpty,
-            let parts = JSONNode.parts(of: text)
-        else { return nil }
-        let arguments = parts.first { $0.name == "arguments" || $0.name == "parameters" }?.text ?? "{}"
-        return arguments.hasPrefix("{") ? .call(name: name, arguments: arguments) : nil
+        ToolCall(json: String(decoding: bytes, as: UTF8.self)).map { .call(name: $0.name, arguments: $0.arguments) }
     }
 
     private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || 0x09...0x0D ~= byte }

@@ -89,6 +89,12 @@ extension AskedAnswer {
         return isQuestion ? turns.map(\.text).joined(separator: "\n\n") : nil
     }
 
+    /// The system message with which `question` begins; nil if there is none.
+    var systemMessage: String? {
+        guard case .conversation(let conversation)? = prompts.first, conversation.turns.first?.speaker == .system else { return nil }
+        return conversation.turns.first?.text
+    }
+
     /// Whether an answer that is known can stand for the one that is asked for: a single text, without logprobs or a trace.
     private var isForText: Bool { samples == 1 && alternatives == nil }
 

@@ -23,6 +23,8 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
     case programs
     /// Pairs of a chosen and a rejected response.
     case preferences
+    /// Calls of tools, among which some rows may answer in words.
+    case toolCalls = "tool-calls"
 
     /// The name of the verifier that judges responses.
     public var verifier: String {
@@ -35,6 +37,7 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
         case .choices: AnswerRule.choice.rawValue
         case .queries: "sql"
         case .programs: "python-tests"
+        case .toolCalls: "tool-calls"
         case .preferences: AnswerRule.exact.rawValue
         }
     }
@@ -49,7 +52,7 @@ package struct Job: Sendable, Hashable {
         /// The version of the file format.
         ///
         /// Its key sorts first, so a job file is known by its first bytes.
-        var autodidactJob = 1
+        var autodidactJob = 2
         /// The name of the user's file, without folders.
         package var name: String
         package var kind: JobKind
@@ -58,6 +61,9 @@ package struct Job: Sendable, Hashable {
         package var labels: [String] = []
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
         package var database: GivenFile?
+
+        /// Whether rows keep their messages apart; in format 1 each was one user's message.
+        package var keepsConversations: Bool { autodidactJob > 1 }
     }
 
     /// A prompt with whatever the user's file states about its answer.
@@ -65,6 +71,8 @@ package struct Job: Sendable, Hashable {
         /// The row's line, or its number, in the user's file.
         package var line: Int
         package var prompt: String
+        /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
+        package var conversation: AskedConversation?
         /// The verifier's reference; nil if the row has no answer.
         package var reference: String?
         /// A right response to learn from; nil if the row states only a result or tests.
@@ -89,6 +97,18 @@ package struct Job: Sendable, Hashable {
         return try ([encoder.encode(header)] + rows.map(encoder.encode)).flatMap { $0 + [UInt8(ascii: "\n")] }
     }
 
+    /// The problem that a row states.
+    package func problem(of row: Row) -> Problem {
+        let question = JSONLTask.question(row.prompt, in: header.name)
+        return Problem(
+            id: question.id, task: question.task, prompt: row.prompt, conversation: row.conversation, reference: row.reference ?? "",
+            level: 1,
+            split: row.split)
+    }
+
+    /// Whether some rows offer tools.
+    package var hasTools: Bool { rows.contains { $0.conversation?.tools != nil } }
+
     /// The rows of a split that have an answer.
     package func answered(_ split: Split) -> [Row] { rows.filter { $0.split == split && $0.reference != nil } }
 }
@@ -99,12 +119,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = header.autodidactJob == 1 ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...2 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard header.autodidactJob == 1 else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads format 1; use a newer release")
+        guard 1...2 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 and 2; use a newer release")
         }
     }
 }
@@ -132,11 +152,7 @@ public struct JobTask: TaskFamily {
 
     /// The task of a job; `verifier` must be the one that the job's kind names.
     package init(_ job: Job, verifier: any RowVerifier) {
-        let all = job.rows.map { row in
-            let question = JSONLTask.question(row.prompt, in: job.header.name)
-            return Problem(
-                id: question.id, task: question.task, prompt: row.prompt, reference: row.reference ?? "", level: 1, split: row.split)
-        }
+        let all = job.rows.map(job.problem)
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
         unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)
@@ -151,9 +167,7 @@ public struct JobTask: TaskFamily {
     /// The same task with room for longer or shorter responses.
     public func with(maximumTokens: Int) -> JobTask {
         var task = self
-        task.card = TaskCard(
-            slug: card.slug, summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels,
-            maximumResponseTokens: maximumTokens)
+        task.card = card.with(maximumTokens: maximumTokens)
         return task
     }
 

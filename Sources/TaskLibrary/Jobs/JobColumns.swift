@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 package import Texts
 
 /// The columns that hold a job's prompts and answers; names are matched without regard to case, spaces or hyphens.
@@ -46,7 +46,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     private static let resultNames = ["result", "results", "rows", "answer"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
     private static let metadataNames = [
-        "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp",
+        "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt", "history",
+        "tools", "functions", "chat_template_kwargs",
     ]
 
     /// The form in which column names are compared.
@@ -76,27 +77,28 @@ struct JobFields {
 // MARK: - Reading a row
 
 extension JobColumns {
-    /// The prompt that a model is asked for a row, in training and in `apply` alike; nil if the row's prompt is empty or absent.
-    package func prompt(in members: [String: JSONNode], kind: JobKind) throws(TaskFileFault) -> String? {
+    /// The conversation that a model is asked for a row, in training and in `apply` alike; nil if the row's prompt is empty or absent.
+    package func conversation(in members: [String: JSONNode], kind: JobKind) throws(TaskFileFault) -> AskedConversation? {
         let row = JobFields(members)
-        guard let text = try question(in: row)?.text else { return nil }
+        guard var conversation = try question(in: row)?.conversation else { return nil }
         if kind == .choices, let choices = try TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice)) {
-            return choices.question(text)
+            conversation.question = choices.question(conversation.question)
+        } else if kind == .programs && Self.hasTests(row) {
+            conversation.question = try ProgramRow(row.members).question(conversation.question)
         }
-        return kind == .programs && Self.hasTests(row) ? try ProgramRow(row.members).question(text) : text
+        return conversation.asked
     }
 
-    /// The user's words in a row, without choices or tests, and the assistant's reply if the row's messages end in one.
-    func question(in row: JobFields) throws(TaskFileFault) -> (text: String, reply: (field: String, text: String)?)? {
+    /// A row's conversation, without choices, tests or the shared system message, and the field that holds it.
+    func question(in row: JobFields) throws(TaskFileFault) -> (conversation: RowConversation, field: String)? {
+        var stated: (field: String, value: JSONNode)
         if prompt.count > 1 {
             let parts = prompt.compactMap { column in row[column].map { "\(column): \($0.anything.withoutOuterSpace)" } }
-            return parts.isEmpty ? nil : (parts.joined(separator: "\n"), nil)
-        }
-        var stated: (field: String, value: JSONNode)
-        if let column = prompt.first {
+            stated = (prompt[0], .string(parts.joined(separator: "\n")))
+        } else if let column = prompt.first {
             guard let value = row[column] else { return nil }
             stated = (column, value)
-            if case .array = value {} else { stated.value = try OtherPrompt.instructed(.string(value.anything), in: row.members) }
+            if case .array = value {} else { stated.value = .string(value.anything) }
         } else {
             do { stated = try TaskRow.prompt(in: row.members, fields: RowFields()) } catch {
                 guard case .missing = error else { throw error }
@@ -104,18 +106,33 @@ extension JobColumns {
             }
             if case .number(let digits) = stated.value { stated.value = .string(digits) }
         }
-        if case .string(let text) = stated.value, text.withoutOuterSpace.isEmpty { return nil }
-        var (text, reply) = try TaskRow.text(of: stated.value, field: stated.field)
-        if let system, text.hasPrefix(system + "\n\n") { text.removeFirst(system.count + 2) }
-        return (text.withoutMarks.replacing("\r\n", with: "\n").withoutOuterSpace, reply.map { (stated.field, $0) })
+        // A cell is tidied; messages reach the model as a client would send them.
+        if case .string(let text) = stated.value {
+            let tidy = text.withoutMarks.replacing("\r\n", with: "\n").withoutOuterSpace
+            if tidy.isEmpty { return nil }
+            stated.value = .string(tidy)
+        }
+        var conversation = try RowConversation(stated.value, field: stated.field, in: row.members)
+        if let system { conversation.drop(system: system) }
+        return (conversation, stated.field)
     }
 
     /// The answer that a row states, with its field; nil if it has none.
     func answer(in row: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
-        if let answer { return row[answer].map { (row.name(of: answer) ?? answer, $0) } }
-        let stated = try TaskRow.answer(in: row.members, fields: RowFields(), reply: try question(in: row)?.reply)
+        if let answer {
+            guard case .string(let text)? = row[answer] else { return row[answer].map { (row.name(of: answer) ?? answer, $0) } }
+            return (row.name(of: answer) ?? answer, .string(TemplatedText.withoutEnd(text)))
+        }
+        let reply = try question(in: row).flatMap { question in question.conversation.reply.map { (question.field, $0) } }
+        let stated = try TaskRow.answer(in: row.members, fields: RowFields(), reply: reply)
         return stated.flatMap { $0.value.anything.withoutOuterSpace.isEmpty ? nil : $0 }
     }
+
+    /// The same for a survey of the file: a row that cannot be read has none here, and is reported with its line when all are read.
+    func readableAnswer(in row: JobFields) -> (field: String, value: JSONNode)? { (try? answer(in: row)) ?? nil }
+
+    /// The conversation of a row in such a survey.
+    func readableQuestion(in row: JobFields) -> AskedConversation? { ((try? question(in: row)) ?? nil)?.conversation.asked }
 
     static func hasTests(_ row: JobFields) -> Bool {
         row.members["test_list"] != nil || (row.members["tests"] ?? row.members["test"]) != nil && row.members["entry_point"] != nil
@@ -151,7 +168,13 @@ extension JobColumns {
         if prompt.isEmpty && !hasShape { try findPrompt(in: table) }
         if hasShape && !isProgram { try refuseUnreadPrompt(in: table) }
         if !hasDatabase && !isProgram { solution = Self.solutionNames.first { table.has($0) && $0 != answer } }
-        system = table.sharedSystem
+        let first = rows.first.flatMap(readableQuestion)?.turns.first, shared = first?.text.withoutOuterSpace
+        let isShared =
+            first?.speaker == .system
+            && rows.allSatisfy { row in
+                readableQuestion(in: row)?.turns.first.map { $0.speaker == .system && $0.text.withoutOuterSpace == shared } ?? true
+            }
+        system = isShared && shared?.isEmpty == false ? shared : nil
     }
 
     /// Finds the prompt's columns anew, in rows that may have no answer.
@@ -168,7 +191,7 @@ extension JobColumns {
         let rows = table.rows.prefix(50), taken = [answer, solution].compactMap(\.self).map(Self.key) + Self.headings + ["query"]
         for column in Self.promptNames where table.has(column) && !taken.contains(column) {
             let unread = rows.filter { row in
-                guard case .string(let value)? = row[column], let text = ((try? question(in: row)) ?? nil)?.text else { return false }
+                guard case .string(let value)? = row[column], let text = readableQuestion(in: row)?.transcript else { return false }
                 // Some data sets repeat the whole row, formatted, in a column `text`.
                 return !text.contains(value.withoutOuterSpace.prefix(20)) && !value.contains(text.prefix(20))
             }
@@ -193,13 +216,13 @@ extension JobColumns {
         if found.contains("label_text") || found.contains("label_name") { found.removeAll { $0 == "label" } }
         // `answer` is the answer, and `category` or `topic` beside it only describes the row.
         if let plain = ["final_answer", "answer"].first(where: found.contains) { found.removeAll { $0 != plain && $0 != "output" } }
-        let isStated = hasShape && table.rows.contains { ((try? answer(in: $0)) ?? nil) != nil }
+        let isStated = hasShape && table.rows.contains { readableAnswer(in: $0) != nil }
         if isStated && found.allSatisfy({ $0 != "label" && Self.labelNames.contains($0) }) { return }
         if let first = found.first {
             let differing = found.filter { other in table.rows.contains { $0[other] != $0[first] } }
             guard differing.isEmpty else { throw table.ambiguity([first] + differing, role: "answer") }
             // The shape tells how to read some fields, such as HellaSwag's label.
-            if !isStated || table.rows.contains(where: { ((try? answer(in: $0)) ?? nil).map { Self.key($0.field) != first } ?? false }) {
+            if !isStated || table.rows.contains(where: { readableAnswer(in: $0).map { Self.key($0.field) != first } ?? false }) {
                 answer = first
             }
             return
@@ -268,19 +291,6 @@ extension JobColumns {
         func length(of column: String) -> Double {
             let lengths = rows.compactMap { $0[column]?.anything.utf8.count }
             return Double(lengths.reduce(0, +)) / Double(max(1, lengths.count))
-        }
-
-        /// The system message if all rows have the same one.
-        var sharedSystem: String? {
-            let messages = Set(
-                rows.map { row -> String? in
-                    if case .string(let text)? = row["system"] { return text.withoutOuterSpace }
-                    guard case .array(let turns)? = row["messages"] ?? row["prompt"], turns.first?[["role"]] == .string("system") else {
-                        return nil
-                    }
-                    return turns[0][["content"]]?.anything.withoutOuterSpace
-                })
-            return messages.count == 1 ? messages.first?.flatMap { $0.isEmpty ? nil : $0 } : nil
         }
 
         func ambiguity(_ columns: [String], role: String) -> JobError {

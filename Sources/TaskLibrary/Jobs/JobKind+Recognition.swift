@@ -11,8 +11,7 @@ extension JobKind {
     ///
     /// - Throws: `JobError` if the answers are free text, which no rule can check.
     init(of rows: [JobFields], columns: JobColumns, numbers: NumberStyle, hasDatabase: Bool, file: String) throws(JobError) {
-        // A row that cannot be read is reported with its line when all rows are read.
-        let answers = rows.compactMap { (try? columns.answer(in: $0)) ?? nil }, texts = answers.map { $0.value.anything.withoutOuterSpace }
+        let answers = rows.compactMap(columns.readableAnswer), texts = answers.map { $0.value.anything.withoutOuterSpace }
         let column = JobColumns.key(answers.first?.field ?? "")
         func share(_ test: (String) -> Bool) -> Double {
             let sample = texts.prefix(2_000)
@@ -30,7 +29,13 @@ extension JobKind {
                 if case .object(let members) = answer.value, members["aliases"] == nil, members["text"] == nil { return false }
                 return RightAnswers.all(in: answer.value).allSatisfy { if case .string = $0 { true } else { false } }
             }
-        if hasDatabase || JobColumns.queryNames.contains(column) && share({ $0.lowercased().contains("select ") }) > 0.5 {
+        let callsTools = rows.prefix(2_000).contains { row in
+            let offersTools = row["tools"] ?? row["functions"] != nil
+            return columns.readableAnswer(in: row).flatMap { ToolCall.response(stated: $0.value, offersTools: offersTools) } != nil
+        }
+        if callsTools && !hasDatabase {
+            self = .toolCalls
+        } else if hasDatabase || JobColumns.queryNames.contains(column) && share({ $0.lowercased().contains("select ") }) > 0.5 {
             self = .queries
         } else if rows.contains(where: JobColumns.hasTests) {
             self = .programs

@@ -75,7 +75,7 @@ package struct JobReader {
         }
         let columns = job.header.columns
         if job.header.kind == .shortAnswers,
-            all.contains(where: { RightAnswers.all(in: ((try? columns.answer(in: $0)) ?? nil)?.value ?? .null).count > 1 })
+            all.contains(where: { RightAnswers.all(in: columns.readableAnswer(in: $0)?.value ?? .null).count > 1 })
         {
             notes.append("a list of answers means that any one of them is right; if the whole list is the answer, add --kind objects")
         }
@@ -101,6 +101,7 @@ package struct JobReader {
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
         let reading = try reader.reading(of: parsed.file, first: parsed.rows.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
+        var remarks = RowRemarks()
         let work = LongWork("reading \(name)", of: parsed.rows.count, "rows")
         defer { work.end() }
         for (source, fields) in parsed.rows {
@@ -111,11 +112,15 @@ package struct JobReader {
                     empty.append(source.number)
                     continue
                 }
+                if row.conversation != nil || job.header.columns.prompt.isEmpty || row.prompt.utf8.contains(UInt8(ascii: "<")) {
+                    remarks.add(try job.header.columns.question(in: fields)?.conversation.remarks ?? [], line: row.line)
+                }
                 if let reason = await reader.objection(to: row) { unusable.append((row.line, reason)) } else { rows.append(row) }
             } catch {
                 faults.append((source.number, error))
             }
         }
+        notes += remarks.sentences(unit: unit).map { "\(name): \($0)" }
         if let first = faults.first {
             guard TaskRows.mayOmit(faults.count, besides: rows.count) else {
                 throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
@@ -153,7 +158,7 @@ package struct JobReader {
         }
         func respelled(_ row: Job.Row) -> Job.Row {
             guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
-            return Job.Row(line: row.line, prompt: row.prompt, reference: label, response: label)
+            return Job.Row(line: row.line, prompt: row.prompt, conversation: row.conversation, reference: label, response: label)
         }
         (rows, test) = (rows.map(respelled), test?.map(respelled))
         let unknown = (test ?? []).compactMap(\.response).filter { spellings[LabelVerifier.key($0)] == nil }
@@ -204,13 +209,14 @@ extension JobReader {
             for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
             rows += tested.map {
                 Job.Row(
-                    line: $0.line, prompt: $0.prompt, reference: $0.reference, response: $0.response, rejected: $0.rejected, split: .sealed)
+                    line: $0.line, prompt: $0.prompt, conversation: $0.conversation, reference: $0.reference, response: $0.response,
+                    rejected: $0.rejected, split: .sealed)
             }
         }
         preferences = PromptFile.text(
             rows.filter { $0.split == .train }.map { row in
-                JSONNode.object(["prompt": row.prompt, "chosen": row.response, "rejected": row.rejected].mapValues { .string($0 ?? "") })
-                    .text
+                let responses: [String: JSONNode] = ["chosen": .string(row.response ?? ""), "rejected": .string(row.rejected ?? "")]
+                return JSONNode.object(responses.merging(row.conversation?.members ?? ["prompt": .string(row.prompt)]) { $1 }).text
             })
         var seen: Set<String> = []
         job.rows = rows.filter { seen.insert($0.prompt).inserted }
@@ -221,10 +227,12 @@ extension JobReader {
     private mutating func pairs(in file: File) throws -> [Job.Row] {
         let content = try PreferenceFile(file.bytes, named: file.name), pairs = zip(content.lines, content.preferences).filter(\.1.isPair)
         let leftOut = content.omissions.count + content.preferences.count - pairs.count
-        if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses to one turn") }
+        if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses") }
+        notes += content.remarks.map { "\(file.name): \($0)" }
         return pairs.map { line, pair in
             Job.Row(
-                line: line, prompt: pair.question.prompt, reference: pair.chosen, response: pair.chosen, rejected: pair.rejected,
+                line: line, prompt: pair.question.prompt, conversation: pair.question.conversation, reference: pair.chosen,
+                response: pair.chosen, rejected: pair.rejected,
                 split: pair.question.split)
         }
     }

@@ -18,10 +18,11 @@ struct JobRowReader {
     /// The row; nil if it has no prompt.
     func row(_ source: RowFile.Row, _ fields: JobFields, as reading: RowReading) throws(TaskFileFault) -> Job.Row? {
         let columns = header.columns
-        guard let question = try columns.question(in: fields), let prompt = try columns.prompt(in: fields.members, kind: header.kind) else {
+        guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: fields.members, kind: header.kind)
+        else {
             return nil
         }
-        var row = Job.Row(line: source.number, prompt: prompt), members = fields.members
+        var row = Job.Row(line: source.number, prompt: asked.transcript, conversation: asked.unlessPlain), members = fields.members
         if header.kind == .programs {
             guard JobColumns.hasTests(fields) else { return row }
             let program = try ProgramRow(members)
@@ -38,10 +39,16 @@ struct JobRowReader {
             return row
         }
         guard let answer = try columns.answer(in: fields) else { return row }
+        if header.kind == .toolCalls {
+            let calls = ToolCall.response(stated: answer.value, offersTools: asked.tools != nil)
+            row.response = calls ?? answer.value.anything.withoutOuterSpace
+            row.reference = calls.flatMap(ToolCallVerifier.canonicalCalls) ?? row.response
+            return row
+        }
         // The verifier reads a row that states its prompt and its answer in the plainest way.
         let field = reading.fields.answer ?? RowFields.defaultAnswer
         if header.kind != .choices && header.kind != .queries { members = [:] }
-        (members["prompt"], members[field]) = (.string(question.text), answer.value)
+        (members["prompt"], members[field]) = (.string(question.conversation.question), answer.value)
         let isWorked = [.numbers, .math].contains(header.kind) && Self.isWorked(answer.value.anything)
         if isWorked && reading.fields.answer == nil { (members[field], members["solution"]) = (nil, answer.value) }
         let reference = try verifier.read(try WrittenRow(members, as: reading)).reference
@@ -76,14 +83,15 @@ struct JobRowReader {
         case .objects:
             // The members keep the order in which the user wrote them, which is often that of the text.
             let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
-            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : Self.spaced($0) } ?? Self.spaced(reference)
+            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: false) }
+                ?? JSONNode.spaced(reference)
         case .queries:
             return answer.value.anything.withoutOuterSpace
         case .shortAnswers:
             return RightAnswers.all(in: answer.value).first?.anything.withoutMarks.withoutOuterSpace
         case .labels:
             return answer.value.anything.withoutMarks.withoutOuterSpace
-        case .programs, .preferences:
+        case .programs, .preferences, .toolCalls:
             return reference
         }
     }
@@ -95,17 +103,6 @@ struct JobRowReader {
     /// A field's JSON as the row spells it.
     private static func written(_ field: String, of row: RowFile.Row) -> String? {
         JSONNode.parts(of: String(decoding: row.json, as: UTF8.self))?.first { $0.name.map(JobColumns.key) == JobColumns.key(field) }?.text
-    }
-
-    /// JSON on one line, with a space after each comma and colon, its members in their order and without those that are null.
-    private static func spaced(_ json: String) -> String {
-        let json = json.withoutOuterSpace
-        guard let parts = JSONNode.parts(of: json) else { return (try? JSONNode.read(json, keepsNumbers: true))?.text ?? json }
-        guard json.hasPrefix("{") else { return "[" + parts.map { spaced($0.text) }.joined(separator: ", ") + "]" }
-        let members = parts.filter { $0.text.withoutOuterSpace != "null" }.map {
-            JSONNode.string($0.name ?? "").text + ": " + spaced($0.text)
-        }
-        return "{" + members.joined(separator: ", ") + "}"
     }
 
     /// A query that returns the result which a row states: a list of rows, a list of the values of one column, or one value.

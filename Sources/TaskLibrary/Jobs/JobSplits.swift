@@ -3,7 +3,7 @@ import Texts
 
 /// Divides a job's rows into training, held-out and sealed rows, so that no prompt meets its twin in another split.
 ///
-/// Twins are prompts that differ in case, spacing or punctuation only. The order comes from a hash of the prompt, not from the file.
+/// Twins are prompts that differ in case, spacing or punctuation only, or in the system message. The order comes from a hash of the prompt, not from the file.
 struct JobSplits {
     /// The rows with their splits; each prompt occurs once.
     private(set) var rows: [Job.Row] = []
@@ -25,15 +25,23 @@ struct JobSplits {
     init(_ all: [Job.Row], test: [Job.Row]?) {
         var sealed = unique(test ?? [], notingContradictions: false).filter { $0.reference != nil }
         for index in sealed.indices { sealed[index].split = .sealed }
-        let tested = Dictionary(sealed.map { (JSONLTask.folded($0.prompt), 1) }, uniquingKeysWith: +)
-        var groups = Dictionary(grouping: unique(all, notingContradictions: true)) { JSONLTask.folded($0.prompt) }
+        let tested = Dictionary(sealed.map { (Self.twin($0), 1) }, uniquingKeysWith: +)
+        var groups = Dictionary(grouping: unique(all, notingContradictions: true), by: Self.twin)
         for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
         var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
         for twins in ordered {
-            let answered = twins.filter { $0.reference != nil }
-            contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
+            // Under another system message, another answer is no contradiction.
+            for answered in Dictionary(
+                grouping: twins.filter { $0.reference != nil }, by: { $0.conversation.map { JSONLTask.folded($0.transcript) } }
+            ).values {
+                contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
+            }
         }
-        let answered = ordered.indices.filter { ordered[$0].contains { $0.reference != nil } }
+        // A row that another one continues has its answer shown there, so it never measures.
+        let openings = Set(all.flatMap { $0.conversation?.openings ?? [] })
+        let answered = ordered.indices.filter {
+            ordered[$0].contains { $0.reference != nil } && !ordered[$0].contains { openings.contains($0.prompt) }
+        }
 
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = answered.filter { ordered[$0].allSatisfy { $0.response == nil } }
@@ -47,6 +55,9 @@ struct JobSplits {
         rows = ordered.joined().sorted { $0.line < $1.line } + sealed
         contradictions.sort { $0.row.line < $1.row.line }
     }
+
+    /// The text that twins have in common.
+    private static func twin(_ row: Job.Row) -> String { JSONLTask.folded(row.conversation?.dialogue ?? row.prompt) }
 
     /// An eighth of the rows; of a small file up to a fifth.
     private static func size(of rows: Int) -> Int { max(fewestMeasured, min(40, rows / 5), rows / 8) }

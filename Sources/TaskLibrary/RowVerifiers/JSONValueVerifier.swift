@@ -67,7 +67,7 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
         }
     }
 
-    private static func normalized(_ value: JSONNode) -> JSONNode {
+    static func normalized(_ value: JSONNode) -> JSONNode {
         switch value {
         // A number beyond the limits of `ExactNumber` equals only its own spelling.
         case .number(let digits): .number(ExactNumber(digits)?.text ?? digits)

@@ -335,7 +335,7 @@ extension JSONNode {
         var read: [JSONNode] = []
         for turn in turns {
             guard case .object(var parts) = turn,
-                parts["role"] != nil && parts["content"] != nil || parts["from"] != nil && parts["value"] != nil
+                parts["role"] != nil && parts["content"] ?? parts["tool_calls"] != nil || parts["from"] != nil && parts["value"] != nil
             else { return self }
             if let content = parts["content"]?.textOfParts { parts["content"] = .string(content) }
             read.append(.object(parts))

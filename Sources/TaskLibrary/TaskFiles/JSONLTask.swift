@@ -4,7 +4,7 @@ import Texts
 
 /// A task whose problems are the rows of a file: JSON lines, or another form that `RowFile` reads.
 ///
-/// A row has a prompt (`prompt`, or `messages` with one user's turn) and an `answer`, or tests where programs are asked for; a `level`
+/// A row has a prompt (`prompt`, or a conversation in `messages`) and an `answer`, or tests where programs are asked for; a `level`
 /// from 1 up and, for multiple choice, `choices` may be there too; `OtherPrompt` says where else they may be. Equal prompts are
 /// one problem. Its text decides the split, and runs of white space do not matter to that, so no prompt meets its own twin on the other
 /// side. Training goes through the list again and again, evaluations through theirs once.
@@ -35,6 +35,10 @@ public struct JSONLTask: TaskFamily {
     public let readNumbers: [ReadNumber]
     /// An answer that names a choice by its place, counted from 0, where all such answers might count from 1; nil where something tells.
     public let doubtfulPlace: String?
+    /// Facts about the reading of the rows that the user should know, each a sentence without its full stop.
+    public let remarks: [String]
+    /// Whether some rows offer or call tools.
+    public let hasTools: Bool
     /// Responses that must be right, by the problem's id.
     private let solutions: [String: String]
 
@@ -105,7 +109,12 @@ public struct JSONLTask: TaskFamily {
         readNumbers = content.rows.compactMap { line, row in
             row.textOfNumber.map { ReadNumber(line: line, text: $0.shownStart, number: row.answer) }
         }
-        problems = content.rows.map { ($0.line, Self.problem($0.row, task: slug)) }
+        let openings = Set(content.rows.flatMap { $0.row.conversation?.openings ?? [] })
+        problems = content.rows.map { ($0.line, Self.problem($0.row, task: slug, isOpening: openings.contains($0.row.prompt))) }
+        var found = RowRemarks()
+        for (line, row) in content.rows { found.add(row.remarks, line: line) }
+        remarks = found.sentences(unit: rows.unit)
+        hasTools = content.rows.contains { $0.row.conversation?.tools != nil || $0.row.remarks.contains(.calls) }
         solutions = Dictionary(
             zip(problems, content.rows).compactMap { problem, row in row.row.solution.map { (problem.problem.id, $0) } },
             uniquingKeysWith: { first, _ in first })
@@ -121,9 +130,7 @@ public struct JSONLTask: TaskFamily {
     /// The same task with room for longer or shorter responses.
     public func with(maximumTokens: Int) -> JSONLTask {
         var task = self
-        task.card = TaskCard(
-            slug: card.slug, summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels,
-            maximumResponseTokens: maximumTokens)
+        task.card = card.with(maximumTokens: maximumTokens)
         return task
     }
 
@@ -138,7 +145,7 @@ public struct JSONLTask: TaskFamily {
     public func place(of line: Int) -> String { unit.place(line, in: file) }
 
     /// Gives the verdicts on responses.
-    public var verifier: any Verifier { rowVerifier.verifier }
+    public var verifier: any Verifier { hasTools ? rowVerifier.verifierWithTools : rowVerifier.verifier }
 
     /// The row with this prompt.
     public func problem(asking text: String) -> Problem? {
@@ -147,7 +154,11 @@ public struct JSONLTask: TaskFamily {
     }
 
     /// A response that the verifier must accept: a rule's answer, or the solution that a row has for its tests; nil where none is known.
-    public func solution(to problem: Problem) -> String? { rowVerifier.solution(to: problem, stated: solutions[problem.id]) }
+    public func solution(to problem: Problem) -> String? {
+        let stated = solutions[problem.id]
+        return hasTools && problem.reference.hasPrefix(ToolCall.opening)
+            ? stated ?? problem.reference : rowVerifier.solution(to: problem, stated: stated)
+    }
 
     /// The same: what rows state is what is known.
     public func knownTurns(for problem: Problem) -> [String] { solution(to: problem).map { [$0] } ?? [] }
@@ -161,28 +172,40 @@ public struct JSONLTask: TaskFamily {
     }
 
     /// The answer that the rule reads in a response, the program in it, or for an executable all of it.
-    public func answer(in response: String, to question: Question) -> String? { rowVerifier.answer(in: response, to: question) }
+    public func answer(in response: String, to question: Question) -> String? {
+        (hasTools ? ToolCallVerifier.canonicalCalls(in: response) : nil) ?? rowVerifier.answer(in: response, to: question)
+    }
 
     /// That of the verifier, such as the tests that prompts show.
     public var questionCheck: ResponseCheck<FromQuestion>? { rowVerifier.questionCheck }
 
     /// The problem of a row: named by its prompt, in the split of its prompt without regard to white space.
-    private static func problem(_ row: TaskRow, task: String) -> Problem {
-        problem(row.prompt, reference: row.answer, level: row.level, task: task)
+    ///
+    /// - Parameter isOpening: Whether another row continues its conversation, and so shows its answer: then it never measures.
+    private static func problem(_ row: TaskRow, task: String, isOpening: Bool) -> Problem {
+        let (id, split) = place(of: row.prompt)
+        return Problem(
+            id: id, task: task, prompt: row.prompt, conversation: row.conversation, reference: row.answer, level: row.level,
+            split: isOpening ? .train : split)
     }
 
-    private static func problem(_ prompt: String, reference: String, level: Int, task: String) -> Problem {
-        func draft(_ canonical: String) -> Problem {
-            Problem(task: origin, canonical: canonical, prompt: prompt, reference: reference, level: level)
-        }
-        return Problem(
-            id: draft(prompt).id, task: task, prompt: prompt, reference: reference, level: level,
-            split: draft(prompt.collapsingSpace).split)
+    private static func place(of prompt: String) -> (id: Problem.ID, split: Split) {
+        func draft(_ canonical: String) -> Problem { Problem(task: origin, canonical: canonical, prompt: "", reference: "", level: 1) }
+        let (exact, collapsed) = (draft(prompt), prompt.collapsingSpace)
+        return (exact.id, collapsed.utf8.elementsEqual(prompt.utf8) ? exact.split : draft(collapsed).split)
     }
 
     /// The question that a prompt asks in a file of this name, with the id and the split that it has in every task file.
     public static func question(_ prompt: String, in file: String) -> Question {
-        problem(prompt, reference: "", level: 1, task: slug(of: file)).question
+        question(AskedConversation([ConversationTurn(.user, prompt)]), in: file)
+    }
+
+    /// The same of a conversation.
+    public static func question(_ conversation: AskedConversation, in file: String) -> Question {
+        let prompt = conversation.transcript, (id, split) = place(of: prompt)
+        return Problem(
+            id: id, task: slug(of: file), prompt: prompt, conversation: conversation.unlessPlain, reference: "", level: 1, split: split
+        ).question
     }
 
     /// The file's name without folders, in characters that fit every file name.
@@ -316,76 +339,5 @@ extension TaskFileFault {
             if error.line > 1 { return (row.number + error.line - 1, self) }
             return (row.number, .notJSON(column: column + row.indent, found: found, expected: expected))
         }
-    }
-}
-
-// What is known of a task before a run: whether there is enough of it, and what speaks against it.
-
-/// Two problems that ask the same in other letters, so that one says what the other's answer is.
-public struct Likeness: Sendable, Hashable, Encodable {
-    /// The later of the two, by its line.
-    public let line: Int
-    /// The first that asks the same.
-    public let earlier: Int
-    /// The part of the task that the later one belongs to.
-    public let split: Split
-    /// The part of the earlier one; where it is another, a policy is measured on what it has practised.
-    public let earlierSplit: Split
-
-    /// Whether one is practised and the other measured, or both measured apart.
-    public var isLeak: Bool { split != earlierSplit }
-}
-
-extension JSONLTask {
-    /// How many problems a split has on these levels (all where empty).
-    public func count(_ split: Split, levels: [Int] = []) -> Int { problems(split, levels: levels).count }
-
-    /// Passes where each split has as many problems as are needed.
-    ///
-    /// - Throws: `TaskFileError` with the first split that has too few.
-    public func checkSplits(levels: [Int] = [], needed: [(split: Split, count: Int)]) throws(TaskFileError) {
-        let rows = Split.allCases.reduce(0) { $0 + count($1, levels: levels) }
-        // So many have enough of each split.
-        let enough = needed.reduce(50) { max($0, ($1.split == .train ? 2 : 20) * $1.count) }
-        for (split, needed) in needed {
-            let count = count(split, levels: levels)
-            guard count < needed else { continue }
-            throw TaskFileError(
-                file: file, fault: .tooFew(split: split.rawValue, count: count, needed: needed, rows: rows, rowsNeeded: enough))
-        }
-    }
-
-    /// The problems of a split, in the order of the file.
-    func problems(_ split: Split, levels: [Int]) -> [Problem] {
-        problems.map(\.problem).filter { $0.split == split && (levels.isEmpty || levels.contains($0.level)) }
-    }
-
-    /// Problems whose prompts differ in case, white space and punctuation alone, in the order of the file.
-    ///
-    /// Prompts that differ in white space alone lie in one split; case and punctuation are not looked at by that, since records of runs
-    /// rest on it. Points and commas between digits are kept, as are all signs of calculation.
-    public var likenesses: [Likeness] {
-        var first: [String: (line: Int, split: Split)] = [:]
-        return problems.compactMap { line, problem in
-            let text = Self.folded(problem.prompt)
-            guard let known = first[text] else {
-                first[text] = (line, problem.split)
-                return nil
-            }
-            return Likeness(line: line, earlier: known.line, split: problem.split, earlierSplit: known.split)
-        }
-    }
-
-    private static let punctuation = Set(".,;:!?\"'`“”‘’".unicodeScalars)
-
-    /// A prompt without what may differ; the prompt itself where nothing else is in it.
-    static func folded(_ prompt: String) -> String {
-        let scalars = Array(prompt.lowercased().unicodeScalars)
-        func isDigit(_ index: Int) -> Bool { scalars.indices.contains(index) && "0"..."9" ~= scalars[index] }
-        let kept = scalars.indices.filter { index in
-            if scalars[index].properties.isWhitespace { return false }
-            return !punctuation.contains(scalars[index]) || isDigit(index - 1) && isDigit(index + 1)
-        }
-        return kept.isEmpty ? prompt : String(String.UnicodeScalarView(kept.map { scalars[$0] }))
     }
 }

@@ -38,7 +38,8 @@ public struct MajorityVote: Sendable {
         try await BlockwiseWork.forEach(of: rows.count, size: max(1, Self.samplesPerChunk / samples), endingWhere: isEnd) { block in
             let requests = try rows[block].map { row in
                 SamplingRequest(
-                    prompt: try policy.prompt(for: row.prompt), count: samples, key: Self.root("sample")(named: row.prompt))
+                    prompt: try row.conversation.map(policy.prompt(of:)) ?? policy.prompt(for: row.prompt), count: samples,
+                    key: Self.root("sample")(named: row.prompt))
             }
             let completions = try await policy.sample(requests, options: SamplingOptions(maximumTokens: maximumTokens))
             for (row, completions) in zip(rows[block], completions) {

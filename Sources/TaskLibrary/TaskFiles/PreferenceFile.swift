@@ -5,8 +5,7 @@ import Texts
 ///
 /// Each may be a text or a list of messages. `chosen` and `rejected` may be whole conversations, or texts that begin with the prompt, so
 /// that it is said nowhere else; texts such as `Human: … Assistant: …` are conversations, too. Without a `label` a completion is good. The
-/// text of a prompt decides its split as in task files. Rows that answer a conversation of several turns are left out: published files
-/// have many of them.
+/// text of a prompt decides its split as in task files, and conversations with several turns and tools are read as there.
 ///
 /// ```swift
 /// let row = #"{"prompt": "What color is the sky?", "chosen": "It is blue.", "rejected": "It is green."}"#
@@ -30,14 +29,19 @@ public struct PreferenceFile: Sendable {
     public private(set) var omissions: [(line: Int, fault: TaskFileFault)] = []
     /// The code page that was guessed, where the file is in no form of Unicode.
     public let encodingGuess: EncodingGuess?
+    /// Facts about the reading of the rows that the user should know, each a sentence without its full stop.
+    public private(set) var remarks: [String] = []
     private var faults: [(line: Int, fault: TaskFileFault)]
 
     /// The preferences that a file states.
     ///
     /// - Parameter name: The file as messages should name it.
     /// - Throws: `TaskFileError` with the first fault.
-    public init(_ bytes: [UInt8], named name: String) throws(TaskFileError) {
-        let (file, faults) = try Self.examine(bytes, named: name)
+    public init(_ bytes: [UInt8], named name: String) throws(TaskFileError) { try self.init(bytes, named: name, isFlat: false) }
+
+    /// The same; `isFlat` makes one user's message of each prompt, as `RowFields.isFlat` does.
+    package init(_ bytes: [UInt8], named name: String, isFlat: Bool) throws(TaskFileError) {
+        let (file, faults) = try Self.examine(bytes, named: name, isFlat: isFlat)
         if let first = faults.first {
             throw TaskFileError(file: name, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
         }
@@ -49,6 +53,10 @@ public struct PreferenceFile: Sendable {
     /// - Throws: `TaskFileError` where the file as a whole cannot be read.
     public static func examine(
         _ bytes: [UInt8], named name: String
+    ) throws(TaskFileError) -> (file: PreferenceFile, faults: [TaskFileError]) { try examine(bytes, named: name, isFlat: false) }
+
+    private static func examine(
+        _ bytes: [UInt8], named name: String, isFlat: Bool
     ) throws(TaskFileError) -> (file: PreferenceFile, faults: [TaskFileError]) {
         let rows: RowFile
         do {
@@ -56,19 +64,24 @@ public struct PreferenceFile: Sendable {
         } catch {
             throw error.fault == .noRows ? TaskFileError(file: name, fault: .preference(.noRows)) : error
         }
-        let file = try PreferenceFile(rows)
+        let file = try PreferenceFile(rows, isFlat: isFlat)
         return (file, file.faults.map { TaskFileError(file: name, line: $0.line, unit: rows.unit, fault: $0.fault) })
     }
 
-    private init(_ rows: RowFile) throws(TaskFileError) {
+    private init(_ rows: RowFile, isFlat: Bool) throws(TaskFileError) {
         (file, contentHash, unit, encodingGuess) = (rows.name, rows.contentHash, rows.unit, rows.encodingGuess)
         (repetitions, faults) = (rows.repetitions, rows.faults)
         var known: [GivenPreference.ID: (line: Int, doubt: Float)] = [:]
+        var noted = RowRemarks()
         for found in rows.rows {
             do throws(TaskFileFault) {
-                let row = try PreferenceRow(try RowReading.members(of: found), hasDecimalCommas: rows.numbers.hasDecimalCommas)
+                let row = try PreferenceRow(
+                    try RowReading.members(of: found), hasDecimalCommas: rows.numbers.hasDecimalCommas, isFlat: isFlat)
+                let calls = [row.chosen, row.rejected].contains { $0?.contains(ToolCall.opening) == true }
+                noted.add(row.conversation.remarks.union(calls ? [.preferredCalls] : []), line: found.number)
                 let preference = GivenPreference(
-                    question: JSONLTask.question(row.prompt, in: rows.name), chosen: row.chosen, rejected: row.rejected, doubt: row.doubt)
+                    question: JSONLTask.question(row.conversation.asked, in: rows.name), chosen: row.chosen, rejected: row.rejected,
+                    doubt: row.doubt)
                 if let earlier = known[preference.id] {
                     guard earlier.doubt == row.doubt else { throw TaskFileFault.preference(.otherDoubt(line: earlier.line, unit: unit)) }
                     repetitions.append((found.number, earlier.line))
@@ -84,10 +97,11 @@ public struct PreferenceFile: Sendable {
         }
         faults.sort { $0.line < $1.line }
         repetitions.sort { $0.line < $1.line }
+        remarks = noted.sentences(unit: unit)
         omit()
     }
 
-    /// Leaves out rows of several turns, and others that published files have where they are few; none where nothing else is there.
+    /// Leaves out rows whose turns are out of order, and others that published files have where they are few; none where nothing else is there.
     private mutating func omit() {
         if preferences.isEmpty { return }
         let few = faults.filter(\.fault.isRareInPreferences)
@@ -153,7 +167,7 @@ extension TaskFileFault {
 
 /// What a row of preferences states.
 struct PreferenceRow: Sendable, Hashable {
-    let prompt: String
+    let conversation: RowConversation
     private(set) var chosen: String?
     private(set) var rejected: String?
     let doubt: Float
@@ -162,7 +176,7 @@ struct PreferenceRow: Sendable, Hashable {
     static let responses: Set<String> = ["chosen", "rejected", "completion"]
 
     /// The row that an object's members state; `hasDecimalCommas` says how a table writes its numbers.
-    init(_ members: [String: JSONNode], hasDecimalCommas: Bool = false) throws(TaskFileFault) {
+    init(_ members: [String: JSONNode], hasDecimalCommas: Bool = false, isFlat: Bool = false) throws(TaskFileFault) {
         var said: [String: JSONNode] = [:]
         for (name, value) in members where value != .null {
             let plain = name.withoutOuterSpace.lowercased()
@@ -173,36 +187,39 @@ struct PreferenceRow: Sendable, Hashable {
             return value
         }
         doubt = try said["doubt"].map { value throws(TaskFileFault) in try Self.doubt(value, hasDecimalCommas) } ?? 0
+        func written(_ field: String) throws(TaskFileFault) -> Written {
+            try Written(try value(field), field: field, in: said, isFlat: isFlat)
+        }
+        /// The prompt in a field of its own, which may also be called `question` or `instruction`.
+        func stated() throws(TaskFileFault) -> RowConversation? {
+            if let prompt = said["prompt"] { return try Written.prompt(prompt, field: "prompt", in: said, isFlat: isFlat) }
+            guard let other = try OtherPrompt.find(in: said) else { return nil }
+            let prompt = isFlat ? try OtherPrompt.instructed(other.value, in: said) : other.value
+            return try Written.prompt(prompt, field: "prompt", in: said, isFlat: isFlat)
+        }
+        let noPrompt = TaskFileFault.preference(.missing(field: "prompt", known: members.keys.sorted()))
         if said["chosen"] == nil && said["rejected"] == nil && said["completion"] != nil {
-            let response = try Written(try value("completion"), field: "completion")
-            if response.prompt == nil { try Self.findPrompt(in: &said) }
-            prompt = if let stated = response.prompt { stated } else { try Written.prompt(try value("prompt"), field: "prompt") }
+            let response = try written("completion")
+            guard let prompt = response.prompt == nil ? try stated() : response.prompt else { throw noPrompt }
+            conversation = prompt
             let isGood = try said["label"].map { label throws(TaskFileFault) in try Self.label(label) } ?? true
             (chosen, rejected) = isGood ? (response.text, nil) : (nil, response.text)
             return
         }
-        var (first, second) = (
-            try Written(try value("chosen"), field: "chosen"), try Written(try value("rejected"), field: "rejected")
-        )
-        if let one = first.prompt, let other = second.prompt, one != other { throw .preference(.twoPrompts) }
-        if first.prompt == nil && second.prompt == nil { try Self.findPrompt(in: &said) }
-        if let stated = first.prompt ?? second.prompt {
-            prompt = stated
-        } else if let stated = said["prompt"] {
-            prompt = try Written.prompt(stated, field: "prompt")
+        var (first, second) = (try written("chosen"), try written("rejected"))
+        if let one = first.prompt, let other = second.prompt, one.asked != other.asked { throw .preference(.twoPrompts) }
+        if let prompt = first.prompt ?? second.prompt {
+            conversation = prompt
+        } else if let prompt = try stated() {
+            conversation = prompt
         } else if first.isMessage || second.isMessage {
-            prompt = try Written.prompt(try value("prompt"), field: "prompt")
+            throw noPrompt
         } else {
-            prompt = try Written.cutBeginning(of: &first, &second)
+            conversation = try RowConversation(
+                .string(try Written.cutBeginning(of: &first, &second)), field: "prompt", in: said, isFlat: isFlat)
         }
         if first.text.withoutOuterSpace == second.text.withoutOuterSpace { throw .preference(.equalResponses) }
         (chosen, rejected) = (first.text, second.text)
-    }
-
-    /// Puts the prompt of rows that call it `question` or `instruction` where others have it.
-    private static func findPrompt(in said: inout [String: JSONNode]) throws(TaskFileFault) {
-        guard said["prompt"] == nil, let other = try OtherPrompt.find(in: said) else { return }
-        said["prompt"] = try OtherPrompt.instructed(other.value, in: said)
     }
 
     /// Whether a label calls a completion good: true or false, which tables write as words or digits.
@@ -227,31 +244,39 @@ struct PreferenceRow: Sendable, Hashable {
 /// A response as a row writes it, with the prompt where the same field holds that, too.
 private struct Written {
     private(set) var text: String
-    let prompt: String?
+    let prompt: RowConversation?
     /// Whether it is a message and no plain text.
     let isMessage: Bool
 
-    /// The response in a field: a text, or the assistant's message that ends a list.
-    init(_ value: JSONNode, field: String) throws(TaskFileFault) {
-        let value = Dialogue.messages(in: value) ?? value
+    /// The response in a field: a text, an assistant's message, or the end of a conversation.
+    init(_ value: JSONNode, field: String, in members: [String: JSONNode], isFlat: Bool) throws(TaskFileFault) {
+        let value = Dialogue.messages(in: value) ?? (value.isMessage ? .array([value]) : value)
         switch value {
-        case .string(let plain): (text, prompt, isMessage) = (plain, nil, false)
+        case .string(let plain) where !isFlat && TemplatedText.turns(in: plain)?.contains { $0.speaker == .user } == true:
+            prompt = try RowConversation(value, field: field, in: members)
+            (text, isMessage) = (prompt?.reply ?? "", true)
+        case .string(let plain): (text, prompt, isMessage) = (isFlat ? plain : TemplatedText.withoutEnd(plain), nil, false)
         case .array(let messages):
-            guard case .object(let last)? = messages.last, last["role"] == .string("assistant"), case .string(let said)? = last["content"]
+            guard let last = messages.last, RowConversation.speaker(of: (last[["role"]] ?? last[["from"]])?.anything ?? "") == .assistant
             else { throw .preference(.noResponse(field: field)) }
-            let before = messages.dropLast()
-            prompt = before.isEmpty ? nil : try TaskRow.text(of: .array(Array(before)), field: field).prompt
-            (text, isMessage) = (said, true)
+            prompt = messages.count == 1 ? nil : try RowConversation(value, field: field, in: members, mayEndInReply: true, isFlat: isFlat)
+            let reply = prompt == nil ? try RowConversation.reply(in: messages, field: field, isFlat: isFlat) : prompt?.reply
+            (text, isMessage) = (reply ?? "", true)
         default: throw .wrongType(field: field, found: value.name, expected: "text, or a list of messages")
         }
         if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
     }
 
-    /// The text of a prompt, also of one that ends where the assistant is to speak.
-    static func prompt(_ value: JSONNode, field: String) throws(TaskFileFault) -> String {
-        guard case .array(var messages)? = Dialogue.messages(in: value) else { return try TaskRow.text(of: value, field: field).prompt }
-        if case .object(let last)? = messages.last, last["content"] == .string("") { messages.removeLast() }
-        return try TaskRow.text(of: .array(messages), field: field).prompt
+    /// The conversation of a prompt, also of one that ends where the assistant is to speak.
+    static func prompt(
+        _ value: JSONNode, field: String, in members: [String: JSONNode], isFlat: Bool
+    ) throws(TaskFileFault) -> RowConversation {
+        var value = value
+        if case .array(var messages)? = Dialogue.messages(in: value) {
+            if case .object(let last)? = messages.last, last["content"] == .string("") { messages.removeLast() }
+            value = .array(messages)
+        }
+        return try RowConversation(value, field: field, in: members, isFlat: isFlat)
     }
 
     /// The words that two texts begin with, which are their prompt; the texts go on with the space before what differs, as TRL has it.

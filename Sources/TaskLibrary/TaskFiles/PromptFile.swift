@@ -78,6 +78,8 @@ public struct PromptRow: Sendable {
     public let line: Int
     /// What the policy sees: the prompt, with its choices where there are any.
     public let prompt: String
+    /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
+    let conversation: AskedConversation?
     /// The answer that the row states already, in its rule's canonical form; nil where it states none.
     public let answer: String?
     /// As the row was written.
@@ -101,7 +103,9 @@ public struct PromptRow: Sendable {
             }
         }
         (self.line, self.members, choices, self.verifier, self.reading) = (line, written, row.choices, verifier, reading)
-        prompt = row.choices?.question(row.prompt) ?? row.prompt
+        let shown = row.choices?.question(row.prompt) ?? row.prompt
+        conversation = try row.conversation(showing: shown) { $0.choices?.question($0.prompt) ?? $0.prompt }
+        prompt = conversation?.transcript ?? shown
     }
 
     /// The answer that a response votes for; nil where it states none, or one that the row cannot have, such as a letter without a choice.
@@ -160,7 +164,12 @@ enum OtherPrompt {
 
     /// The field and what it holds, as messages or text; nil where the row has none of these.
     static func find(in members: [String: JSONNode]) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
-        if let turns = members[conversations] { return (conversations, try messages(of: turns)) }
+        if let turns = members[conversations] {
+            guard case .array = turns else {
+                throw .wrongType(field: conversations, found: turns.name, expected: "a list of turns with 'from' and 'value'")
+            }
+            return (conversations, turns)
+        }
         if let value = members[instruction] {
             return (instruction, try joined(value, instruction, to: members["input"] ?? members["context"]?.proseOnly))
         }
@@ -180,6 +189,8 @@ enum OtherPrompt {
         for (name, besides) in [("ctx", "endings"), ("input", "target"), ("input", "ideal"), ("text", "test_list"), ("goal", "sol1")] {
             if let value = members[name], members[besides] != nil { return (name, value) }
         }
+        if case .array(let turns)? = members["conversation"], turns.first?.isMessage == true { return ("conversation", .array(turns)) }
+        if case .string(let text)? = members["text"], TemplatedText.turns(in: text) != nil { return ("text", .string(text)) }
         return nil
     }
 
@@ -192,7 +203,7 @@ enum OtherPrompt {
         return .string(text + space + input)
     }
 
-    /// A prompt with what the row's `system` says before it, as a message of the system would.
+    /// A prompt with the row's `system` before it, for rows that become one user's message.
     static func instructed(_ prompt: JSONNode, in members: [String: JSONNode]) throws(TaskFileFault) -> JSONNode {
         guard case .string = prompt, let system = members["system"]?.proseOnly else { return prompt }
         return try joined(system, "system", to: prompt)
@@ -274,22 +285,6 @@ enum OtherPrompt {
             let answer = value.anything.withoutOuterSpace
             return answer.count < 2 || texts.contains { $0.anything.withoutOuterSpace == answer }
         }
-    }
-
-    /// Turns with `from` and `value` as messages with `role` and `content`.
-    private static func messages(of value: JSONNode) throws(TaskFileFault) -> JSONNode {
-        guard case .array(let turns) = value else {
-            throw .wrongType(field: conversations, found: value.name, expected: "a list of turns with 'from' and 'value'")
-        }
-        let roles = ["human": "user", "gpt": "assistant"]
-        var messages: [JSONNode] = []
-        for turn in turns {
-            guard case .object(let parts) = turn, case .string(let from)? = parts["from"], let text = parts["value"] else {
-                throw .wrongType(field: conversations, found: "a list", expected: "turns with 'from' and 'value'")
-            }
-            messages.append(.object(["role": .string(roles[from] ?? from), "content": text]))
-        }
-        return .array(messages)
     }
 }
 

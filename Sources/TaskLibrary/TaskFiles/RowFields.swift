@@ -13,6 +13,8 @@ public struct RowFields: Sendable, Hashable, Codable {
     public let choices: String?
     /// The level's field; nil means `level`.
     public let level: String?
+    /// True if each row becomes one user's message, as in the releases before conversations; their runs go on so.
+    package var isFlat: Bool?
 
     /// What holds the prompt where nothing is named.
     public static let defaultPrompt = "prompt"

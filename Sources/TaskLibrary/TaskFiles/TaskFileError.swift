@@ -193,8 +193,8 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .wrongType(let field, let found, let expected): "field '\(field.shown)' holds \(found.shown); it must hold \(expected.shown)"
         case .blank(let field): "field '\(field.shown)' is empty; leave the row out"
         case .turns(let field, let roles):
-            "field '\(field.shown)' has the turns \(roles.joined(separator: ", ").shown); it must be one user's turn, after at "
-                + "most a system's" + (TaskRow.mayEndInReply(field) ? ", and at most the assistant's reply" : "")
+            "field '\(field.shown)' has the turns \(roles.joined(separator: ", ").shown); it needs a user's turn, and must end "
+                + "with a user's or a tool's" + (TaskRow.mayEndInReply(field) ? ", before the assistant's reply if it has one" : "")
         case .notAnAnswer(let field, let value, let rule):
             "field '\(field.shown)' holds '\(value.shown)'; for verifier \(rule.rawValue) the answer must be \(rule.requirement)"
         case .unreadable(let field, let problem): "field '\(field.shown)' cannot be used: \(problem.shown)"

@@ -5,6 +5,10 @@ import Texts
 struct TaskRow: Sendable, Hashable {
     /// What the policy sees: the prompt, with its choices where there are any, or the tests that a program must pass.
     let prompt: String
+    /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
+    let conversation: AskedConversation?
+    /// Facts about the reading that the user should know.
+    private(set) var remarks: Set<RowRemark>
     /// What the verifier compares with: in a rule's canonical form, as tests in a reference, or as it was written for an executable.
     let answer: String
     /// A response that must be right, where it is not the answer itself; nil where the row states none.
@@ -18,9 +22,22 @@ struct TaskRow: Sendable, Hashable {
 
     /// The row that an object's members state.
     init(_ members: [String: JSONNode], as reading: RowReading) throws(TaskFileFault) {
-        let row = try WrittenRow(members, as: reading), content = try reading.verifier.read(row)
-        (prompt, answer, solution) = (content.prompt, content.reference, content.solution)
-        textOfNumber = try (reading.verifier as? AnswerVerifier)?.textOfNumber(in: row)
+        let row = try WrittenRow(members, as: reading), calls = try row.calls()
+        let content: RowContent =
+            if let calls { (row.prompt, ToolCallVerifier.canonicalCalls(in: calls) ?? calls, calls) } else {
+                try reading.verifier.read(row)
+            }
+        // A verifier may add to the prompt, such as choices or tests; that goes into the user's last message.
+        conversation = try row.conversation(showing: content.prompt) { question throws(TaskFileFault) in
+            try reading.verifier.read(question).prompt
+        }
+        (prompt, answer, solution) = (conversation?.transcript ?? content.prompt, content.reference, content.solution)
+        remarks = row.conversation.remarks
+        if calls != nil { remarks.insert(.calls) }
+        if calls == nil, reading.verifier is AnswerVerifier, case .array(let texts)? = try row.answer()?.value, texts.count > 1 {
+            remarks.insert(.alternatives)
+        }
+        textOfNumber = calls == nil ? try (reading.verifier as? AnswerVerifier)?.textOfNumber(in: row) : nil
         level = try Self.level(in: members, fields: reading.fields)
         let field = reading.fields.answer ?? RowFields.defaultAnswer
         votedBy = field == RowFields.defaultAnswer ? VoteCount.voter(in: members) : nil
@@ -34,7 +51,9 @@ public typealias RowContent = (prompt: String, reference: String, solution: Stri
 public struct WrittenRow: Sendable {
     let members: [String: JSONNode]
     let reading: RowReading
-    let prompt: String
+    /// The conversation's transcript.
+    private(set) var prompt: String
+    let conversation: RowConversation
     let choices: ChoiceList?
     /// The assistant's turn that ends the row's messages, with the field that they are in.
     private let reply: (field: String, text: String)?
@@ -44,9 +63,30 @@ public struct WrittenRow: Sendable {
     init(_ members: [String: JSONNode], as reading: RowReading) throws(TaskFileFault) {
         (self.members, self.reading) = (members, reading)
         let (field, value) = try TaskRow.prompt(in: members, fields: reading.fields)
-        let (text, said) = try TaskRow.text(of: value, field: field)
-        (prompt, reply) = (text, said.map { (field: field, text: $0) })
+        conversation = try RowConversation(value, field: field, in: members, isFlat: reading.fields.isFlat == true)
+        (prompt, reply) = (conversation.asked.transcript, conversation.reply.map { (field: field, text: $0) })
         choices = try TaskRow.choices(in: members, fields: reading.fields, verifier: reading.verifier)
+    }
+
+    /// The conversation in which the model gets the text that a verifier made of the prompt; nil if that is one user's message.
+    ///
+    /// - Parameter show: Makes the same text of a row whose prompt is the user's last message alone.
+    func conversation(showing text: String, _ show: (WrittenRow) throws(TaskFileFault) -> String) throws(TaskFileFault)
+        -> AskedConversation?
+    {
+        guard let asked = conversation.asked.unlessPlain else { return nil }
+        if text == prompt { return asked }
+        var (row, shown) = (self, conversation)
+        row.prompt = conversation.question
+        shown.question = try show(row)
+        return shown.asked
+    }
+
+    /// The row's answer as a response in the tagged form, if it calls tools and rules judge it; nil otherwise.
+    func calls() throws(TaskFileFault) -> String? {
+        let offersTools = conversation.asked.tools != nil
+        guard fields.isFlat != true, reading.verifier.card.judge == .rules, offersTools || reply != nil else { return nil }
+        return try answer().flatMap { ToolCall.response(stated: $0.value, offersTools: offersTools) }
     }
 
     /// The field of the answer and what it holds; nil where there is none.
@@ -70,7 +110,7 @@ public struct WrittenRow: Sendable {
         if isValue, case .array = value { return value.text }
         guard case .string(let text) = value else { throw .wrongType(field: field, found: value.name, expected: "a response as text") }
         if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
-        return text
+        return fields.isFlat == true ? text : TemplatedText.withoutEnd(text)
     }
 }
 
@@ -101,9 +141,17 @@ struct RowReading: Sendable {
         } else {
             // What cannot be read is told when its turn comes.
             let rows = file.rows.lazy.compactMap { row in (try? Self.members(of: row)).map { Self.said(in: $0, names: names) } }
+            let offersTools = rows.prefix(100).contains { row in
+                guard let (field, value) = try? TaskRow.prompt(in: row, fields: fields),
+                    let conversation = try? RowConversation(value, field: field, in: row)
+                else { return false }
+                return conversation.asked.tools != nil || conversation.reply?.contains(ToolCall.opening) == true
+            }
             let rule: AnswerRule?
-            (rule, requiresChoices) = try AnswerRule.implied(by: rows, fields: fields)
-            if let rule {
+            (rule, requiresChoices) = offersTools ? (nil, false) : try AnswerRule.implied(by: rows, fields: fields)
+            if offersTools {
+                self.verifier = ToolCallVerifier()
+            } else if let rule {
                 self.verifier = AnswerVerifier(rule)
             } else if let runner {
                 self.verifier = PythonTestsVerifier(runner())
@@ -211,7 +259,7 @@ extension TaskRow {
             }
         }
         guard case .object(let members) = node else { throw .notAnObject(found: node.name) }
-        return members
+        return JSONNode.keepingOrder(members, written: row)
     }
 
     /// Whether a line may be a row of a table, with an answer at its end; the comma of a sentence separates nothing.
@@ -230,7 +278,8 @@ extension TaskRow {
         if let messages = members["messages"] { return ("messages", messages) }
         let field = RowFields.defaultPrompt
         if members[field] == nil, let other = try OtherPrompt.find(in: members) { return other }
-        return (field, try OtherPrompt.instructed(try value(at: field, in: members, option: "--prompt-field"), in: members))
+        let prompt = try value(at: field, in: members, option: "--prompt-field")
+        return (field, fields.isFlat == true ? try OtherPrompt.instructed(prompt, in: members) : prompt)
     }
 
     /// The value of a field, or at the end of a path of fields.
@@ -242,44 +291,21 @@ extension TaskRow {
         return value
     }
 
-    /// The text of a prompt: itself, or that of the user's message in a list, with the assistant's reply where `messages` end in one.
-    ///
-    /// What a system's message says stands before the user's, a blank line between.
-    static func text(of value: JSONNode, field: String) throws(TaskFileFault) -> (prompt: String, reply: String?) {
-        let text: String
-        var reply: String?
-        switch value {
-        case .string(let plain): text = plain
-        case .array(let messages):
-            var turns: [(role: String, content: String)] = []
-            for message in messages {
-                guard case .object(let parts) = message, case .string(let role)? = parts["role"], let said = parts["content"],
-                    case .string(let content) = said == .null ? .string("") : said
-                else { throw .wrongType(field: field, found: "a list", expected: "text, or messages with a role and a text as content") }
-                turns.append((role, content))
-            }
-            let roles = turns.map(\.role)
-            let system = turns.first?.role == "system" ? turns.removeFirst().content : ""
-            // A prompt that ends in an assistant's turn would have it go on.
-            if turns.count == 2, turns[1].role == "assistant", mayEndInReply(field) {
-                reply = turns.removeLast().content
-            }
-            guard turns.count == 1, turns[0].role == "user" else { throw .turns(field: field, roles: roles) }
-            if turns[0].content.withoutOuterSpace.isEmpty { throw .blank(field: field) }
-            text = (system.withoutOuterSpace.isEmpty ? "" : system.withoutOuterSpace + "\n\n") + turns[0].content
-        default: throw .wrongType(field: field, found: value.name, expected: "text, or a list of messages")
-        }
-        if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
-        return (text, reply?.withoutOuterSpace.isEmpty == true ? nil : reply)
-    }
-
     /// Whether the messages of a field are a whole conversation, so that the assistant's reply may end them.
     static func mayEndInReply(_ field: String) -> Bool {
-        ["messages", OtherPrompt.conversations].contains { field == $0 || field.hasSuffix("." + $0) }
+        ["messages", OtherPrompt.conversations, "conversation"].contains { field == $0 || field.hasSuffix("." + $0) }
     }
 
     /// The field of the answer and what it holds: that which was named, else that which the row's shape tells; nil where there is none.
     static func answer(
+        in members: [String: JSONNode], fields: RowFields, reply: (field: String, text: String)?
+    ) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
+        let stated = try writtenAnswer(in: members, fields: fields, reply: reply)
+        guard fields.isFlat != true, let stated, case .string(let text) = stated.value else { return stated }
+        return (stated.field, .string(TemplatedText.withoutEnd(text)))
+    }
+
+    private static func writtenAnswer(
         in members: [String: JSONNode], fields: RowFields, reply: (field: String, text: String)?
     ) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         if let named = fields.answer { return (named, try value(at: named, in: members, option: "--answer-field")) }
@@ -400,10 +426,10 @@ enum StatedAnswer {
                 field: "label", found: label.name, expected: "true, since 'completion' would be the right answer; else leave the row out")
         }
         guard case .array(let messages) = value else { return value }
-        guard messages.count == 1, case .object(let parts) = messages[0], parts["role"] == .string("assistant"),
-            case .string? = parts["content"], let content = parts["content"]
+        guard messages.count == 1, messages[0][["role"]] == .string("assistant"),
+            let reply = try RowConversation.reply(in: messages, field: completion)
         else { throw .wrongType(field: completion, found: "a list", expected: "text, or one assistant's message with a text as content") }
-        return content
+        return .string(reply)
     }
 }
 

@@ -1,0 +1,75 @@
+// Checks that a model gets the conversations of rows whole, and asks it later as its run did.
+
+package import Autodidact
+import Foundation
+package import LanguageModel
+import Reports
+import TaskLibrary
+import Texts
+
+/// Tries each shape of conversation in a file once: whether the model's format takes it, and whether every message arrives.
+package struct ConversationCheck {
+    private let prompt: (AskedConversation) throws -> [TokenID]
+    private let encode: (String) throws -> [TokenID]
+    private let decode: ([TokenID]) -> String
+    private var tried: Set<[String]> = []
+
+    /// A check of a model with these functions of its text side.
+    package init(
+        prompt: @escaping (AskedConversation) throws -> [TokenID], encode: @escaping (String) throws -> [TokenID],
+        decode: @escaping ([TokenID]) -> String
+    ) {
+        (self.prompt, self.encode, self.decode) = (prompt, encode, decode)
+    }
+
+    /// A check of a policy.
+    package init(_ policy: any Policy) { self.init(prompt: policy.prompt(of:), encode: policy.encode, decode: policy.decode) }
+
+    /// The reason, with a remedy, why the model would not get a conversation whole; nil if it would, or if one of its shape was tried.
+    package mutating func fault(of conversation: AskedConversation?) throws -> String? {
+        guard let conversation else { return nil }
+        let shape = conversation.turns.map { "\($0.speaker) \($0.calls.count)" } + [conversation.tools == nil ? "" : "tools"]
+        guard tried.insert(shape).inserted else { return nil }
+        let remedy = "change the row, or name a format with --conversation, such as chatml or lines"
+        let shown: String
+        do { shown = Self.letters(decode(try prompt(conversation))) } catch let refusal as ConversationRefusal {
+            guard case .messages = refusal else { return "the model cannot be told of the row's tools in plain text; \(remedy)" }
+            return "\(refusal); \(remedy)"
+        }
+        // Templates may leave out an assistant's thoughts, and its words beside a call; they also trim and escape.
+        for turn in conversation.turns where turn.calls.isEmpty && !turn.text.withoutOuterSpace.hasSuffix("</think>") {
+            let lastWord = turn.text.split { !$0.isLetter && !$0.isNumber }.last.map(String.init) ?? ""
+            guard case let word = Self.letters(decode(try encode(lastWord))), !word.isEmpty, !shown.contains(word) else { continue }
+            return "the model's chat template leaves out a message of the role '\(turn.speaker)'; \(remedy)"
+        }
+        return nil
+    }
+
+    private static func letters(_ text: String) -> String { text.filter { $0.isLetter || $0.isNumber } }
+}
+
+extension ConversationEncoder {
+    /// The encoder as a run asked its model: with its instruction, and for a run of an earlier release with its form of system messages.
+    package func asked(asIn manifest: RunManifest) -> ConversationEncoder {
+        let instructed = instructed(manifest.recordedInstruction)
+        return manifest.foldedSystemMessages ? instructed.foldingSystemMessages() : instructed
+    }
+}
+
+extension RunManifest {
+    /// Whether the run trained on system messages within the user's turn, as releases before conversations did.
+    ///
+    /// Those runs did not record it, so their task file tells; if that is gone or has changed, nothing speaks for it.
+    fileprivate var foldedSystemMessages: Bool {
+        guard rows == nil, let file = taskFile, let bytes = try? OpenedTask.bytes(of: file.path),
+            ContentHash.hexadecimal(of: bytes) == file.contentHash
+        else { return false }
+        let fields = RowFields(prompt: file.promptField)
+        return (try? RowFile(bytes, named: file.path, fields: fields))?.hasSystemMessages(fields: fields) ?? false
+    }
+}
+
+extension AskedConversation {
+    /// More tokens than any known template writes around its messages and tools.
+    package var mostFramingTokens: Int { 64 * turns.count + (tools == nil ? 0 : 1_024) }
+}

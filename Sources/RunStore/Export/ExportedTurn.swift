@@ -1,0 +1,133 @@
+public import Autodidact
+
+/// One message of a conversation, as TRL and chat templates name its parts.
+struct ExportedMessage: Encodable, Hashable {
+    enum Role: String, Encodable {
+        case system, user, assistant, tool
+    }
+
+    /// A call as OpenAI's interface writes it.
+    struct Call: Encodable, Hashable {
+        let id: String?
+        let type = "function"
+        let function: [String: String]
+    }
+
+    let role: Role
+    let content: String
+    var name: String?
+    var calls: [Call]?
+    var callID: String?
+
+    private enum CodingKeys: String, CodingKey {
+        case role, content, name
+        case calls = "tool_calls", callID = "tool_call_id"
+    }
+}
+
+extension ExportedMessage {
+    init(_ turn: ConversationTurn) {
+        self.init(role: Role(rawValue: turn.speaker.rawValue) ?? .user, content: turn.text, name: turn.name, callID: turn.callID)
+        guard !turn.calls.isEmpty else { return }
+        calls = turn.calls.map { Call(id: $0.id.isEmpty ? nil : $0.id, function: ["name": $0.name, "arguments": $0.arguments]) }
+    }
+}
+
+/// A turn of the policy as data sets know it: what stood before it, what was said, and what is known of it.
+struct ExportedTurn {
+    /// What was said before, from the problem's prompt on.
+    let context: [ExportedMessage]
+    /// The same as plain text.
+    let plainContext: String
+    let text: String
+    /// Its place among the policy's turns, from 1 up.
+    let number: Int
+    /// What was thought of this very turn: of the last that on the episode, of an earlier one only where it was judged.
+    let verdict: Verdict?
+    /// Whether the policy wrote it.
+    let isOwn: Bool
+    /// Whether it is the last of its episode and was cut off there.
+    let isCutOff: Bool
+    /// The conversation of its problem; nil if that is one question.
+    let conversation: AskedConversation?
+
+    /// The definitions of the tools that it may call.
+    var tools: String? { conversation?.tools }
+
+    /// The turn as a message, with its calls apart from its words.
+    var message: ExportedMessage {
+        let (words, calls) = tools == nil ? (text, []) : ToolCall.split(text)
+        var turn = ConversationTurn(.assistant, words)
+        turn.calls = calls
+        return ExportedMessage(turn)
+    }
+}
+
+extension Episode {
+    /// The policy's turns in order.
+    ///
+    /// - Throws: What the reader throws; it is asked only where there are several.
+    func exportedTurns(_ reader: any TurnReader) throws -> [ExportedTurn] {
+        var exported: [ExportedTurn] = []
+        let (system, question) = reader.opening(for: problem.prompt)
+        var context =
+            problem.conversation.map { reader.messages(of: $0).map(ExportedMessage.init) }
+            ?? (system.map { [ExportedMessage(role: .system, content: $0)] } ?? []) + [ExportedMessage(role: .user, content: question)]
+        // The transcript of a longer conversation names its speakers, which plain text does not.
+        let opening = problem.conversation == nil ? question : context.map(\.content).joined()
+        var tail: [TokenID] = []
+        let last = turns.lastIndex { $0.role == .policy }
+        for (index, turn) in turns.enumerated() where index <= last ?? -1 {
+            switch turn.role {
+            case .environment where exported.isEmpty: continue  // the prompt
+            case .environment: context.append(ExportedMessage(role: .user, content: try reader.observed(turn.tokens)))
+            case .policy:
+                let text = index == last ? response : reader.said(turn.tokens)
+                exported.append(
+                    ExportedTurn(
+                        context: context, plainContext: opening + (tail.isEmpty ? "" : reader.spelled(tail)), text: text,
+                        number: exported.count + 1, verdict: index == last ? verdict : turn.verdict, isOwn: turn.isTrainable,
+                        isCutOff: index == last && stopReason == .length, conversation: problem.conversation))
+                context.append(ExportedMessage(role: .assistant, content: text))
+            }
+            tail += turn.tokens
+        }
+        return exported
+    }
+}
+
+/// Reads the texts of an episode's turns, which are kept as tokens, and says in which form the policy was asked.
+///
+/// Of an episode of one turn only the form is asked for: its prompt and response are kept as texts.
+public protocol TurnReader: Sendable {
+    /// Whether the policy was asked in turns of a conversation; else in plain text.
+    var isConversational: Bool { get }
+
+    /// What the model's chat template has to be told for the prompts to be those that the policy saw; empty where it needs nothing.
+    var templateArguments: [String: Bool] { get }
+
+    /// What a turn of the policy says, without special tokens.
+    func said(_ tokens: [TokenID]) -> String
+
+    /// Tokens as plain text with special tokens spelled out, so that a tokenizer finds them again.
+    func spelled(_ tokens: [TokenID]) -> String
+
+    /// What the environment says in the tokens between two turns of the policy.
+    ///
+    /// - Throws: Where the tokens do not follow the form.
+    func observed(_ tokens: [TokenID]) throws -> String
+
+    /// The system message, if any, and the user's text with which the policy was asked this prompt.
+    func opening(for prompt: String) -> (system: String?, user: String)
+
+    /// The messages with which the policy was asked this conversation.
+    func messages(of conversation: AskedConversation) -> [ConversationTurn]
+}
+
+extension TurnReader {
+    /// The prompt alone, for a run without an instruction.
+    public func opening(for prompt: String) -> (system: String?, user: String) { (nil, prompt) }
+
+    /// The conversation's own, for a run without an instruction.
+    public func messages(of conversation: AskedConversation) -> [ConversationTurn] { conversation.turns }
+}

@@ -1,0 +1,49 @@
+import Autodidact
+import Texts
+
+/// A fact about the reading of a row that its user should know.
+enum RowRemark: Sendable, Hashable, Comparable {
+    /// A chat template had been applied to its text.
+    case templated
+    /// Its messages spell special tokens.
+    case specialTokens
+    /// It has a field that a model might be expected to see, and that is not read.
+    case unread(String)
+    /// Its answer calls tools.
+    case calls
+    /// A response of its preference calls tools.
+    case preferredCalls
+    /// Its answer is a list of texts.
+    case alternatives
+
+    private var finding: String {
+        switch self {
+        case .templated: "a chat template was applied already; it is taken off, and the model's own format writes the messages"
+        case .specialTokens: "a message spells a special token such as <|im_end|>, which the model gets as plain text; remove it"
+        case .unread(let field): "field '\(field.shown)' is not shown to the model; if it should be, put its text into a message"
+        case .calls: "the answer is a tool call, which is compared by name and by the values of its arguments"
+        case .preferredCalls: "a response has a tool call, which is learned together with its words"
+        case .alternatives:
+            "the answer is a list of alternatives, so any one of its texts is right alone; if the whole list is the answer, take "
+                + "--verifier json"
+        }
+    }
+}
+
+/// The remarks on the rows of a file, counted.
+struct RowRemarks: Sendable {
+    private var found: [RowRemark: (first: Int, rows: Int)] = [:]
+
+    mutating func add(_ remarks: Set<RowRemark>, line: Int) {
+        for remark in remarks { found[remark, default: (line, 0)].rows += 1 }
+    }
+
+    /// A sentence for each kind of remark, of at most ten kinds.
+    func sentences(unit: RowUnit) -> [String] { found.sorted { $0.key < $1.key }.prefix(10).map { $0.key.sentence($0.value, unit: unit) } }
+}
+
+extension RowRemark {
+    fileprivate func sentence(_ count: (first: Int, rows: Int), unit: RowUnit) -> String {
+        "in \(counted(count.rows, "row")) (\(count.rows > 1 ? "first " : "")\(unit) \(count.first)) \(finding)"
+    }
+}

@@ -1,0 +1,123 @@
+// What is known of a task before a run: whether there is enough of it, and what speaks against it.
+
+public import Autodidact
+import Texts
+
+/// Two problems that ask the same in other letters, so that one says what the other's answer is.
+public struct Likeness: Sendable, Hashable, Encodable {
+    /// The later of the two, by its line.
+    public let line: Int
+    /// The first that asks the same.
+    public let earlier: Int
+    /// The part of the task that the later one belongs to.
+    public let split: Split
+    /// The part of the earlier one; where it is another, a policy is measured on what it has practised.
+    public let earlierSplit: Split
+
+    /// Whether one is practised and the other measured, or both measured apart.
+    public var isLeak: Bool { split != earlierSplit }
+}
+
+extension JSONLTask {
+    /// How many problems a split has on these levels (all where empty).
+    public func count(_ split: Split, levels: [Int] = []) -> Int { problems(split, levels: levels).count }
+
+    /// Passes where each split has as many problems as are needed.
+    ///
+    /// - Throws: `TaskFileError` with the first split that has too few.
+    public func checkSplits(levels: [Int] = [], needed: [(split: Split, count: Int)]) throws(TaskFileError) {
+        let rows = Split.allCases.reduce(0) { $0 + count($1, levels: levels) }
+        // So many have enough of each split.
+        let enough = needed.reduce(50) { max($0, ($1.split == .train ? 2 : 20) * $1.count) }
+        for (split, needed) in needed {
+            let count = count(split, levels: levels)
+            guard count < needed else { continue }
+            throw TaskFileError(
+                file: file, fault: .tooFew(split: split.rawValue, count: count, needed: needed, rows: rows, rowsNeeded: enough))
+        }
+    }
+
+    /// The problems of a split, in the order of the file.
+    func problems(_ split: Split, levels: [Int]) -> [Problem] {
+        problems.map(\.problem).filter { $0.split == split && (levels.isEmpty || levels.contains($0.level)) }
+    }
+
+    /// Problems whose prompts differ in case, white space and punctuation alone, or with one answer in their system message.
+    ///
+    /// Prompts that differ in white space alone lie in one split; case and punctuation are not looked at by that, since records of runs
+    /// rest on it. Points and commas between digits are kept, as are all signs of calculation.
+    public var likenesses: [Likeness] {
+        var first: [String: (line: Int, split: Split)] = [:]
+        let hasConversations = problems.contains { $0.problem.conversation != nil }
+        return problems.compactMap { line, problem in
+            var keys = [Self.folded(problem.prompt)]
+            // Under another system message, a question with another answer is another problem.
+            if hasConversations { keys.append(Self.folded(problem.conversation?.dialogue ?? problem.prompt) + "\u{0}" + problem.reference) }
+            let known = keys.lazy.compactMap { first[$0] }.first
+            for key in keys where first[key] == nil { first[key] = known ?? (line, problem.split) }
+            return known.map { Likeness(line: line, earlier: $0.line, split: problem.split, earlierSplit: $0.split) }
+        }
+    }
+
+    private static let punctuation = Set(".,;:!?\"'`“”‘’".unicodeScalars)
+
+    /// A prompt without what may differ; the prompt itself where nothing else is in it.
+    static func folded(_ prompt: String) -> String {
+        let scalars = Array(prompt.lowercased().unicodeScalars)
+        func isDigit(_ index: Int) -> Bool { scalars.indices.contains(index) && "0"..."9" ~= scalars[index] }
+        let kept = scalars.indices.filter { index in
+            if scalars[index].properties.isWhitespace { return false }
+            return !punctuation.contains(scalars[index]) || isDigit(index - 1) && isDigit(index + 1)
+        }
+        return kept.isEmpty ? prompt : String(String.UnicodeScalarView(kept.map { scalars[$0] }))
+    }
+}
+
+extension JSONLTask {
+    /// That some problems which measure have a twin in training, if that is so.
+    public var caveats: [String] {
+        let splits = Dictionary(problems.map { ($0.line, $0.problem.split) }) { first, _ in first }
+        let groups = Dictionary(grouping: likenesses, by: \.earlier).map { [$0.key] + $0.value.map(\.line) }
+        let leaking = groups.filter { $0.contains { splits[$0] == .train } }.joined().filter { splits[$0] != .train }
+        guard let first = leaking.min() else { return [] }
+        let sealed = leaking.count { splits[$0] == .sealed }
+        return [
+            "Twins across splits: \(sealed) of \(count(.sealed)) sealed and \(leaking.count - sealed) of \(count(.heldOut)) held-out "
+                + "problems are in training too, but for case, punctuation or the system message (first \(unit) \(first)), so the "
+                + "figures can look better than they are"
+        ]
+    }
+
+    /// That a model which always gave the most frequent answer would be right as often, if that is so.
+    public func caveats(on result: EvaluationResult) -> [String] {
+        let measured = Set(result.outcomes.map(\.problem)), right = result.meanAtK()
+        let answered = problems.map(\.problem).filter { measured.contains($0.id) }
+        // Only answers that are compared can be given always.
+        guard right.value > 0, let any = answered.first, blank(for: any) == nil,
+            let most = Dictionary(grouping: answered, by: \.reference).max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }),
+            most.value.count > 1, case let share = Double(most.value.count) / Double(answered.count), right.low <= share
+        else { return [] }
+        let answer = (solution(to: most.value[0]) ?? most.key).shownStart.shown
+        return [
+            "Always saying '\(answer)' would be right for \((share * 1000).rounded() / 10) % of the \(result.split.rawValue) problems, "
+                + "and this model is not shown to do better"
+        ]
+    }
+}
+
+extension AskedConversation {
+    /// The transcripts of its beginnings that an assistant's turn answers.
+    var openings: [String] {
+        turns.indices.filter { turns[$0].speaker == .assistant }.map { AskedConversation(Array(turns[..<$0]), tools: tools).transcript }
+    }
+
+    /// Its transcript without system messages and tools.
+    var dialogue: String { AskedConversation(turns.filter { $0.speaker != .system }).transcript }
+}
+
+extension TaskCard {
+    /// The same card with room for longer or shorter responses.
+    func with(maximumTokens: Int) -> TaskCard {
+        TaskCard(slug: slug, summary: summary, levels: levels, defaultLevels: defaultLevels, maximumResponseTokens: maximumTokens)
+    }
+}
