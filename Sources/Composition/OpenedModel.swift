@@ -6,6 +6,7 @@ import Randomness
 package import Remote
 import Reports
 import RunStore
+import Synchronization
 import TaskLibrary
 package import Tensors
 import Texts
@@ -231,19 +232,18 @@ extension ModelShelf {
     package func fetch(_ names: [String?], environment: RunEnvironment) async throws {
         for name in names.compactMap(\.self).compactMap(hubName) {
             let present = cache.snapshot(of: name)
-            if let present, present.isSettled { continue }
+            if let present, present.isSettled || !Self.completed.withLock({ $0.insert(present.folder).inserted }) { continue }
             let settings = try HubSettings(environment: ProcessInfo.processInfo.environment)
-            guard let present, let exactly = HubModelName(present.name) else {
+            if let present {
+                try await downloading(settings, environment) { try await $0.complete(present) }
+            } else {
                 _ = try await download(name, settings: settings, environment: environment)
-                continue
-            }
-            // Another tool has left it, perhaps without small files that matter: the hub says whether there are any.
-            if settings.isOffline { continue }
-            do { _ = try await download(exactly, settings: settings, environment: environment) } catch HubError.unreachable(_, let reason) {
-                environment.notify("note: model '\(name)' is taken as it is in the cache, since the hub cannot be reached: \(reason)")
             }
         }
     }
+
+    /// The cached models that this process has tried to complete: a command may fetch a model several times, and needs one note.
+    private static let completed = Mutex(Set<URL>())
 
     /// Brings the newest files that a name means into the cache.
     ///
@@ -251,12 +251,17 @@ extension ModelShelf {
     package func download(_ name: HubModelName, settings: HubSettings, isRead: Bool = true, environment: RunEnvironment) async throws
         -> HubSnapshot
     {
-        let clock = SystemClock()
-        var pacing = Pacing(clock: clock)
+        try await downloading(settings, environment) { try await $0.fetch(name, isRead: isRead) }
+    }
+
+    private func downloading<Result: Sendable>(
+        _ settings: HubSettings, _ environment: RunEnvironment, _ work: @escaping @Sendable (HubDownload) async throws -> Result
+    ) async throws -> Result {
+        var pacing = Pacing(clock: SystemClock())
         pacing.tell = environment.notify
         let download = HubDownload(into: cache, settings: settings, pacing: pacing)
         return try await environment.interruptible(notice: "stopping; what has come stays, and the same command goes on from there") {
-            try await download.fetch(name, isRead: isRead)
+            try await work(download)
         }
     }
 }

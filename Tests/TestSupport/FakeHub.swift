@@ -33,11 +33,14 @@ package final class FakeHub: Sendable {
         var cuts: [String: [Int]] = [:]
         var stated: [String: [UInt8]] = [:]
         var stalls: Set<String> = []
+        var formerNames: [String: String] = [:]
+        var secondsLimited: @Sendable () -> Int = { 0 }
     }
 
     /// The start of the paths to which requests for small files are redirected.
     package static let smallFiles = "/api/resolve-cache/models/"
     private static let largeFrom = 1 << 16
+    private static let pageSize = 1000
     /// The files of which only the first half was sent so far.
     package let stalled = Recorder<String>()
     private let state = Mutex(State())
@@ -48,6 +51,12 @@ package final class FakeHub: Sendable {
 
     /// Shows a model under a name, in place of what it showed before.
     package func publish(_ model: Model, as repository: String) { state.withLock { $0.models[repository] = model } }
+
+    /// Redirects requests for a repository's former name to its present one.
+    package func redirect(_ former: String, to repository: String) { state.withLock { $0.formerNames[former] = repository } }
+
+    /// Answers 429 as long as the closure says that the rate limit lasts some seconds more.
+    package func limit(_ seconds: @escaping @Sendable () -> Int) { state.withLock { $0.secondsLimited = seconds } }
 
     /// Cuts the next answers with this file after so many bytes, one after the other.
     package func cut(_ file: String, after bytes: Int...) { state.withLock { $0.cuts[file] = bytes } }
@@ -84,18 +93,33 @@ package final class FakeHub: Sendable {
             method: request.head.method.rawValue, path: path, token: fields[.authorization], range: fields[.range],
             isElsewhere: store == nil)
         state.withLock { $0.questions.append(question) }
+        let seconds = state.withLock { $0.secondsLimited }()
+        if seconds > 0, store != nil {
+            return Response(status: .init(code: 429), headers: Self.fields(["RateLimit": "\"api\";r=0;t=\(seconds)"]))
+        }
+        if let (former, present) = state.withLock({ $0.formerNames }).first(where: { path.contains("/\($0.key)/") }) {
+            return Response(status: .temporaryRedirect, headers: Self.fields(["Location": path.replacing(former, with: present)]))
+        }
         var parts = path.prefix { $0 != "?" }.split(separator: "/").map(String.init)
         if path.hasPrefix(Self.smallFiles), parts.count > 6 { parts = Array(parts[3..<5]) + ["resolve"] + Array(parts[5...]) }
         let isList = parts.starts(with: ["api", "models"])
         let owned = isList ? parts.dropFirst(2) : parts[...]
         guard owned.count > 3, let model = state.withLock({ $0.models[owned.prefix(2).joined(separator: "/")] }) else {
-            return refusal(404, "RepoNotFound")
+            return refusal(question.token == nil ? 401 : 404, "RepoNotFound")
         }
-        if let refused = model.refusal { return refusal(refused.status, refused.code) }
+        // Anybody may list the files of a gated model.
+        if let refused = model.refusal, !isList || refused.code != "GatedRepo" { return refusal(refused.status, refused.code) }
         let revision = owned[owned.startIndex + 3]
         guard ["main", "v1", model.commit].contains(revision) else { return refusal(404, "RevisionNotFound") }
+        if isList, owned[owned.startIndex + 2] == "tree" {
+            let start = path.split(separator: "cursor=").dropFirst().first.flatMap { Int($0) } ?? 0
+            let page = model.files.keys.sorted().dropFirst(start).prefix(Self.pageSize).map { #"{"type":"file","path":"\#($0)"}"# }
+            let next = "<\(path.prefix { $0 != "?" })?cursor=\(start + Self.pageSize)>; rel=\"next\""
+            let headers = Self.fields(start + Self.pageSize < model.files.count ? ["Link": next] : [:])
+            return Response(status: .ok, headers: headers, body: ResponseBody(Array("[\(page.joined(separator: ","))]".utf8)))
+        }
         if isList {
-            let files = model.files.keys.sorted().map { #"{"rfilename":"\#($0)"}"# }.joined(separator: ",")
+            let files = model.files.keys.sorted().prefix(Self.pageSize).map { #"{"rfilename":"\#($0)"}"# }.joined(separator: ",")
             return Response(status: .ok, body: ResponseBody(Array(#"{"sha":"\#(model.commit)","siblings":[\#(files)]}"#.utf8)))
         }
         let name = owned.dropFirst(4).joined(separator: "/")

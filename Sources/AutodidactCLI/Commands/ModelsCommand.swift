@@ -85,8 +85,8 @@ struct ModelsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Bring a model of the Hugging Face hub into its cache, in its newest state.",
             discussion: """
-                Other commands do so by themselves, and keep to what the cache has. Downloaded are JSON files, the chat template and \
-                safetensors. What is cut goes on at the next call.
+                Other commands do so by themselves, and keep to what the cache has. Only the configuration, tokenizer files, chat \
+                templates and safetensors are downloaded. An interrupted download resumes at the next call.
                 """)
 
         @Argument(help: ArgumentHelp("OWNER/NAME, or OWNER/NAME@REVISION for a branch, tag or commit.", valueName: "model"))

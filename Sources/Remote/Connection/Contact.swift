@@ -340,12 +340,12 @@ extension TinkerConnection {
     /// are made in the same order each time; others at once, since a distant service takes long to answer each. At most `open` requests
     /// are under way at once: each wait holds a connection.
     func performAll<Request: PromisedCall>(
-        _ requests: [Request], isKnownAgain: Bool = false, open: Int = 32
+        _ requests: [Request], isKnownAgain: Bool = false, open: Int = 32, renumbered: @escaping @Sendable (Request) -> Request = { $0 }
     ) async throws -> [Request.Outcome] {
         let isOrdered = requests.contains { $0.repetition == .numbered }
         let promises = try await Self.inTurn(requests, open: isOrdered ? 1 : open) { try await queue($0, isKnownAgain: isKnownAgain) }
         return try await Self.inTurn(Array(zip(requests, promises)), open: open) { request, promise in
-            try await outcome(of: request, promised: promise, isKnownAgain: isKnownAgain)
+            try await outcome(of: request, promised: promise, isKnownAgain: isKnownAgain, renumbered: renumbered)
         }
     }
 

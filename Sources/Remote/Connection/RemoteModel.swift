@@ -10,9 +10,17 @@ final class RemoteModel: Sendable {
     let session: Session
     private let lastNumber = Mutex(0)
     private let isUnloaded = Mutex(false)
+    /// How many requests each sampling session has had.
+    private let samples = Mutex([String: Int]())
 
     init(id: String, session: Session) {
         (self.id, self.session) = (id, session)
+    }
+
+    /// A model that does not exist at the service; its holder replaces it by loading a state.
+    convenience init(absentFrom session: Session) {
+        self.init(id: "", session: session)
+        isUnloaded.withLock { $0 = true }
     }
 
     deinit { if !isUnloaded.withLock({ $0 }) { session.release(id) } }
@@ -34,7 +42,7 @@ final class RemoteModel: Sendable {
         let requests = chunks.map { chunk in
             numbered { Forward(modelID: id, input: PassInput(data: chunk, lossName: .crossEntropy), seqID: $0) }
         }
-        return try await connection.performAll(requests)
+        return try await connection.performAll(requests) { [self] lost in numbered { Forward(modelID: id, input: lost.input, seqID: $0) } }
     }
 
     /// Adds the gradients of all chunks, each chunk queued before the result of the one before is there.
@@ -60,27 +68,41 @@ final class RemoteModel: Sendable {
         let request = numbered { OptimStep(modelID: id, adam: adam, seqID: $0) }
         let first = try await connection.queue(request)
         _ = try await connection.outcome(of: request, promised: first)
-        let second = try await connection.queue(request)
-        // One that is not known again has no gradients left to apply, which a service may call a failure.
+        // A service may refuse the used number. One that ignores it has no gradients left to apply, which it may call a failure.
         do {
+            let second = try await connection.queue(request)
             _ = try await connection.outcome(of: request, promised: second)
+            return first.requestID == second.requestID
         } catch let error as TinkerError {
+            if case .refused(_, 409, _) = error { return false }
             guard error.isAboutRequest else { throw error }
             return false
         }
-        return first.requestID == second.requestID
     }
 
     /// Takes the adapter off the service, unless adapters are to stay there.
     func unload() async throws {
-        if !session.keepsAdapters { _ = try await connection.perform(UnloadModel(modelID: id)) }
+        if !isUnloaded.withLock({ $0 }) { try await session.unload(id) }
         isUnloaded.withLock { $0 = true }
     }
 
     /// Continues prompts by weights that were saved for the sampler.
     func sample(_ requests: [Sample]) async throws -> [Sample.Outcome] {
         try session.check()
-        return try await connection.performAll(requests)
+        guard connection.dialect == .current else { return try await connection.performAll(requests) }
+        return try await connection.performAll(requests.map(inSamplingSession)) { [self] in inSamplingSession($0) }
+    }
+
+    /// The request with the next number of its sampling session, from 0.
+    private func inSamplingSession(_ request: Sample) -> Sample {
+        guard let sampler = request.samplingSessionID ?? request.modelPath else { return request }
+        var request = request
+        (request.modelPath, request.samplingSessionID) = (nil, sampler)
+        request.seqID = samples.withLock { counts in
+            defer { counts[sampler, default: 0] += 1 }
+            return counts[sampler, default: 0]
+        }
+        return request
     }
 
     /// Saves weights and optimiser under a name that nobody has taken; returns the path.
@@ -98,8 +120,18 @@ final class RemoteModel: Sendable {
         }
     }
 
-    /// Saves weights for the sampler under a name that nobody has taken; returns the path to sample by.
+    /// Hands the weights to the sampler; returns the `modelPath` for requests to `sample`.
+    ///
+    /// A current service opens a sampling session and keeps no checkpoint, so the result is that session's id and the name is unused.
     func push(as name: String) async throws -> String {
+        guard connection.dialect == .current else { return try await saveForSampler(as: name) }
+        try session.check()
+        let request = numbered { OpenSampler(modelID: id, samplerSeqID: session.nextSamplerNumber(), seqID: $0) }
+        return try await connection.perform(request).samplingSessionID
+    }
+
+    /// Saves weights for the sampler under a name that nobody has taken; returns their path.
+    func saveForSampler(as name: String) async throws -> String {
         try session.check()
         let request = numbered { SaveWeightsForSampler(modelID: id, name: name, seqID: $0) }
         let path = "tinker://\(id)/sampler_weights/\(name)"
@@ -130,6 +162,7 @@ final class RemoteModel: Sendable {
 
     /// Loads a saved state; false where the service allows that for new models alone.
     func load(_ path: String, optimizer: Bool) async throws -> Bool {
+        guard connection.dialect == .legacy else { return false }
         try session.check()
         let request = numbered { LoadWeights(modelID: id, path: path, optimizer: optimizer, seqID: $0) }
         do {
@@ -233,8 +266,9 @@ public struct ServiceOffer: Sendable, Hashable {
         contextLength = model.maxContextLength
     }
 
-    /// The base model as the service describes it.
+    /// Authenticates the connection and returns the base model as the service describes it.
     static func model(of address: ServiceAddress, over connection: TinkerConnection) async throws -> ServerCapabilities.Model {
+        try await connection.authenticate()
         let offered = try await connection.get(ServerCapabilities.path, as: ServerCapabilities.self).supportedModels
         guard let model = offered.first(where: { $0.modelName == address.baseModel }) else {
             let names = offered.compactMap(\.modelName).prefix(8).joined(separator: ", ")

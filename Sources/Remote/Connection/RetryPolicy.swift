@@ -142,7 +142,16 @@ enum RetryAfter {
                 return head["\(family)-reset\(kind)"].flatMap { reset(at: $0, now: head["date"]) }
             }
         }
-        return duration(resets.max())
+        return duration((resets + resetsOfExhaustedLimits(in: head["ratelimit"] ?? "")).max())
+    }
+
+    /// The seconds until each limit with no requests left resets, from a field such as Hugging Face's `RateLimit: "api";r=0;t=55`.
+    private static func resetsOfExhaustedLimits(in field: String) -> [Double] {
+        field.split(separator: ",").compactMap { limit in
+            let parameters = limit.filter { !$0.isWhitespace }.split(separator: ";")
+            func number(_ name: String) -> Double? { parameters.first { $0.hasPrefix(name) }.flatMap { Double($0.dropFirst(name.count)) } }
+            return number("r=") == 0 ? number("t=") : nil
+        }
     }
 
     /// What is asked for in words: `Please try again in 1m2.5s`, `retry after 20 seconds`.

@@ -9,7 +9,8 @@ struct TinkerConnection: Sendable {
     let pacing: Pacing
     let promises = GivenPromises()
     let contact: Contact
-    private let transport: any Transport
+    let agreement = Agreement()
+    let transport: any Transport
 
     init(to url: String, over transport: any Transport, pacing: Pacing) {
         (self.url, self.transport, self.pacing) = (url, transport, pacing)
@@ -22,8 +23,11 @@ struct TinkerConnection: Sendable {
     /// - Throws: `TinkerError` or `CancellationError`.
     func ask<Request: Call>(_ request: Request, isKnownAgain: Bool = false) async throws -> Request.Answer {
         let isRepeatable = request.repetition != .numbered || isKnownAgain
-        let reply = try await reply(Request.path, body: try encoded(request), isRepeatable: isRepeatable)
-        return try read(Request.Answer.self, from: reply, of: Request.path)
+        let path = Request.path(in: dialect)
+        let protobuf = dialect == .current ? try request.protobuf() : nil
+        let head = RequestHead(contentType: protobuf == nil ? RequestHead.json : RequestHead.protobuf)
+        let reply = try await reply(path, body: try protobuf ?? encoded(request), head: head, isRepeatable: isRepeatable)
+        return try read(Request.Answer.self, from: reply, of: path)
     }
 
     /// What is at a path, by GET.
@@ -32,9 +36,9 @@ struct TinkerConnection: Sendable {
     }
 
     /// One look at the result of a queued request.
-    func look(for promise: Promise) async throws -> Attempt.Result {
+    private func look(for promise: Promise, accepting type: String) async throws -> Attempt.Result {
         let body = try encoded(RetrieveFuture(requestID: promise.requestID))
-        return try await transport.attempt(RetrieveFuture.path, body: body, within: pacing.attempt).ofService
+        return try await attempt(RetrieveFuture.path, body: body, head: RequestHead(accept: type))
     }
 
     /// Lets go of its connections.
@@ -69,14 +73,27 @@ struct TinkerConnection: Sendable {
         guard reply.status == 200 else { throw TinkerError.refused(url: shown, status: reply.status, said: reply.refusal) }
     }
 
-    private func reply(_ path: String, body: Data?, isRepeatable: Bool) async throws -> Reply {
-        try await answer(from: place(path), isRepeatable: isRepeatable) {
-            try await transport.attempt(path, body: body, within: pacing.attempt).ofService
+    /// The reply to a request, whatever its status, after the retries that are safe.
+    func reply(_ path: String, body: Data?, head: RequestHead = RequestHead(), isRepeatable: Bool) async throws -> Reply {
+        try await answer(from: place(path), isRepeatable: isRepeatable) { try await attempt(path, body: body, head: head) }
+    }
+
+    /// One attempt; if the short-lived token has expired, another with a new token.
+    private func attempt(_ path: String, body: Data?, head: RequestHead) async throws -> Attempt.Result {
+        var head = head
+        head.token = agreement.terms.withLock { $0.token }
+        var result = try await transport.attempt(path, body: body, head: head, within: pacing.attempt)
+        if case .reply(let reply) = result, reply.status == 401, let expired = head.token {
+            // A concurrent request may have renewed it.
+            if agreement.terms.withLock({ $0.token })?.matches(expired.revealed) == true { try await renewToken() }
+            head.token = agreement.terms.withLock { $0.token }
+            result = try await transport.attempt(path, body: body, head: head, within: pacing.attempt)
         }
+        return result.ofService(in: dialect)
     }
 
     /// Makes attempts until one is answered or no further one may be made.
-    private func answer(
+    func answer(
         from place: String, isRepeatable: Bool, isTransfer: Bool = false, _ attempt: () async throws -> Attempt.Result
     ) async throws -> Reply {
         switch try await contact.ask(isRepeatable: isRepeatable, isTransfer: isTransfer, attempt) {
@@ -86,7 +103,8 @@ struct TinkerConnection: Sendable {
         }
     }
 
-    private func encoded(_ request: some Encodable) throws -> Data {
+    /// A request as JSON.
+    func encoded(_ request: some Encodable) throws -> Data {
         do { return try JSONEncoder().encode(request) } catch {
             throw TinkerError.request("a request cannot be written: \(error); is a number in it not finite?")
         }
@@ -97,7 +115,16 @@ struct TinkerConnection: Sendable {
         guard (200...299).contains(reply.status) else {
             throw TinkerError.refused(url: place(path), status: reply.status, said: reply.refusal)
         }
-        do { return try JSONDecoder().decode(type, from: reply.body) } catch {
+        do {
+            if reply.isProtobuf, let form = type as? any ProtobufResult.Type,
+                let answer = try form.init(ProtobufMessage([UInt8](reply.body)[...], name: "the whole answer")) as? Answer
+            {
+                return answer
+            }
+            return try JSONDecoder().decode(type, from: reply.body)
+        } catch let error as ProtobufError {
+            throw TinkerError.unreadable(url: place(path), field: error.field, reason: error.reason)
+        } catch {
             let (field, reason) = (error as? DecodingError)?.place ?? ("the whole answer", "\(error)")
             throw TinkerError.unreadable(url: place(path), field: field, reason: reason)
         }
@@ -108,11 +135,13 @@ extension Attempt.Result {
     /// The same by the rules of the hosted service, as its own client knows them.
     ///
     /// A 400 without a word is that of a proxy on the way, and passes. An account without credit is waited for while patience
-    /// lasts, so that it can be filled up: nothing was done yet.
-    fileprivate var ofService: Attempt.Result {
+    /// lasts, so that it can be filled up: nothing was done yet. To the current SDK 409 is a lock that timed out; SkyRL means a name or
+    /// number that is taken, which stays so.
+    fileprivate func ofService(in dialect: Dialect) -> Attempt.Result {
         guard case .reply(var reply) = self else { return self }
         if reply.status == 400 && reply.body.isEmpty { reply.actsAs = 502 }
         if reply.status == 402 { reply.actsAs = 429 }
+        if reply.status == 409 && dialect == .current { reply.actsAs = 503 }
         return .reply(reply)
     }
 }
@@ -125,7 +154,8 @@ extension TinkerConnection {
         let promise = try await ask(request, isKnownAgain: isKnownAgain)
         guard promises.take(promise.requestID, for: request) else {
             throw TinkerError.inconsistent(
-                url: place(Request.path), reason: "it promises the result of request \(promise.requestID), which is another one")
+                url: place(Request.path(in: dialect)),
+                reason: "it promises the result of request \(promise.requestID), which is another one")
         }
         return promise
     }
@@ -139,40 +169,45 @@ extension TinkerConnection {
     }
 
     /// Waits for the result of a request that was queued.
+    ///
+    /// - Parameter renumbered: The request to send if the result is lost. Under its old number it would get the lost promise again.
     func outcome<Request: PromisedCall>(
-        of request: Request, promised promise: Promise, isKnownAgain: Bool = false
+        of request: Request, promised promise: Promise, isKnownAgain: Bool = false, renumbered: (Request) -> Request = { $0 }
     ) async throws -> Request.Outcome {
+        let path = Request.path(in: dialect)
+        let type = dialect == .current && Request.Outcome.self is any ProtobufResult.Type ? RequestHead.protobuf : RequestHead.json
         var promise = promise
         for isLast in [false, true] {
-            if let reply = try await result(of: promise, for: Request.path) {
-                return try read(Request.Outcome.self, from: reply, of: Request.path)
+            if let reply = try await result(of: promise, for: path, accepting: type) {
+                return try read(Request.Outcome.self, from: reply, of: path)
             }
             guard !isLast else { break }
             guard request.repetition != .numbered || isKnownAgain else {
-                throw TinkerError.uncertain(url: place(Request.path), reason: "the result of request \(promise.requestID) is lost")
+                throw TinkerError.uncertain(url: place(path), reason: "the result of request \(promise.requestID) is lost")
             }
-            promise = try await queue(request, isKnownAgain: isKnownAgain)
+            promise = try await queue(renumbered(request), isKnownAgain: isKnownAgain)
         }
-        throw TinkerError.forgotten(url: place(Request.path), what: "request \(promise.requestID)")
+        throw TinkerError.forgotten(url: place(path), what: "request \(promise.requestID)")
     }
 
     /// The reply that holds a result; nil where the service has lost it.
-    private func result(of promise: Promise, for path: String) async throws -> Reply? {
+    private func result(of promise: Promise, for path: String, accepting type: String) async throws -> Reply? {
         let place = place(path)
         let clock = pacing.clock
         var course = PollingPolicy(patience: pacing.patience, longest: pacing.longestResult, now: clock.monotonic())
         while true {
-            let look = try await look(for: promise)
+            let look = try await look(for: promise, accepting: type)
             if case .reply(let reply) = look, !look.attempt.isOutage { contact.succeeded(reply) }
+            if case .reply(let reply) = look, reply.status == 408 { tellIfPaused(reply.futureState) }
             var step = course.step(after: look.attempt, now: clock.monotonic(), jitter: pacing.jitter())
             if step == .take, case .reply(let reply) = look {
                 // 400 and 422 are how a request that could not be done is reported; 401 to 403 are about the key.
                 if reply.status == 400 || reply.status == 422 { throw failure(reply.refusal, at: place) }
                 guard reply.status < 300 else { throw look.failure(at: place) }
-                // A list or number is no state; what reads the result says what is wrong with it.
-                let state = try? JSONDecoder().decode(FutureState.self, from: reply.body)
+                let state = reply.futureState
                 if let error = state?.error { throw failure(error, at: place) }
                 guard state?.type == "try_again" else { return reply }
+                tellIfPaused(state)
                 step = course.waiting(clock.monotonic())
             }
             switch step {
@@ -186,11 +221,29 @@ extension TinkerConnection {
         }
     }
 
+    /// Tells the user, at most once a minute, that the service holds a request back.
+    private func tellIfPaused(_ state: FutureState?) {
+        guard let state, let queue = state.queueState, queue.hasPrefix("paused") else { return }
+        let now = pacing.clock.monotonic()
+        let isNews = agreement.terms.withLock { terms in
+            if let told = terms.pauseToldAt, now - told < .seconds(60) { return false }
+            terms.pauseToldAt = now
+            return true
+        }
+        let known = ["paused_rate_limit": "the account has too many models in use", "paused_capacity": "it is short of capacity"]
+        if isNews { pacing.tell("waiting for \(url.shown), which has paused a request: \((state.reason ?? known[queue] ?? queue).shown)") }
+    }
+
     /// What a result that is an error means; SkyRL-tx says "Model … not loaded" of one that it had before it was started again.
     private func failure(_ said: String, at place: String) -> TinkerError {
         said.hasPrefix("Model ") && said.hasSuffix(" not loaded")
             ? .forgotten(url: place, what: "m" + said.dropFirst().dropLast(" not loaded".count)) : .failed(url: place, said: said)
     }
+}
+
+extension Reply {
+    /// The state of a queued request; nil for any other body, which the reader of the result then judges.
+    fileprivate var futureState: FutureState? { isProtobuf ? nil : try? JSONDecoder().decode(FutureState.self, from: body) }
 }
 
 /// Why a training service could not be used, or may not be used any further.
@@ -321,157 +374,4 @@ extension Double {
         let rounded = (self * scale).rounded() / scale
         return rounded == rounded.rounded() && rounded.magnitude < 1e15 ? "\(Int64(rounded))" : "\(rounded)"
     }
-}
-
-/// A session at a service: what models are made in.
-struct Session: Sendable {
-    let connection: TinkerConnection
-    let address: ServiceAddress
-    let sessionID: String
-    /// Tokens that the base model takes, where the service says so.
-    let contextLength: Int?
-    /// Whether adapters that are done with stay at the service.
-    let keepsAdapters: Bool
-    private let heartbeat: Heartbeat
-    private let models = SessionModels()
-
-    /// The API that this client speaks, as its SDK numbers it.
-    private static let version = "0.25.0"
-
-    /// Opens a session for a base model that the service has.
-    ///
-    /// - Throws: `TinkerError`; `.unsupported` where the service has other base models.
-    init(at address: ServiceAddress, over connection: TinkerConnection, keepsAdapters: Bool = false) async throws {
-        let model = try await ServiceOffer.model(of: address, over: connection)
-        let opened = try await connection.ask(CreateSession(tags: ["autodidact"], userMetadata: [:], sdkVersion: Self.version))
-        if let message = opened.errorMessage { throw TinkerError.failed(url: address.url, said: message) }
-        (self.connection, self.address, sessionID, contextLength) = (connection, address, opened.sessionID, model.maxContextLength)
-        self.keepsAdapters = keepsAdapters
-        heartbeat = Heartbeat(of: opened.sessionID, over: connection)
-        heartbeat.start()
-    }
-
-    /// Makes an adapter; those that nobody holds any more are taken off the service first, unless they are to stay.
-    func model(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
-        try check()
-        try await unloadReleased()
-        let request = CreateModel(
-            sessionID: sessionID, modelSeqID: models.next(), baseModel: address.baseModel, loraConfig: adapter)
-        return RemoteModel(id: try await connection.perform(request).modelID, session: self)
-    }
-
-    /// Takes note of an adapter that nobody holds any more.
-    func release(_ id: String) { if !keepsAdapters { models.release(id) } }
-
-    /// Stops where the session is lost.
-    func check() throws(TinkerError) { try heartbeat.check() }
-
-    /// Takes off what nobody holds any more, ends the heartbeats and lets go of the connections.
-    func close() async throws {
-        heartbeat.stop()
-        let failure: (any Error)?
-        do {
-            try await unloadReleased()
-            failure = nil
-        } catch { failure = error }
-        try await connection.close()
-        if let failure { throw failure }
-    }
-
-    private func unloadReleased() async throws {
-        for id in models.released() { _ = try await connection.perform(UnloadModel(modelID: id)) }
-    }
-}
-
-/// The models of a session: how many there were, and which are to be taken off the service.
-private final class SessionModels: Sendable {
-    private let state = Mutex((count: 0, released: [String]()))
-
-    func next() -> Int {
-        state.withLock { state in
-            defer { state.count += 1 }
-            return state.count
-        }
-    }
-
-    func release(_ id: String) { state.withLock { $0.released.append(id) } }
-
-    func released() -> [String] {
-        state.withLock { state in
-            defer { state.released = [] }
-            return state.released
-        }
-    }
-}
-
-/// Keeps a session alive from the side, and knows whether it still is.
-///
-/// A service unloads the models of a session that falls silent, also while the client waits for a long result.
-final class Heartbeat: Sendable {
-    private struct State {
-        var task: Task<Void, Never>?
-        /// Beats that came to nothing, one after the other.
-        var lost = 0
-        var failure: TinkerError?
-    }
-
-    /// So many beats in a row have to be lost; a service waits for longer than one.
-    private static let mostLost = 3
-
-    private let connection: TinkerConnection
-    private let sessionID: String
-    private let state = Mutex(State())
-
-    init(of sessionID: String, over connection: TinkerConnection) {
-        (self.sessionID, self.connection) = (sessionID, connection)
-    }
-
-    /// Beats at the connection's pace until `stop`; without a pace never.
-    func start() {
-        guard let interval = connection.pacing.heartbeat else { return }
-        let task = Task { [weak self, pause = connection.pacing.pause] in
-            while let self, await beat() {
-                do { try await pause(interval) } catch { return }
-            }
-        }
-        state.withLock { $0.task = task }
-    }
-
-    /// One beat; false where the session is lost and no further one has a purpose.
-    func beat() async -> Bool {
-        do {
-            _ = try await connection.ask(SessionHeartbeat(sessionID: sessionID))
-            state.withLock { $0.lost = 0 }
-            return true
-        } catch let error as TinkerError {
-            return state.withLock { state in
-                if case .refused(let url, 404, _) = error {
-                    state.failure = .forgotten(url: url, what: "session \(sessionID)")
-                } else {
-                    state.lost += 1
-                    if state.lost >= Self.mostLost { state.failure = error }
-                }
-                return state.failure == nil
-            }
-        } catch {
-            // Cancelled: the session is being closed.
-            return false
-        }
-    }
-
-    /// Stops where the session is lost, which the service may not say of what is under way.
-    func check() throws(TinkerError) {
-        if let failure = state.withLock({ $0.failure }) { throw failure }
-    }
-
-    /// The last beat has been sent.
-    func stop() {
-        let task = state.withLock { state in
-            defer { state.task = nil }
-            return state.task
-        }
-        task?.cancel()
-    }
-
-    deinit { stop() }
 }

@@ -11,13 +11,24 @@ import Foundation
 
 /// What carries requests to a service and answers back.
 protocol Transport: Sendable {
-    /// One request with a JSON body (GET where it has none), and the whole answer.
+    /// One request (GET if it has no body), and the whole answer.
     ///
     /// - Throws: `TransportFault`, or `CancellationError`.
-    func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply
+    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply
 
     /// Lets go of its connections.
     func close() async throws
+}
+
+/// The headers that differ from request to request.
+struct RequestHead: Sendable {
+    static let json = "application/json"
+    static let protobuf = "application/x-protobuf"
+
+    var contentType = json
+    var accept = json
+    /// Sent in place of the transport's key.
+    var token: Secret?
 }
 
 /// A transport that fetches files too.
@@ -36,8 +47,13 @@ extension Transport {
     /// One request, with whatever came of it.
     ///
     /// - Throws: `CancellationError`.
-    func attempt(_ path: String, body: Data?, within limit: Duration) async throws -> Attempt.Result {
-        try await Attempt.Result(of: { try await exchange(path, body: body, within: limit) })
+    func attempt(_ path: String, body: Data?, head: RequestHead = RequestHead(), within limit: Duration) async throws -> Attempt.Result {
+        try await Attempt.Result(of: { try await exchange(path, body: body, head: head, within: limit) })
+    }
+
+    /// One request and its answer, both in JSON.
+    func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply {
+        try await exchange(path, body: body, head: RequestHead(), within: limit)
     }
 }
 
@@ -53,6 +69,9 @@ struct Reply: Sendable, Hashable {
     var location: String?
     /// The fields of its head by their names in lower case, of several of a name the first.
     var headers: [String: String] = [:]
+
+    /// Whether the body is protobuf.
+    var isProtobuf: Bool { headers["content-type"]?.lowercased().hasPrefix(RequestHead.protobuf) ?? false }
 }
 
 /// How an exchange failed without an answer.
@@ -95,10 +114,10 @@ struct HTTPTransport: FileTransport {
     /// The whole address of a path.
     func address(of path: String) -> String { root + path }
 
-    func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply {
-        var request = WebClient.Request(url: address(of: path), headers: ["Accept: application/json"] + authorization)
+    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+        var request = WebClient.Request(url: address(of: path), headers: ["Accept: \(head.accept)"] + authorization(head.token))
         if let body {
-            request.headers.append("Content-Type: application/json")
+            request.headers.append("Content-Type: \(head.contentType)")
             request.body = body
         }
         request.total = limit
@@ -108,14 +127,16 @@ struct HTTPTransport: FileTransport {
     func download(_ url: String, to file: URL, limit: Int, within wait: Duration) async throws -> Reply {
         var request = WebClient.Request(url: url, file: WebClient.Destination(place: file, limit: limit))
         // Elsewhere, as in a store of files, the address itself is the permission.
-        if url.hasPrefix(root) { request.headers += authorization }
+        if url.hasPrefix(root) { request.headers += authorization(nil) }
         request.idle = wait
         return try await client.answer(to: request)
     }
 
     func close() async throws { client.close() }
 
-    private var authorization: [String] { key.map { ["\($0.header): \($0.prefix)\($0.value.revealed)"] } ?? [] }
+    private func authorization(_ token: Secret?) -> [String] {
+        key.map { ["\($0.header): \($0.prefix)\((token ?? $0.value).revealed)"] } ?? []
+    }
 }
 
 /// How libcurl says that a request came to no whole answer.

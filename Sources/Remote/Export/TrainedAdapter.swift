@@ -48,12 +48,7 @@ public enum TrainedAdapter {
             throw TinkerError.unusable(
                 reason: "the run's weights are of '\(state.weights.baseModel)'; name the service that has that model")
         }
-        let model = try await session.model(CreateModel.LoRA(rank: state.weights.rank, seed: 0))
-        guard try await model.load(state.place.path, optimizer: true) else {
-            throw TinkerError.unsupported(
-                url: session.address.url, what: "loading of saved weights into a new model", remedy: "check its version")
-        }
-        return model
+        return try await session.model(CreateModel.LoRA(rank: state.weights.rank, seed: 0), loading: state.place.path, optimizer: true)
     }
 
     /// Has the service write an adapter's files, and fetches them.
@@ -71,7 +66,7 @@ public enum TrainedAdapter {
             }
             return
         }
-        let place = try SavedPlace(try await model.push(as: "export"), url: connection.url).request + "/archive"
+        let place = try SavedPlace(try await model.saveForSampler(as: "export"), url: connection.url).request + "/archive"
         let archive = AdapterArchive(file: folder.appendingPathComponent("archive"), url: connection.url)
         let longest = AdapterFolder.files.reduce(0) { $0 + $1.limit }
         try await connection.download(try await connection.destination(of: place), to: archive.file, limit: longest, over: transport)

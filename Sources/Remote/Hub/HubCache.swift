@@ -1,4 +1,4 @@
-public import Autodidact
+import Autodidact
 public import Foundation
 import LanguageModel
 import Texts
@@ -6,7 +6,8 @@ import Texts
 /// The folder in which the tools of Hugging Face keep what they have downloaded.
 ///
 /// Each model has a folder `models--OWNER--NAME`: `blobs` holds its files, named by their hashes; `snapshots/COMMIT` holds a link for each
-/// file of a commit; `refs` says which commit a branch or tag was; `.no_exist/COMMIT` names files that a commit is known not to have.
+/// file of a commit; `refs` says which commit a branch or tag was; `.no_exist/COMMIT` names files that a commit is known not to have;
+/// `trees/COMMIT.json`, which huggingface_hub writes, lists all files of a commit.
 public struct HubCache: Sendable {
     /// Where it lies, whether or not it is there.
     public let folder: URL
@@ -48,6 +49,12 @@ public struct HubCache: Sendable {
         return snapshot.isWhole ? snapshot : nil
     }
 
+    /// The required files that an incomplete snapshot lacks; empty if the snapshot is complete or has no files at all.
+    func missingFiles(of name: HubModelName) -> [String] {
+        guard let snapshot = commit(of: name).map({ HubSnapshot(repository: name.repository, commit: $0, in: self) }) else { return [] }
+        return names(in: snapshot.folder).isEmpty ? [] : snapshot.missingFiles
+    }
+
     /// All models that can be opened without a download, by the names that open them.
     public var models: [(name: HubModelName, snapshot: HubSnapshot)] {
         let mark = "models--"
@@ -70,7 +77,7 @@ public struct HubCache: Sendable {
     }
 
     /// The commit that a name stands for here; nil where that is not known.
-    private func commit(of name: HubModelName) -> String? {
+    func commit(of name: HubModelName) -> String? {
         if HubModelName.isCommit(name.reference) { return name.reference }
         let file = reference(name)
         guard let text = try? String(contentsOf: file, encoding: .utf8) else { return nil }
@@ -104,35 +111,60 @@ public struct HubSnapshot: Sendable {
     public let folder: URL
     /// Where files are noted that the commit does not have.
     private let absences: URL
+    /// huggingface_hub's list of the commit's files; it may not exist.
+    private let tree: URL
 
     init(repository: String, commit: String, in cache: HubCache) {
         (self.repository, self.commit) = (repository, commit)
         let place = cache.place(of: repository)
         folder = place.appendingPathComponent("snapshots/\(commit)", isDirectory: true)
         absences = place.appendingPathComponent(".no_exist").appendingPathComponent(commit)
+        tree = place.appendingPathComponent("trees/\(commit).json")
     }
 
     /// The name that opens these very files, now and later.
     public var name: String { "\(repository)@\(commit)" }
 
     /// Whether a model can be made of the files.
-    var isWhole: Bool {
-        guard Self.needed.allSatisfy(has), let weights = try? Self.weights(listedIn: folder, among: has) else { return false }
-        return weights.allSatisfy(has)
+    var isWhole: Bool { missingFiles.isEmpty }
+
+    /// The required files that are not in the cache.
+    var missingFiles: [String] {
+        // An index that cannot be read counts as missing.
+        guard let weights = try? Self.weights(listedIn: folder, among: has) else { return [SafetensorsCollection.indexName] }
+        return (Self.needed + weights).filter { !has($0) }
     }
 
     /// Whether nothing that the model is read from can be missing.
-    public var isSettled: Bool {
-        Self.usual.allSatisfy { has($0) || FileManager.default.fileExists(atPath: absences.appendingPathComponent($0).path) }
+    public var isSettled: Bool { uncachedFiles.names.isEmpty }
+
+    /// The optional files that are not in the cache although the commit has them (`areListed`), or may have them.
+    var uncachedFiles: (names: [String], areListed: Bool) {
+        struct Tree: Decodable {
+            struct File: Decodable {}
+            let format_version: Int
+            let files: [String: File]
+        }
+        // Like huggingface_hub, this ignores a list that is absent, damaged or in another format.
+        if let listed = try? JSONDecoder().decode(Tree.self, from: Data(contentsOf: tree)), listed.format_version == 1 {
+            return (listed.files.keys.filter { HubFile.isMetadata($0) && !has($0) }.sorted(), true)
+        }
+        return (Self.usual.filter { !has($0) && !isMarkedAbsent($0) }, false)
     }
 
     /// Notes that the commit does not have a file, as other tools do.
     func noteAbsence(of name: String) throws {
+        guard !isMarkedAbsent(name) else { return }
         try FileManager.default.createDirectory(at: absences, withIntermediateDirectories: true)
         try Data().write(to: absences.appendingPathComponent(name))
     }
 
-    private func has(_ name: String) -> Bool { FileManager.default.fileExists(atPath: folder.appendingPathComponent(name).path) }
+    /// Whether a file is in the cache; a link whose blob was deleted is not.
+    func has(_ name: String) -> Bool { FileManager.default.fileExists(atPath: folder.appendingPathComponent(name).path) }
+
+    private func isMarkedAbsent(_ name: String) -> Bool {
+        FileManager.default.fileExists(atPath: absences.appendingPathComponent(name).path)
+    }
 
     /// The files of the weights: those that the index in a folder names where there is one, else the only one.
     ///
@@ -221,8 +253,21 @@ enum HubFile {
         1...200 ~= text.utf8.count && !text.hasPrefix(".") && text.utf8.allSatisfy(isPlain)
     }
 
-    /// Whether a file is one of the small ones that a model is described by.
-    static func isText(_ name: String) -> Bool { isName(name) && (name.hasSuffix(".json") || name == HubSnapshot.template) }
+    /// Whether a file is downloaded along with the weights: the configuration, every tokenizer file and the chat templates.
+    ///
+    /// Autodidact reads only some of the tokenizer files. Exports carry all of them, for programs that read the others.
+    static func isMetadata(_ name: String) -> Bool {
+        let templates = "additional_chat_templates/"
+        if name.hasPrefix(templates) { return name.hasSuffix(".jinja") && isName(String(name.dropFirst(templates.count))) }
+        // Mistral's models number their tokenizers: tokenizer.model.v3.
+        return metadata.contains(name) || name.hasPrefix("tokenizer.model.v") && isName(name)
+    }
+
+    private static let metadata: Set = [
+        "config.json", "generation_config.json", HubSnapshot.template, "chat_template.json", "tokenizer.json", "tokenizer_config.json",
+        "special_tokens_map.json", "added_tokens.json", "vocab.json", "vocab.txt", "merges.txt", "tokenizer.model", "spiece.model",
+        "sentencepiece.bpe.model", "tekken.json",
+    ]
 
     /// Letters, digits, and the marks `.`, `_` and `-`.
     static func isPlain(_ byte: UInt8) -> Bool {
@@ -247,7 +292,7 @@ public struct HubSettings: Sendable {
     /// What shows who asks; nil where nobody has logged in.
     let token: Secret?
     /// How long nothing may come.
-    let patience: Duration
+    var patience: Duration
 
     private static let usual = "https://huggingface.co"
     private static let usualPatience = 30
@@ -259,6 +304,8 @@ public struct HubSettings: Sendable {
     /// What the environment says: `HF_ENDPOINT`, `HF_HUB_OFFLINE`, `HF_HUB_DOWNLOAD_TIMEOUT`, and the token of `HF_TOKEN`, else that of
     /// the file in which `hf auth login` keeps it.
     ///
+    /// `HF_HUB_DISABLE_IMPLICIT_TOKEN` turns the token off.
+    ///
     /// - Throws: `HubError.setting` or `.token`.
     public init(environment: [String: String]) throws(HubError) {
         func value(_ variable: String) -> String? { environment[variable].flatMap { $0.isEmpty ? nil : $0 } }
@@ -268,12 +315,13 @@ public struct HubSettings: Sendable {
         else {
             throw .setting(variable: "HF_ENDPOINT", reason: "is '\(address.shown)', no address; write it as \(Self.usual)")
         }
-        let isOffline = ["HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"].lazy.compactMap(value).first.map {
-            ["1", "ON", "YES", "TRUE"].contains($0.uppercased())
+        func isOn(_ variables: String...) -> Bool {
+            ["1", "ON", "YES", "TRUE"].contains(variables.compactMap(value).first?.uppercased())
         }
+        let token = isOn("HF_HUB_DISABLE_IMPLICIT_TOKEN") ? nil : try Self.token(in: environment)
         let seconds = value("HF_HUB_DOWNLOAD_TIMEOUT").flatMap { Int($0) } ?? Self.usualPatience
         self.init(
-            endpoint: endpoint, isOffline: isOffline ?? false, token: try Self.token(in: environment),
+            endpoint: endpoint, isOffline: isOn("HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"), token: token,
             patience: .seconds(min(max(seconds, 1), 86_400)))
     }
 
@@ -283,10 +331,11 @@ public struct HubSettings: Sendable {
                 return try Secret(variable: variable, in: environment)
             }
             let file = HubCache.path(of: "HF_TOKEN_PATH", in: environment) ?? HubCache.home(in: environment).appendingPathComponent("token")
-            // Whoever has not logged in has no such file.
-            guard let text = try? String(contentsOf: file, encoding: .utf8), !text.allSatisfy(\.isWhitespace) else { return nil }
-            return try Secret(text, from: .file(file.path))
+            // Users who have not logged in have no such file, and on a shared HF_HOME it may belong to somebody else.
+            guard let bytes = try? Data(contentsOf: file) else { return nil }
+            return try Secret(bytes: bytes, from: .file(file.path))
         } catch {
+            if case .empty(.file) = error { return nil }
             throw .token(error)
         }
     }
@@ -354,107 +403,4 @@ enum FileHash {
     }
 
     private static func rotated(_ value: UInt32, by count: UInt32) -> UInt32 { value << count | value >> (32 - count) }
-}
-
-/// Why a model cannot be had from the Hugging Face hub.
-public enum HubError: Error, Sendable, Hashable {
-    /// The hub has no such model, or does not show it to this user.
-    case unknown(HubModelName, hub: String, hasToken: Bool)
-    /// The model has no such branch, tag or commit.
-    case unknownRevision(HubModelName, hub: String)
-    /// Its owner lets only those have it who have asked.
-    case gated(HubModelName, hub: String, hasToken: Bool)
-    /// The hub does not take the user's token.
-    case refusedToken(hub: String)
-    /// It is not here, and the environment forbids to ask for it.
-    case offline(HubModelName, cache: String)
-    /// Its weights are in other formats alone.
-    case noSafetensors(HubModelName, weights: [String])
-    /// It has not what every model needs that is read here.
-    case incomplete(HubModelName, missing: [String])
-    /// It is no model that is read here; nothing large was downloaded.
-    case unreadableModel(HubModelName, reason: String)
-    /// The disk is too small for it.
-    case noSpace(HubModelName, needed: Int, free: Int, cache: String)
-    /// Nothing answers, or not to the end.
-    case unreachable(hub: String, reason: String)
-    /// The hub answers with an error.
-    case refused(place: String, status: Int, said: String)
-    /// What a hub, or a file of its, says cannot be understood.
-    case unreadable(place: String, reason: String)
-    /// A file of the cache is not what its name says.
-    case damaged(file: String, stated: String, found: String)
-    /// What comes is another file than the hub names.
-    case altered(place: String, stated: String, found: String)
-    /// The cache cannot be written.
-    case unwritable(file: String, reason: String)
-    /// The environment says something that cannot be followed.
-    case setting(variable: String, reason: String)
-    /// The token cannot be taken.
-    case token(SecretError)
-}
-
-extension HubError {
-    /// Whether another command line, environment or account would have been needed.
-    public var isOfInput: Bool {
-        switch self {
-        case .unreachable, .refused, .unreadable, .damaged, .altered, .unwritable, .noSpace: false
-        default: true
-        }
-    }
-}
-
-extension HubError: CustomStringConvertible {
-    /// One sentence for people, with what to do.
-    public var description: String {
-        switch self {
-        case .unknown(let name, let hub, let hasToken):
-            "there is no folder '\(name)' here, and no model of that name at \(hub.shown); check the name, or "
-                + (hasToken ? "whether the account of your token may see it" : "if it is a private one, " + Self.tokenRemedy(hub))
-        case .unknownRevision(let name, let hub):
-            "\(hub.shown)/\(name.repository) has no branch, tag or commit '\(name.reference)'; see \(hub.shown)/\(name.repository)/commits"
-        case .gated(let name, let hub, let hasToken):
-            "model '\(name)' is given only to those who accept its terms; do so at \(hub.shown)/\(name.repository), and "
-                + (hasToken ? "use a token of that account that may read it: HF_TOKEN" : Self.tokenRemedy(hub))
-        case .refusedToken(let hub): "\(hub.shown) does not take your token; \(Self.tokenRemedy(hub)), or unset it for public models"
-        case .offline(let name, let cache):
-            "model '\(name)' is not in the cache '\(cache.shown)', and HF_HUB_OFFLINE forbids to download it; unset that, or set "
-                + "HF_HUB_CACHE to the cache that has it"
-        case .noSafetensors(let name, let weights):
-            "model '\(name)' has no model.safetensors, the form of weights that is read here"
-                + (weights.isEmpty ? "" : ", only \(weights.prefix(3).joined(separator: ", ").shown)")
-                + "; take a repository that has them, or convert it with save_pretrained of transformers"
-        case .incomplete(let name, let missing):
-            "model '\(name)' has no \(missing.joined(separator: " and no ")), which is needed here; take another repository of the model"
-        case .unreadableModel(let name, let reason): "model '\(name)' was not downloaded: \(reason.shown)"
-        case .noSpace(let name, let needed, let free, let cache):
-            "model '\(name)' takes \(Self.size(needed)), and \(Self.size(free)) are free for '\(cache.shown)'; make room, or set "
-                + "HF_HUB_CACHE to a folder of another disk"
-        case .unreachable(let hub, let reason):
-            "the connection to \(hub.shown) failed: \(reason.shown); what has come stays, and the same command goes on from there"
-        case .refused(let place, let status, let said):
-            "\(place.shown) answered \(status)\(said.isEmpty ? "" : ": " + said.shown)"
-                + (status == 429 || status >= 500
-                    ? "; try later"
-                    : status == 403
-                        ? "; check what the token in HF_TOKEN may read, and whether a proxy or HF_ENDPOINT allows the model" : "")
-        case .unreadable(let place, let reason): "\(place.shown) cannot be understood: \(reason.shown); is HF_ENDPOINT right?"
-        case .damaged(let file, let stated, let found):
-            "'\(file.shown)' is damaged: its hash is \(found), not \(stated); remove it, and the same command brings it anew"
-        case .altered(let place, let stated, let found):
-            "\(place.shown) sends another file than it names: the hash is \(found), not \(stated); try later, or another HF_ENDPOINT"
-        case .unwritable(let file, let reason):
-            "'\(file.shown)' cannot be written: \(reason.shown); set HF_HUB_CACHE to a folder that can be"
-        case .setting(let variable, let reason): "\(variable) \(reason)"
-        case .token(let error): "your token for the Hugging Face hub: \(error)"
-        }
-    }
-
-    private static func tokenRemedy(_ hub: String) -> String { "set HF_TOKEN to a token of yours (\(hub.shown)/settings/tokens)" }
-
-    /// A size in words.
-    static func size(_ bytes: Int) -> String {
-        let (unit, name) = bytes >= 1_000_000_000 ? (1e9, "GB") : (1e6, "MB")
-        return "\((Double(bytes) / unit).inWords) \(name)"
-    }
 }

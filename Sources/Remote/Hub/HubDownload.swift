@@ -11,7 +11,7 @@ import Texts
     import Musl
 #endif
 
-/// Brings a model from the hub into the cache: the JSON files that describe it, its chat template, and its weights in safetensors.
+/// Downloads a model from the hub into the cache: its configuration, tokenizer files, chat templates and weights in safetensors.
 ///
 /// What is cut goes on where it stopped, now or at the next call, by whatever process: a file grows in `blobs/HASH.incomplete`, under the
 /// lock that other tools take too, and gets its name once size and hash are the hub's.
@@ -33,13 +33,15 @@ public struct HubDownload: Sendable {
 
     private static let textBytes = 64 << 20
     private static let megabyte = 1_000_000
+    /// How long a silent hub may delay a model that is in the cache; huggingface_hub waits as long.
+    private static let patienceWithCache = Duration.seconds(10)
     private let cache: HubCache
     private let settings: HubSettings
     private let pacing: Pacing
     private let tell: @Sendable (Progress) -> Void
 
     /// - Parameters:
-    ///   - pacing: How long is waited before something is tried again; its `tell` gets a line where another process is waited for.
+    ///   - pacing: How long is waited before something is tried again; its `tell` gets notes, such as on a long wait.
     ///   - tell: Gets the progress whenever something has come.
     public init(
         into cache: HubCache, settings: HubSettings, pacing: Pacing, tell: @escaping @Sendable (Progress) -> Void = { _ in }
@@ -52,20 +54,53 @@ public struct HubDownload: Sendable {
     /// - Parameter isRead: Whether a model that cannot be read here is refused before its weights are downloaded.
     /// - Throws: `HubError`, or `CancellationError`.
     public func fetch(_ name: HubModelName, isRead: Bool = true) async throws -> HubSnapshot {
-        if settings.isOffline { throw HubError.offline(name, cache: cache.folder.path) }
-        let hub = HubConnection(settings, pacing: pacing)
+        try await fetch(name, isRead: isRead, over: HubConnection(settings, pacing: pacing, retries: true))
+    }
+
+    /// Downloads the small files that a cached model may lack, such as its chat template.
+    ///
+    /// Another tool may have downloaded only some files. The model is usable without the hub, so each request is made once, and any
+    /// failure becomes a note that names the files in doubt.
+    ///
+    /// - Throws: `CancellationError`.
+    public func complete(_ snapshot: HubSnapshot) async throws {
+        guard !snapshot.isSettled, let name = HubModelName(snapshot.name) else { return }
+        var brief = settings
+        brief.patience = min(settings.patience, Self.patienceWithCache)
+        do {
+            _ = try await fetch(name, isRead: false, over: HubConnection(brief, pacing: pacing, retries: false))
+        } catch let error as HubError {
+            let (files, areListed) = snapshot.uncachedFiles
+            guard !files.isEmpty else { return }
+            let affectsPrompts = files.contains { $0 == HubSnapshot.template || $0 == "tokenizer_config.json" }
+            pacing.tell(
+                "note: using the cached copy of '\(snapshot.repository)', because \(error.cause); "
+                    + "it \(areListed ? "lacks" : "may lack") \(files.joined(separator: ", "))"
+                    + (affectsPrompts ? ", so prompts may not use the model's chat template" : ""))
+        }
+    }
+
+    private func fetch(_ name: HubModelName, isRead: Bool, over hub: HubConnection) async throws -> HubSnapshot {
         defer { hub.close() }
+        if settings.isOffline {
+            let missing = cache.missingFiles(of: name), folder = cache.folder.path
+            throw missing.isEmpty ? HubError.offline(name, cache: folder) : .partlyCached(name, missing: missing, cache: folder)
+        }
         let (commit, names) = try await hub.files(of: name)
         let snapshot = HubSnapshot(repository: name.repository, commit: commit, in: cache)
         let part = Part(hub: hub, name: name, snapshot: snapshot)
         try check(names, of: name)
-        if names.contains(SafetensorsCollection.indexName) {
+        if names.contains(SafetensorsCollection.indexName), !snapshot.has(SafetensorsCollection.indexName) {
             // It says which files the weights are.
-            _ = try await bring(try await hub.head(of: SafetensorsCollection.indexName, in: name, at: commit), of: part) { _, _ in }
+            let index = try await hub.head(of: SafetensorsCollection.indexName, in: name, at: commit)
+            try checkSize(of: index, of: name)
+            _ = try await bring(index, of: part) { _, _ in }
         }
         let weights = try HubSnapshot.weights(listedIn: snapshot.folder, among: names.contains)
         if let missing = weights.first(where: { !names.contains($0) }) { throw HubError.incomplete(name, missing: [missing]) }
-        let heads = try await heads(of: names.filter(HubFile.isText) + weights, of: part)
+        // The files of a commit never change, so cached ones need no request.
+        let heads = try await heads(of: (names.filter(HubFile.isMetadata) + weights).filter { !snapshot.has($0) }, of: part)
+        for head in heads where HubFile.isMetadata(head.name) { try checkSize(of: head, of: name) }
         try checkSpace(for: heads, of: name)
         var progress = Progress(total: heads.reduce(0) { $0 + $1.size })
         let work = LongWork("downloading \(name)", of: max(1, progress.total / Self.megabyte), "MB")
@@ -93,7 +128,8 @@ public struct HubDownload: Sendable {
             told(progress)
         }
         for usual in HubSnapshot.usual where !names.contains(usual) { try writing(usual) { try snapshot.noteAbsence(of: usual) } }
-        if !HubModelName.isCommit(name.reference) {
+        // A read-only cache that is up to date needs no writing.
+        if cache.commit(of: name) != commit, !HubModelName.isCommit(name.reference) {
             let reference = cache.reference(name)
             try writing(reference.path) {
                 try FileManager.default.createDirectory(at: reference.deletingLastPathComponent(), withIntermediateDirectories: true)
@@ -135,10 +171,12 @@ public struct HubDownload: Sendable {
         }
     }
 
+    private func checkSize(of head: HubConnection.FileHead, of name: HubModelName) throws(HubError) {
+        guard head.size > Self.textBytes else { return }
+        throw .unreadableModel(name, reason: "\(head.name) has \(HubError.size(head.size)), more than is read")
+    }
+
     private func checkSpace(for heads: [HubConnection.FileHead], of name: HubModelName) throws {
-        if let text = heads.first(where: { HubFile.isText($0.name) && $0.size > Self.textBytes }) {
-            throw HubError.unreadableModel(name, reason: "\(text.name) has \(HubError.size(text.size)), more than is read")
-        }
         let needed = heads.reduce(0) { sum, head in
             let blob = blob(head, of: name)
             return sum + (size(of: blob) == nil ? head.size - min(head.size, size(of: incomplete(blob)) ?? 0) : 0)
@@ -164,10 +202,13 @@ public struct HubDownload: Sendable {
         let link = part.snapshot.folder.appendingPathComponent(head.name)
         try writing(link.path) {
             let files = FileManager.default
-            try files.createDirectory(at: part.snapshot.folder, withIntermediateDirectories: true)
-            // One that leads to nothing is in the way.
-            if (try? files.destinationOfSymbolicLink(atPath: link.path)) != nil, size(of: link) == nil { try files.removeItem(at: link) }
-            if size(of: link) == nil { try files.createSymbolicLink(atPath: link.path, withDestinationPath: "../../blobs/\(head.hash)") }
+            try files.createDirectory(at: link.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try removeIfDangling(link)
+            let target = String(repeating: "../", count: 2 + head.name.count { $0 == "/" }) + "blobs/\(head.hash)"
+            do { try files.createSymbolicLink(atPath: link.path, withDestinationPath: target) } catch {
+                // Another process may have made the link since.
+                guard size(of: link) != nil else { throw error }
+            }
         }
         return received
     }
@@ -176,7 +217,7 @@ public struct HubDownload: Sendable {
     private func download(_ head: HubConnection.FileHead, of part: Part, to blob: URL, tell: @escaping Tell) async throws -> Int {
         let place = "\(settings.endpoint)/\(part.name.repository)/\(head.name)"
         let growing = incomplete(blob), earlier = min(size(of: growing) ?? 0, head.size)
-        var course = HubRetries(attempts: 5), isFresh = false
+        var course = part.hub.retries(connections: 5), isFresh = false
         while true {
             var present = size(of: growing) ?? 0
             if present > head.size { present = 0 }
@@ -189,11 +230,7 @@ public struct HubDownload: Sendable {
                     }
                     // Where the file ends before its stated end, there is nothing to go on with.
                     if reply.status == 416 { throw TransportFault.cut("the file ended before its end") }
-                    let wait = try course.wait(after: reply, from: place, about: part.name, settings: settings, jitter: pacing.jitter())
-                    if let wait {
-                        try await pacing.pause(wait)
-                        continue
-                    }
+                    if try await part.hub.waited(after: reply, from: place, about: part.name, retries: &course) { continue }
                     guard size(of: growing) == head.size else { throw TransportFault.cut("the file ended before its end") }
                 } catch let fault as TransportFault {
                     if (size(of: growing) ?? 0) > start { course.succeed() }
@@ -209,7 +246,11 @@ public struct HubDownload: Sendable {
             // What an earlier call has left may be what is wrong.
             if isFresh { throw HubError.altered(place: place, stated: head.hash, found: found) }
         }
-        try writing(blob.path) { try FileManager.default.moveItem(at: growing, to: blob) }
+        try writing(blob.path) {
+            // huggingface_hub links blobs to a store that all models share, from which they may have been deleted.
+            try removeIfDangling(blob)
+            try FileManager.default.moveItem(at: growing, to: blob)
+        }
         return head.size - earlier
     }
 
@@ -242,191 +283,20 @@ public struct HubDownload: Sendable {
 
     /// The bytes of a file, whatever links lead to it; nil where there is none.
     private func size(of file: URL) -> Int? {
-        (try? FileManager.default.attributesOfItem(atPath: file.resolvingSymlinksInPath().path))?[.size] as? Int
+        guard FileManager.default.fileExists(atPath: file.path) else { return nil }
+        return (try? FileManager.default.attributesOfItem(atPath: file.resolvingSymlinksInPath().path))?[.size] as? Int
+    }
+
+    private func removeIfDangling(_ link: URL) throws {
+        // Reading the destination fails for anything but a link.
+        guard size(of: link) == nil, (try? FileManager.default.destinationOfSymbolicLink(atPath: link.path)) != nil else { return }
+        try FileManager.default.removeItem(at: link)
     }
 
     /// Does something with the cache's files; what the system says against it becomes ours.
     private func writing<Result>(_ file: String, _ work: () throws -> Result) throws -> Result {
         do { return try work() } catch let error where !(error is CancellationError || error is HubError) {
             throw HubError.unwritable(file: file, reason: error.localizedDescription)
-        }
-    }
-}
-
-/// Asks a hub, and whoever it sends to for large files.
-///
-/// The token goes to the hub's own host alone, and to another machine only over a connection that others cannot read.
-struct HubConnection: Sendable {
-    private static let mostRedirections = 10
-
-    let settings: HubSettings
-    private let pacing: Pacing
-    private let client = WebClient(connections: 8)
-
-    init(_ settings: HubSettings, pacing: Pacing) { (self.settings, self.pacing) = (settings, pacing) }
-
-    func close() { client.close() }
-
-    /// What the hub says of a file of a commit.
-    struct FileHead: Sendable {
-        let name: String
-        /// SHA-256, or what git calls it.
-        let hash: String
-        let size: Int
-    }
-
-    /// The commit and the names of the files of a model.
-    func files(of name: HubModelName) async throws -> (commit: String, names: [String]) {
-        // A branch may have slashes in its name.
-        let revision = name.reference.replacing("/", with: "%2F")
-        let place = "\(settings.endpoint)/api/models/\(name.repository)/revision/\(revision)"
-        let reply = try await answer(to: place, about: name)
-        return try Self.listing(reply.body, from: place)
-    }
-
-    /// What a hub says of the files of a model.
-    static func listing(_ answer: Data, from place: String) throws(HubError) -> (commit: String, names: [String]) {
-        struct Listing: Decodable {
-            struct File: Decodable { let rfilename: String }
-            let sha: String
-            let siblings: [File]
-        }
-        guard let listing = try? JSONDecoder().decode(Listing.self, from: answer), HubModelName.isCommit(listing.sha) else {
-            throw .unreadable(place: place, reason: "it is no list of a model's files")
-        }
-        return (listing.sha, listing.siblings.map(\.rfilename))
-    }
-
-    /// Size and hash of a file.
-    func head(of file: String, in name: HubModelName, at commit: String) async throws -> FileHead {
-        let place = address(of: file, in: name, at: commit)
-        let reply = try await answer(to: place, about: name, isHead: true)
-        // A large file lies elsewhere, and the hub says what it is; of others it is the answer itself that is described.
-        let tag = reply.headers["x-linked-etag"] ?? reply.headers["etag"] ?? ""
-        let hash = String((tag.hasPrefix("W/") ? tag.dropFirst(2) : tag[...]).filter { $0 != "\"" })
-        let length = reply.headers["x-linked-size"] ?? (reply.status == 200 ? reply.headers["content-length"] : nil)
-        guard let size = length.flatMap({ Int($0) }), size >= 0, [40, 64].contains(hash.utf8.count), HubFile.isHexadecimal(hash) else {
-            throw HubError.unreadable(place: place, reason: "it does not say size and hash of the file")
-        }
-        return FileHead(name: file, hash: hash, size: size)
-    }
-
-    /// Writes a file's bytes from `present` on.
-    ///
-    /// - Throws: `TransportFault` where the connection fails: what has come is in the file.
-    func fetch(
-        _ file: FileHead, of name: HubModelName, at commit: String, to place: URL, present: Int, tell: @escaping @Sendable (Int) -> Void
-    ) async throws -> Reply {
-        let destination = WebClient.Destination(place: place, limit: file.size, present: present, tell: tell)
-        return try await reply(from: address(of: file.name, in: name, at: commit), file: destination)
-    }
-
-    private func address(of file: String, in name: HubModelName, at commit: String) -> String {
-        "\(settings.endpoint)/\(name.repository)/resolve/\(commit)/\(file)"
-    }
-
-    /// A whole answer, asked for again where that may help.
-    private func answer(to place: String, about name: HubModelName, isHead: Bool = false) async throws -> Reply {
-        var course = HubRetries(attempts: 3)
-        while true {
-            do {
-                let reply = try await reply(from: place, isHead: isHead)
-                if let wait = try course.wait(after: reply, from: place, about: name, settings: settings, jitter: pacing.jitter()) {
-                    try await pacing.pause(wait)
-                    continue
-                }
-                return reply
-            } catch let fault as TransportFault {
-                try await pacing.pause(try course.wait(after: fault, at: settings.endpoint, jitter: pacing.jitter()))
-            }
-        }
-    }
-
-    /// One answer, after all redirections; for HEAD, the first that states hash and size, or the last before another host.
-    private func reply(from place: String, isHead: Bool = false, file: WebClient.Destination? = nil) async throws -> Reply {
-        var url = place
-        for _ in 0..<Self.mostRedirections {
-            var request = WebClient.Request(url: url, headers: ["User-Agent: autodidact", "Accept-Encoding: identity"])
-            (request.isHead, request.idle, request.file) = (isHead, settings.patience, file)
-            if let token = settings.token, isOwn(url), !WebPlace.isInClear(url) {
-                request.headers.append("Authorization: Bearer \(token.revealed)")
-            }
-            let reply = try await client.answer(to: request)
-            guard [301, 302, 303, 307, 308].contains(reply.status), let next = reply.location.flatMap({ Self.place($0, from: url) }) else {
-                return reply
-            }
-            // The hub redirects a small file within itself and states only its hash; the size is in the reply at the new address.
-            let describesFile = reply.headers["x-linked-etag"] != nil && reply.headers["x-linked-size"] != nil
-            if isHead && (describesFile || !isOwn(next)) { return reply }
-            url = next
-        }
-        throw HubError.unreadable(place: place, reason: "it leads from one place to the next without an end")
-    }
-
-    /// Whether an address is one of the hub itself.
-    private func isOwn(_ url: String) -> Bool { Self.origin(of: url) != nil && Self.origin(of: url) == Self.origin(of: settings.endpoint) }
-
-    private static func origin(of url: String) -> String? {
-        guard let parts = URLComponents(string: url), let scheme = parts.scheme?.lowercased(), let host = parts.host else { return nil }
-        return "\(scheme)://\(host.lowercased()):\(parts.port ?? (scheme == "https" ? 443 : 80))"
-    }
-
-    /// Where a redirection leads; a whole address is taken as it stands, since it may be signed.
-    private static func place(_ location: String, from url: String) -> String? {
-        if WebPlace.schemes.contains(where: location.lowercased().hasPrefix) { return location }
-        return URL(string: location, relativeTo: URL(string: url))?.absoluteString
-    }
-}
-
-/// How often a request is made again that came to nothing: a pure value.
-struct HubRetries {
-    /// How many in a row may come to nothing.
-    let attempts: Int
-    private var failures = 0
-    private var backoff = Backoff()
-
-    init(attempts: Int) { self.attempts = attempts }
-
-    /// Forgets failures: something has come.
-    mutating func succeed() { self = HubRetries(attempts: attempts) }
-
-    /// The wait before the next attempt.
-    ///
-    /// - Throws: `HubError.unreachable` where it has been tried often enough.
-    mutating func wait(after fault: TransportFault, at hub: String, jitter: Double) throws -> Duration {
-        failures += 1
-        let reason =
-            switch fault {
-            case .impossible(let reason), .notSent(let reason), .cut(let reason): reason
-            case .timedOut(let limit): "nothing came within \(limit.inWords)"
-            case .tooLong(let bytes): "the answer has more than \(bytes) bytes"
-            }
-        var isLasting = false
-        if case .impossible = fault { isLasting = true }
-        guard failures < attempts, !isLasting else { throw HubError.unreachable(hub: hub, reason: reason) }
-        return backoff.next(asked: nil, jitter: jitter)
-    }
-
-    /// The wait before the next attempt; nil where the answer is one to take.
-    ///
-    /// - Throws: `HubError` for a refusal.
-    mutating func wait(
-        after reply: Reply, from place: String, about name: HubModelName, settings: HubSettings, jitter: Double
-    ) throws -> Duration? {
-        let said = reply.headers["x-error-message"] ?? ""
-        let hub = settings.endpoint, hasToken = settings.token != nil
-        switch (reply.status, reply.headers["x-error-code"]) {
-        case (200..<400, _): return nil
-        case (_, "GatedRepo"): throw HubError.gated(name, hub: hub, hasToken: hasToken)
-        case (_, "RevisionNotFound"): throw HubError.unknownRevision(name, hub: hub)
-        // Whoever may not see a model is not told whether there is one.
-        case (401, _) where hasToken && reply.headers["x-error-code"] != "RepoNotFound": throw HubError.refusedToken(hub: hub)
-        case (401, _), (404, _): throw HubError.unknown(name, hub: hub, hasToken: hasToken)
-        case (408, _), (425, _), (429, _), (500..., _):
-            failures += 1
-            guard failures < attempts else { throw HubError.refused(place: place, status: reply.status, said: said) }
-            return backoff.next(asked: reply.retryAfter, jitter: jitter)
-        default: throw HubError.refused(place: place, status: reply.status, said: said)
         }
     }
 }

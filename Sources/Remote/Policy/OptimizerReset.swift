@@ -66,8 +66,7 @@ struct ResetProbe {
         try await first.unload()
 
         for method in [Method.loading, .clearing] {
-            let second = try await session.model(adapter)
-            guard try await second.load(path, optimizer: method == .clearing) else { continue }
+            let second = try await session.model(adapter, loading: path, optimizer: method == .clearing)
             let other = ProbeBench(on: second, tokens: tokens)
             let loaded = try await other.reading()
             if method == .clearing { try await OptimizerReset.clearMoments(of: second, tokens: tokens) }

@@ -285,8 +285,9 @@ extension TinkerPolicy {
 
     private func duplicate(of state: RemoteState) async throws -> TinkerPolicy {
         let copy = TinkerPolicy(
-            name: name, text: text, options: options, traits: traits, session: session, model: try await session.model(options.adapter),
-            lineage: noMemory, fingerprint: fingerprint, isSessionOwner: false, onReading: onReading)
+            name: name, text: text, options: options, traits: traits, session: session,
+            model: try await session.modelBeforeLoading(options.adapter), lineage: noMemory, fingerprint: fingerprint,
+            isSessionOwner: false, onReading: onReading)
         try await copy.take(state, from: self)
         return copy
     }

@@ -84,6 +84,7 @@ public actor TinkerPolicy: TrainablePolicy {
     ///
     /// What was saved stays there.
     public func close() async throws {
+        let ending: Session.Ending = Task.isCancelled ? .interrupted : doubt == nil ? .success : .errored
         doubt = "it was closed"
         // The service takes it off by itself where this fails, once the heartbeats have ended.
         let failure: (any Error)?
@@ -91,7 +92,7 @@ public actor TinkerPolicy: TrainablePolicy {
             try await model.unload()
             failure = nil
         } catch { failure = error }
-        if isSessionOwner { try await session.close() }
+        if isSessionOwner { try await session.close(ending) }
         if let failure { throw failure }
     }
 
@@ -147,7 +148,7 @@ extension TinkerPolicy {
                 lineage: lineage, fingerprint: fingerprint, isSessionOwner: true, onReading: onReading)
         } catch {
             // The first error says more than one of closing what was half opened.
-            do { if let opened { try await opened.close() } else { try await connection.close() } } catch {}
+            do { if let opened { try await opened.close(.errored) } else { try await connection.close() } } catch {}
             throw error
         }
     }
@@ -266,7 +267,8 @@ extension TinkerPolicy {
         let wasInDoubt = doubt != nil
         doubt = "a saved state was being loaded"
         (accumulated, isFinite, served) = ([], true, nil)
-        if wasInDoubt {
+        // A current service loads into a new model. It also waits for every request number, so the old model may be stuck at a lost one.
+        if wasInDoubt, session.connection.dialect == .legacy {
             let adam = OptimStep.Adam(learningRate: 0, beta1: 0.9, beta2: 0.95, eps: 1e-8, weightDecay: 0, gradClipNorm: 0)
             do { _ = try await model.step(adam, isKnownAgain: true) } catch let error as TinkerError {
                 // A model that has no gradients may refuse it.
@@ -286,10 +288,7 @@ extension TinkerPolicy {
 
     private func loadIntoNew(_ path: String, optimizer: Bool) async throws {
         try await model.unload()
-        model = try await session.model(options.adapter)
-        guard try await model.load(path, optimizer: optimizer) else {
-            throw TinkerError.unsupported(url: url, what: "loading of saved weights into a new model", remedy: "check its version")
-        }
+        model = try await session.model(options.adapter, loading: path, optimizer: optimizer)
     }
 
     /// The model is what it should be, or an error says that it is not.
@@ -441,7 +440,7 @@ public struct TinkerOptions: Sendable, Hashable, Codable {
     public var mismatch: MismatchLimits
     /// How many completions are scored by the trainer each time the sampler has got new weights, at least 1.
     public var comparedCompletions: Int
-    /// Bytes of JSON in one request.
+    /// The most bytes of one request, counted as JSON.
     public var requestBytes: Int
     /// Whether objectives that the service computes itself are left to it, which saves a pass a step
     /// and costs some measuring at connection.

@@ -1,6 +1,8 @@
+import Foundation
+
 /// A request to a training service: its body, and what the service answers at once.
 ///
-/// The names of all fields are those of the Tinker REST API, as its SDK 0.25 sends them and SkyRL-tx 0.3.0 reads them.
+/// The names of all fields are those of the Tinker REST API, as its SDK 0.43 sends them and SkyRL-tx 0.3.0 reads them.
 protocol Call: Encodable, Sendable {
     associatedtype Answer: Decodable & Sendable
 
@@ -8,6 +10,17 @@ protocol Call: Encodable, Sendable {
     static var path: String { get }
     /// What a repeated request would do.
     var repetition: Repetition { get }
+
+    /// The path in a dialect.
+    static func path(in dialect: Dialect) -> String
+    /// The body in the current dialect; nil if that is JSON too.
+    func protobuf() throws(TinkerError) -> Data?
+}
+
+extension Call {
+    static func path(in dialect: Dialect) -> String { path }
+
+    func protobuf() throws(TinkerError) -> Data? { nil }
 }
 
 /// A request whose result comes later, by `retrieve_future`.
@@ -57,10 +70,13 @@ struct FutureState: Decodable, Sendable, Hashable {
     let error: String?
     /// Why it waits, such as `paused_rate_limit`.
     let queueState: String?
+    /// The same in words.
+    let reason: String?
 
     enum CodingKeys: String, CodingKey {
         case type, error
         case queueState = "queue_state"
+        case reason = "queue_state_reason"
     }
 }
 
@@ -120,8 +136,12 @@ struct ServerCapabilities: Codable, Sendable, Hashable {
         let modelName: String?
         /// Tokens; SkyRL-tx does not say.
         let maxContextLength: Int?
+        /// Whether adapters of it can be trained, and sampled from; nil if the service does not say.
+        var trainable: Bool?
+        var sampleable: Bool?
 
         enum CodingKeys: String, CodingKey {
+            case trainable, sampleable
             case modelName = "model_name"
             case maxContextLength = "max_context_length"
         }
@@ -224,7 +244,7 @@ struct GetInfo: Call, Decodable, Hashable {
 
 /// Saves weights in the form that others read, under a name that is free.
 ///
-/// Services of the SDK 0.38 know it; to SkyRL-tx 0.3.0 it is an unknown path, and what it saves for its sampler can be fetched instead.
+/// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and what it saves for its sampler can be fetched instead.
 struct SaveWeightsExternal: PromisedCall, Decodable, Hashable {
     static let path = "save_weights_external"
     /// The least that services allow: an hour, which is enough to fetch it.

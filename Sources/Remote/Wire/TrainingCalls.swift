@@ -190,9 +190,69 @@ struct SaveWeightsForSampler: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Loads what `SaveWeights` saved.
+/// Hands a model's weights to a new sampling session without keeping a checkpoint; current dialect only.
+struct OpenSampler: PromisedCall, Decodable, Hashable {
+    static let path = SaveWeightsForSampler.path
+    /// The same numbers name the same sampling session.
+    var repetition: Repetition { .harmless }
+
+    let modelID: String
+    /// Counts the sampling sessions of a session, from 0.
+    let samplerSeqID: Int
+    let seqID: Int
+    var type = "save_weights_for_sampler"
+
+    enum CodingKeys: String, CodingKey {
+        case modelID = "model_id"
+        case samplerSeqID = "sampling_session_seq_id"
+        case seqID = "seq_id"
+        case type
+    }
+
+    struct Outcome: Codable, Sendable, Hashable {
+        let samplingSessionID: String
+
+        enum CodingKeys: String, CodingKey {
+            case samplingSessionID = "sampling_session_id"
+        }
+    }
+}
+
+/// Creates a model from a state that `SaveWeights` saved; the current dialect's form of `load_weights`.
+struct CreateModelFromWeights: PromisedCall, Decodable, Hashable {
+    static let path = LoadWeights.path
+    /// The same numbers name the same model.
+    var repetition: Repetition { .harmless }
+
+    let sessionID: String
+    /// Shares its count with `CreateModel`.
+    let modelSeqID: Int
+    let path: String
+    /// Whether the optimiser's moments are taken too.
+    let optimizer: Bool
+    var type = "load_weights"
+
+    /// The id of the new model, as the SDK derives it.
+    var modelID: String { "\(sessionID):train:\(modelSeqID)" }
+
+    enum CodingKeys: String, CodingKey {
+        case sessionID = "session_id"
+        case modelSeqID = "model_seq_id"
+        case path, optimizer, type
+    }
+
+    struct Outcome: Codable, Sendable, Hashable {
+        let modelID: String?
+
+        enum CodingKeys: String, CodingKey {
+            case modelID = "model_id"
+        }
+    }
+}
+
+/// Loads what `SaveWeights` saved into an existing model; legacy dialect only.
 ///
-/// Current services allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always, and takes
+/// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always, and takes
 /// the optimiser whatever `optimizer` says.
 struct LoadWeights: PromisedCall, Decodable, Hashable {
     static let path = "load_weights"
@@ -336,9 +396,12 @@ struct Sample: PromisedCall, Decodable, Hashable {
     let numSamples: Int
     let prompt: ModelInput
     let params: Params
-    /// What `SaveWeightsForSampler` answered.
-    let modelPath: String
+    /// The path that `SaveWeightsForSampler` returned; nil in a sampling session.
+    var modelPath: String?
     let promptLogprobs: Bool
+    /// The sampling session that `OpenSampler` returned, and the number of the request in it.
+    var samplingSessionID: String?
+    var seqID: Int?
     var type = "sample"
 
     enum CodingKeys: String, CodingKey {
@@ -346,6 +409,8 @@ struct Sample: PromisedCall, Decodable, Hashable {
         case numSamples = "num_samples"
         case params = "sampling_params"
         case modelPath = "model_path"
+        case samplingSessionID = "sampling_session_id"
+        case seqID = "seq_id"
         case promptLogprobs = "prompt_logprobs"
     }
 

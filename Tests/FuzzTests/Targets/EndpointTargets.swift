@@ -108,7 +108,7 @@ private func policy(
 private struct Answering: Transport {
     let reply: Reply
 
-    func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply { reply }
+    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply { reply }
 
     func close() async throws {}
 }

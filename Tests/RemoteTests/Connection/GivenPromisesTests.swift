@@ -8,7 +8,9 @@ import Testing
 struct GivenPromisesTests {
     /// Promises the same result to everybody.
     private struct OnePromise: Transport {
-        func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply { .fake(200, ["request_id": "1"]) }
+        func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+            .fake(200, ["request_id": "1"])
+        }
 
         func close() async throws {}
     }

@@ -32,6 +32,7 @@ struct RetryAfterTests {
             (["x-ratelimit-remaining": "0", "x-ratelimit-reset": "784111787000", "date": now], 10),
             (["x-ratelimit-remaining": "0", "x-ratelimit-reset": "784111787", "date": now], 10),
             (["ratelimit-remaining": "0", "ratelimit-reset": "12"], 12),
+            (["ratelimit": #""pages";r=4;t=90, "api"; r=0; t=55"#], 55), (["ratelimit": #""api";r=499;t=55"#], nil),
             (["x-ratelimit-remaining-requests": "7", "x-ratelimit-reset-requests": "6m0s"], nil), (["x-ratelimit-remaining": "0"], nil),
         ] as [([String: String], Double?)])
     func limits(head: [String: String], seconds: Double?) {

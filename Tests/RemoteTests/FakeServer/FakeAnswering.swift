@@ -6,6 +6,12 @@ import Foundation
 protocol FakeAnswering: Sendable {
     /// Answers a request, `body` being nil for GET.
     func answer(_ path: String, _ body: Data?) -> Reply
+    /// The same for a service that reads headers.
+    func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply
+}
+
+extension FakeAnswering {
+    func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply { answer(path, body) }
 }
 
 extension FakeService: FakeAnswering {}

@@ -7,7 +7,7 @@ import TestSupport
 
 extension FakeService {
     func sample(_ request: Sample, _ state: inout State) throws -> Reply {
-        guard let weights = state.pushed[request.modelPath] else { throw FakeRefusal(status: 404, detail: "Checkpoint not found") }
+        guard let weights = state.pushed[request.modelPath ?? ""] else { throw FakeRefusal(status: 404, detail: "Checkpoint not found") }
         let (table, prompt, params) = (weights.table, request.prompt.tokens, request.params)
         let sequences = (0..<request.numSamples).map { member in
             state.samples += 1

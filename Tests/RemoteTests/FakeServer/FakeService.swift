@@ -21,6 +21,8 @@ final class FakeService: Sendable {
         var isSessionKnown = true
         var heartbeats = 0
         var samples = 0
+        /// How many short-lived tokens were issued; only the last is valid.
+        var tokens = 0
         var hasSeenDecay = false
     }
 
@@ -55,9 +57,14 @@ final class FakeService: Sendable {
     }
 
     /// Answers a request, `body` being nil for GET.
-    func answer(_ path: String, _ body: Data?) -> Reply {
+    func answer(_ path: String, _ body: Data?) -> Reply { answer(path, body, RequestHead()) }
+
+    func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply {
         do {
-            return try state.withLock { try answer(path, body ?? Data(), &$0) }
+            return try state.withLock { state in
+                guard traits.dialect == .current else { return try answer(path, body ?? Data(), &state) }
+                return try answerCurrent(path, body ?? Data(), head, &state)
+            }
         } catch let refusal as FakeRefusal {
             return .fake(refusal.status, ["detail": refusal.detail])
         } catch {
@@ -65,7 +72,7 @@ final class FakeService: Sendable {
         }
     }
 
-    private func answer(_ path: String, _ body: Data, _ state: inout State) throws -> Reply {
+    func answer(_ path: String, _ body: Data, _ state: inout State) throws -> Reply {
         switch path {
         case ServerCapabilities.path:
             return try .fake(ServerCapabilities(supportedModels: [.init(modelName: Self.baseModel, maxContextLength: 64)]))

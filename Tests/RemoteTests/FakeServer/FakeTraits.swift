@@ -37,11 +37,17 @@ struct FakeTraits: Sendable, Hashable {
     /// How often a future is asked for before its result is there.
     var looks = 1
 
+    /// The forms of the API that it reads.
+    var dialect = Dialect.legacy
+
     enum Prompts: Sendable {
         case fromFirst, fromSecond, never
     }
 
     static let plain = FakeTraits()
+
+    /// As the Tinker SDK 0.43 expects a service to be.
+    static let current = FakeTraits(loadsInPlace: false, prompts: .fromFirst, savesExternal: true, dialect: .current)
 
     /// As SkyRL-tx 0.3.0 on JAX.
     static let skyRL = FakeTraits(

@@ -26,36 +26,36 @@ final class FakeTransport: FileTransport {
     /// Whether it was not closed.
     var isOpen: Bool { open.withLock { $0 } }
 
-    func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply {
+    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
         guard isOpen else { throw TransportFault.notSent("closed") }
         switch faults.next(path) {
-        case nil: return answer(path, body)
+        case nil: return answer(path, body, head)
         case .status(let status, let retryAfter):
             return Reply(status: status, retryAfter: retryAfter, body: Data(#"{"detail":"fault"}"#.utf8))
         case .bare(let status): return Reply(status: status, body: Data())
         case .unreached: throw TransportFault.notSent("refused")
         case .cutBefore: throw TransportFault.cut("reset")
         case .cutAfter:
-            _ = answer(path, body)
+            _ = answer(path, body, head)
             throw TransportFault.cut("reset")
         case .stall:
             clock.advance(by: limit)
             throw TransportFault.timedOut(limit)
         case .stallAfter:
-            _ = answer(path, body)
+            _ = answer(path, body, head)
             clock.advance(by: limit)
             throw TransportFault.timedOut(limit)
         case .twice:
-            _ = answer(path, body)
-            return answer(path, body)
+            _ = answer(path, body, head)
+            return answer(path, body, head)
         case .previous:
-            guard let previous = previous.withLock({ $0 }) else { return answer(path, body) }
+            guard let previous = previous.withLock({ $0 }) else { return answer(path, body, head) }
             return previous
         case .garbled:
-            let reply = answer(path, body)
+            let reply = answer(path, body, head)
             return Reply(status: reply.status, body: reply.body.prefix(reply.body.count / 2))
         case .notFinite:
-            let reply = answer(path, body)
+            let reply = answer(path, body, head)
             let text = String(decoding: reply.body, as: UTF8.self)
             return Reply(status: reply.status, body: Data(text.replacing(/-[0-9]+\.[0-9]+/, with: "null").utf8))
         }
@@ -75,11 +75,11 @@ final class FakeTransport: FileTransport {
 
     func close() async throws { open.withLock { $0 = false } }
 
-    private func answer(_ path: String, _ body: Data?) -> Reply {
-        let reply = service.answer(path, body)
+    private func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply {
+        let reply = service.answer(path, body, head)
         guard path == RetrieveFuture.path && reply.status == 200 else { return reply }
         let change = rewriting.withLock { $0 }
-        let result = Reply(status: 200, body: change?(reply.body) ?? reply.body)
+        let result = Reply(status: 200, body: change?(reply.body) ?? reply.body, headers: reply.headers)
         previous.withLock { $0 = result }
         return result
     }

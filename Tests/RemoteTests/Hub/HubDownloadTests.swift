@@ -214,6 +214,72 @@ struct HubDownloadTests {
         }
     }
 
+    @Test("comes with all tokenizer files and no other JSON, also under a former name and from a listing in pages")
+    func selection() async throws {
+        let wanted = ["vocab.json", "merges.txt", "tokenizer.model", "added_tokens.json", "additional_chat_templates/tool_use.jinja"]
+        var files = Self.files
+        for name in wanted + ["trainer_state.json"] + (0..<1500).map({ "a\($0).json" }) { files[name] = Array(name.utf8) }
+        try await with(files) { place in
+            place.hub.redirect("former/name", to: "owner/name")
+            let snapshot = try await place.fetch("former/name")
+            for name in wanted { #expect(try Data(contentsOf: snapshot.folder.appendingPathComponent(name)) == Data(name.utf8)) }
+            #expect(snapshot.isWhole && !snapshot.has("trainer_state.json") && !snapshot.has("a1.json"))
+        }
+    }
+
+    @Test("waits for the end of a rate limit and says so once, unless that takes too long")
+    func rateLimit() async throws {
+        try await with { place in
+            let (world, notes) = (FakeWorld(), Recorder<String>())
+            var pacing = world.pacing
+            pacing.tell = { notes.record($0) }
+            let settings = HubSettings(endpoint: place.endpoint, patience: .seconds(3600))
+            let (download, name) = (
+                HubDownload(into: place.cache, settings: settings, pacing: pacing), try #require(HubModelName("owner/name"))
+            )
+            place.hub.limit { [clock = world.clock] in 280 - Int(clock.monotonic() / .seconds(1)) }
+            #expect(try await download.fetch(name, isRead: false).isWhole)
+            #expect(notes.values.count == 1 && notes.values.first?.hasPrefix("waiting 281 s") == true, "\(notes.values)")
+            place.hub.limit { 7200 }
+            await #expect(throws: HubError.rateLimited(hub: place.endpoint, seconds: 7200, hasToken: false)) {
+                try await download.fetch(name)
+            }
+        }
+    }
+
+    @Test("that is cached without its template is used with a note, whatever the hub answers", arguments: [0, 401, 403, 404, 429, 503])
+    func cached(status: Int) async throws {
+        try await with { place in
+            let (snapshot, notes) = (try await place.fetch(), Recorder<String>())
+            try FileManager.default.removeItem(at: snapshot.folder.appendingPathComponent("chat_template.jinja"))
+            var pacing = FakeWorld().pacing
+            pacing.tell = { notes.record($0) }
+            place.hub.publish(FakeHub.Model(commit: Self.commit, files: Self.files, refusal: (status, "")), as: "owner/name")
+            _ = place.hub.questions()
+            let settings = HubSettings(endpoint: place.endpoint, isOffline: status == 0)
+            try await HubDownload(into: place.cache, settings: settings, pacing: pacing).complete(snapshot)
+            #expect(notes.values.count == 1 && notes.values.first?.contains("may lack chat_template.jinja") == true, "\(notes.values)")
+            #expect(place.hub.questions().count <= 1)
+            place.hub.publish(FakeHub.Model(commit: Self.commit, files: Self.files), as: "owner/name")
+            #expect(try await place.fetch().isSettled)
+        }
+    }
+
+    @Test("that is cached in part is judged by huggingface_hub's list of its files, and offline the error names the missing ones")
+    func partial() async throws {
+        try await with { place in
+            let snapshot = try await place.fetch()
+            let tree = place.folder.appendingPathComponent("trees/\(Self.commit).json")
+            try FileManager.default.createDirectory(at: tree.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try Data(#"{"format_version":1,"files":{"config.json":{},"merges.txt":{},"README.md":{}}}"#.utf8).write(to: tree)
+            #expect(snapshot.uncachedFiles == (["merges.txt"], true))
+            try FileManager.default.removeItem(at: place.growing.deletingPathExtension())
+            let error = await #expect(throws: HubError.self) { try await place.fetch(isOffline: true) }
+            #expect(error?.description.contains("it lacks model.safetensors") == true)
+            #expect(try await place.fetch().isWhole)
+        }
+    }
+
     @Test("is not asked for offline")
     func offline() async throws {
         try await with { place in

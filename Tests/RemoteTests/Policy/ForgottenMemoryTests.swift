@@ -35,6 +35,12 @@ struct ForgottenMemoryTests {
         #expect(zip(remote.joined(), local.joined()).allSatisfy { abs($0 - $1) < 1e-4 })
     }
 
+    @Test("is forgotten at a service that reads only the current forms")
+    func current() async throws {
+        let (remote, local) = (try await course(FakeWorld(.current).policy()), try await course(ScriptedPolicy()))
+        #expect(zip(remote.joined(), local.joined()).allSatisfy { abs($0 - $1) < 1e-4 })
+    }
+
     @Test("that was forgotten makes another lineage of the step that follows")
     func lineages() async throws {
         let policy = try await FakeWorld().policy()

@@ -1,0 +1,78 @@
+import Autodidact
+import Foundation
+import Synchronization
+
+/// The forms of the Tinker API that a service is addressed in.
+enum Dialect: Sendable, Hashable {
+    /// The forms of the SDK 0.43: passes and samples as protobuf, sampling sessions, and `load_weights` that creates its model.
+    case current
+    /// The forms that SkyRL reads: JSON only, a path of its own for forward passes, and `load_weights` into an existing model.
+    case legacy
+}
+
+/// What a connection has agreed on with its service.
+final class Agreement: Sendable {
+    struct Terms {
+        var dialect = Dialect.legacy
+        /// The short-lived token that replaces the API key, if the service asks for one.
+        var token: Secret?
+        /// False once the service has shown that it lacks `unload_model`.
+        var unloadsModels = true
+        /// When the user was last told that the service has paused a request.
+        var pauseToldAt: Duration?
+    }
+
+    let terms = Mutex(Terms())
+}
+
+extension TinkerConnection {
+    /// The version of the SDK whose forms this client sends.
+    static let sdkVersion = "0.43.0"
+
+    /// The forms that requests are sent in; `legacy` until `detectDialect` has run.
+    var dialect: Dialect { agreement.terms.withLock { $0.dialect } }
+
+    /// Exchanges the API key for a short-lived token, if the service's configuration asks for that.
+    func authenticate() async throws {
+        struct Configuration: Decodable { let pjwt_auth_enabled: Bool? }
+        let path = "client/config"
+        let reply = try await reply(path, body: try encoded(["sdk_version": Self.sdkVersion]), isRepeatable: true)
+        guard !reply.isOfUnknownPath, try read(Configuration.self, from: reply, of: path).pjwt_auth_enabled == true else { return }
+        try await renewToken()
+    }
+
+    /// Gets a new short-lived token with the API key.
+    func renewToken() async throws {
+        struct Answer: Decodable { let jwt: String }
+        let path = "auth/token"
+        let reply = try await answer(from: place(path), isRepeatable: true) {
+            try await transport.attempt(path, body: Data("{}".utf8), within: pacing.attempt)
+        }
+        let text = try read(Answer.self, from: reply, of: path).jwt
+        // The error of `Secret` would name a file or a variable, and this token has neither.
+        guard let token = try? Secret(text, from: .environment("jwt")) else {
+            throw TinkerError.unreadable(url: place(path), field: "jwt", reason: "it cannot be sent in a header")
+        }
+        agreement.terms.withLock { $0.token = token }
+    }
+
+    /// Finds out which forms the service reads, with requests that change nothing.
+    ///
+    /// A service is current if it has a path that only the current SDK calls, or lacks the path that only older ones call. Trying a
+    /// protobuf pass would not do: SkyRL 0.3.0 does not read it, and later versions read it but lack other current forms.
+    func detectDialect() async throws {
+        let version = try encoded(["sdk_version": Self.sdkVersion])
+        var isCurrent = try await reply("client/dynamic_config", body: version, isRepeatable: true).status == 200
+        // A service that has the path refuses the empty request as invalid.
+        if !isCurrent { isCurrent = try await reply(Forward.path, body: Data("{}".utf8), isRepeatable: true).isOfUnknownPath }
+        agreement.terms.withLock { $0.dialect = isCurrent ? .current : .legacy }
+    }
+}
+
+extension Reply {
+    /// Whether the status is one by which servers refuse a path that they do not have.
+    var isOfUnknownPath: Bool { Self.unknownPath.contains(status) }
+
+    /// Not found, method not allowed, and gone.
+    static let unknownPath = [404, 405, 410]
+}

@@ -1,0 +1,224 @@
+import Autodidact
+import Foundation
+import Synchronization
+import Texts
+
+/// A session at a service: what models are made in.
+struct Session: Sendable {
+    let connection: TinkerConnection
+    let address: ServiceAddress
+    let sessionID: String
+    /// Tokens that the base model takes, where the service says so.
+    let contextLength: Int?
+    /// Whether adapters that are done with stay at the service.
+    let keepsAdapters: Bool
+    private let heartbeat: Heartbeat
+    private let models = SessionModels()
+
+    /// How a session ended, as the service records it.
+    enum Ending: String {
+        case success, errored, interrupted
+    }
+
+    /// Opens a session for a base model that the service has.
+    ///
+    /// - Throws: `TinkerError`; `.unsupported` where the service has other base models.
+    init(at address: ServiceAddress, over connection: TinkerConnection, keepsAdapters: Bool = false) async throws {
+        let model = try await ServiceOffer.model(of: address, over: connection)
+        guard model.trainable != false, model.sampleable != false else {
+            throw TinkerError.unsupported(
+                url: address.url, what: "\(model.trainable == false ? "training" : "sampling from") \(address.baseModel)",
+                remedy: "choose another base model")
+        }
+        try await connection.detectDialect()
+        let opened = try await connection.ask(
+            CreateSession(tags: ["autodidact"], userMetadata: [:], sdkVersion: TinkerConnection.sdkVersion))
+        // The session is open whatever the operator says, and the SDK goes on too.
+        for message in [opened.warningMessage, opened.errorMessage].compactMap(\.self) where !message.isEmpty {
+            connection.pacing.tell("note: \(address.url.shown) says: \(message.shown)")
+        }
+        (self.connection, self.address, sessionID, contextLength) = (connection, address, opened.sessionID, model.maxContextLength)
+        self.keepsAdapters = keepsAdapters
+        heartbeat = Heartbeat(of: opened.sessionID, over: connection)
+        heartbeat.start()
+    }
+
+    /// Makes an adapter; those that nobody holds any more are taken off the service first, unless they are to stay.
+    func model(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
+        try check()
+        try await unloadReleased()
+        let request = CreateModel(
+            sessionID: sessionID, modelSeqID: models.next(), baseModel: address.baseModel, loraConfig: adapter)
+        return RemoteModel(id: try await connection.perform(request).modelID, session: self)
+    }
+
+    /// Makes an adapter that holds a saved state.
+    func model(_ adapter: CreateModel.LoRA, loading path: String, optimizer: Bool) async throws -> RemoteModel {
+        guard connection.dialect == .current else {
+            let model = try await model(adapter)
+            guard try await model.load(path, optimizer: optimizer) else {
+                throw TinkerError.unsupported(
+                    url: address.url, what: "loading of saved weights into a new model", remedy: "check its version")
+            }
+            return model
+        }
+        try check()
+        try await unloadReleased()
+        let request = CreateModelFromWeights(sessionID: sessionID, modelSeqID: models.next(), path: path, optimizer: optimizer)
+        return RemoteModel(id: try await connection.perform(request).modelID ?? request.modelID, session: self)
+    }
+
+    /// The model of a policy whose first act is to load a state; none is created if loading creates its own.
+    func modelBeforeLoading(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
+        connection.dialect == .current ? RemoteModel(absentFrom: self) : try await model(adapter)
+    }
+
+    /// The number of the session's next sampling session, from 0.
+    func nextSamplerNumber() -> Int { models.nextSampler() }
+
+    /// Takes an adapter off the service, if the service can do that before the session ends.
+    func unload(_ id: String) async throws {
+        guard !keepsAdapters, connection.agreement.terms.withLock({ $0.unloadsModels }) else { return }
+        do {
+            _ = try await connection.perform(UnloadModel(modelID: id))
+        } catch TinkerError.refused(_, let status, _) where connection.dialect == .current && Reply.unknownPath.contains(status) {
+            // The current SDK no longer calls this path: models last as long as their session.
+            connection.agreement.terms.withLock { $0.unloadsModels = false }
+        }
+    }
+
+    /// Takes note of an adapter that nobody holds any more.
+    func release(_ id: String) { if !keepsAdapters { models.release(id) } }
+
+    /// Stops where the session is lost.
+    func check() throws(TinkerError) { try heartbeat.check() }
+
+    /// Takes off what nobody holds any more, ends the heartbeats and lets go of the connections.
+    func close(_ ending: Ending = .success) async throws {
+        heartbeat.stop()
+        let failure: (any Error)?
+        do {
+            try await unloadReleased()
+            if connection.dialect == .current { try await finish(ending) }
+            failure = nil
+        } catch { failure = error }
+        try await connection.close()
+        if let failure { throw failure }
+    }
+
+    private func unloadReleased() async throws {
+        for id in models.released() { try await unload(id) }
+    }
+
+    /// Ends the session at the service, which frees its models.
+    private func finish(_ ending: Ending) async throws {
+        let path = "sessions/\(sessionID)/finish"
+        let body = try connection.encoded(["reason": ["type": ending.rawValue]])
+        let reply = try await connection.reply(path, body: body, isRepeatable: true)
+        // A session that has ended already needs nothing more, and without this path it ends when its heartbeats stop.
+        guard (200...299).contains(reply.status) || reply.isOfUnknownPath else {
+            throw TinkerError.refused(url: connection.place(path), status: reply.status, said: reply.refusal)
+        }
+    }
+}
+
+/// The models of a session: how many there were, and which are to be taken off the service.
+private final class SessionModels: Sendable {
+    private let state = Mutex((count: 0, samplers: 0, released: [String]()))
+
+    func next() -> Int {
+        state.withLock { state in
+            defer { state.count += 1 }
+            return state.count
+        }
+    }
+
+    func nextSampler() -> Int {
+        state.withLock { state in
+            defer { state.samplers += 1 }
+            return state.samplers
+        }
+    }
+
+    func release(_ id: String) { state.withLock { $0.released.append(id) } }
+
+    func released() -> [String] {
+        state.withLock { state in
+            defer { state.released = [] }
+            return state.released
+        }
+    }
+}
+
+/// Keeps a session alive from the side, and knows whether it still is.
+///
+/// A service unloads the models of a session that falls silent, also while the client waits for a long result.
+final class Heartbeat: Sendable {
+    private struct State {
+        var task: Task<Void, Never>?
+        /// Beats that came to nothing, one after the other.
+        var lost = 0
+        var failure: TinkerError?
+    }
+
+    /// So many beats in a row have to be lost; a service waits for longer than one.
+    private static let mostLost = 3
+
+    private let connection: TinkerConnection
+    private let sessionID: String
+    private let state = Mutex(State())
+
+    init(of sessionID: String, over connection: TinkerConnection) {
+        (self.sessionID, self.connection) = (sessionID, connection)
+    }
+
+    /// Beats at the connection's pace until `stop`; without a pace never.
+    func start() {
+        guard let interval = connection.pacing.heartbeat else { return }
+        let task = Task { [weak self, pause = connection.pacing.pause] in
+            while let self, await beat() {
+                do { try await pause(interval) } catch { return }
+            }
+        }
+        state.withLock { $0.task = task }
+    }
+
+    /// One beat; false where the session is lost and no further one has a purpose.
+    func beat() async -> Bool {
+        do {
+            _ = try await connection.ask(SessionHeartbeat(sessionID: sessionID))
+            state.withLock { $0.lost = 0 }
+            return true
+        } catch let error as TinkerError {
+            return state.withLock { state in
+                // 410 is a session that has finished.
+                if case .refused(let url, let status, _) = error, status == 404 || status == 410 {
+                    state.failure = .forgotten(url: url, what: "session \(sessionID)")
+                } else {
+                    state.lost += 1
+                    if state.lost >= Self.mostLost { state.failure = error }
+                }
+                return state.failure == nil
+            }
+        } catch {
+            // Cancelled: the session is being closed.
+            return false
+        }
+    }
+
+    /// Stops where the session is lost, which the service may not say of what is under way.
+    func check() throws(TinkerError) {
+        if let failure = state.withLock({ $0.failure }) { throw failure }
+    }
+
+    /// The last beat has been sent.
+    func stop() {
+        let task = state.withLock { state in
+            defer { state.task = nil }
+            return state.task
+        }
+        task?.cancel()
+    }
+
+    deinit { stop() }
+}
