@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Synchronization
 import TestSupport
 import Testing
 
