@@ -252,8 +252,8 @@ struct CreateModelFromWeights: PromisedCall, Decodable, Hashable {
 
 /// Loads what `SaveWeights` saved into an existing model; legacy dialect only.
 ///
-/// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always, and takes
-/// the optimiser whatever `optimizer` says.
+/// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always,
+/// and takes the optimiser whatever `optimizer` says.
 struct LoadWeights: PromisedCall, Decodable, Hashable {
     static let path = "load_weights"
     /// Twice the same state is that state.
