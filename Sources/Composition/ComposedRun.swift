@@ -241,7 +241,7 @@ package struct SettingsChanges: Sendable {
         var tree = tree
         for assignment in defaults { try tree.apply(assignment) }
         if let file {
-            let content = try InputFile(file, kind: "settings file").read(most: Self.mostBytes)
+            let content = Data(try InputFile(file, kind: "settings file").text(most: Self.mostBytes).utf8)
             try tree.apply(contentsOfJSON: content, fileName: file)
         }
         var assigned: Set<String> = []

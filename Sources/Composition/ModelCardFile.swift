@@ -21,7 +21,9 @@ package enum ModelCardFile {
         let file = folder.appendingPathComponent(fileName)
         guard FileManager.default.fileExists(atPath: file.path) else { return [] }
         do {
-            return tasks(statedIn: String(decoding: try ModelFile.head(of: file, most: mostBytes), as: UTF8.self))
+            let head = [UInt8](try ModelFile.head(of: file, most: mostBytes))
+            // A card may be damaged, or cut within a character; its table is then looked for in the bytes as they are.
+            return tasks(statedIn: (try? TextEncoding.text(of: head)) ?? String(decoding: head, as: UTF8.self))
         } catch {
             throw BadInput("the model's card '\(file.path.shown)' is not read: \(error.reason.shown)")
         }

@@ -302,9 +302,17 @@ package struct InputFile {
         }
     }
 
+    /// The text of a file of at most so many bytes, in any encoding.
+    package func text(most limit: Int) throws(BadInput) -> String {
+        let content = try read(most: limit)
+        do { return try TextEncoding.text(of: content) } catch { throw BadInput("\(name) cannot be read: \(error)") }
+    }
+
     /// The whole content, of at most so many bytes.
     package func read(most limit: Int = .max) throws(BadInput) -> Data {
-        if let size, size > limit { throw BadInput("\(name) has \(size) bytes, more than the \(limit) that are read") }
+        if let size, size > limit {
+            throw BadInput("\(name) has \(size) bytes, more than the \(limit) that are read; check the path, or shorten the file")
+        }
         do {
             return try World.system.disk.read(url)
         } catch {

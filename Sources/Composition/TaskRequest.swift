@@ -77,9 +77,9 @@ extension TaskRequest {
     /// The rubric in the file that was named; nil where none was.
     package func readRubric() throws(BadInput) -> TaskRubric? {
         guard let rubric else { return nil }
-        let bytes = try InputFile(rubric, kind: "rubric").read(most: Self.mostRubricBytes)
-        guard let text = String(validating: bytes, as: UTF8.self)?.withoutOuterSpace, !text.isEmpty else {
-            throw BadInput("the rubric '\(rubric)' is empty, or not UTF-8; write there what makes a response correct")
+        let text = try InputFile(rubric, kind: "rubric").text(most: Self.mostRubricBytes).withoutOuterSpace
+        guard !text.isEmpty else {
+            throw BadInput("the rubric '\(rubric)' is empty; write there what makes a response correct")
         }
         return TaskRubric(path: URL(fileURLWithPath: rubric).standardizedFileURL.path, text: text)
     }
@@ -96,7 +96,9 @@ extension TaskRequest {
     /// Refuses another rubric, for a run that goes on, than the one that it was created with.
     package func checkRubric(of manifest: RunManifest, judgeKeyFile: String?) throws(BadInput) {
         try checkJudge(manifest.taskFile?.verifier, keyFile: judgeKeyFile)
-        guard let given = try readRubric(), given.text != manifest.taskFile?.rubric?.text else { return }
+        // Earlier releases stored a rubric with its byte order mark and its line ends.
+        let stored = manifest.taskFile?.rubric?.text.withoutByteOrderMark.withoutOuterSpace.replacing("\r\n", with: "\n")
+        guard let given = try readRubric(), given.text != stored else { return }
         throw BadInput(
             "run \(manifest.runID) was created with another rubric than '\(given.path)' holds; --resume cannot change it: leave --rubric "
                 + "out, or start a new run")

@@ -84,9 +84,11 @@ struct PartialOutput {
         let isResumed = disk.exists(partial) && disk.exists(stateFile)
         if isResumed {
             let size = try InputFile(partial.path, kind: "partial output").size ?? 0
-            guard let earlier = try? JSONDecoder().decode(State.self, from: try disk.read(stateFile)), earlier.key == key,
-                earlier.bytes <= size
-            else {
+            let saved = try disk.read(stateFile), earlier: State
+            do { earlier = try JSONDecoder().decode(State.self, from: saved) } catch {
+                throw BadInput("--output: '\(stateFile.path)' is damaged (\("\(error)".shown)); remove it to start again")
+            }
+            guard earlier.key == key, earlier.bytes <= size else {
                 throw BadInput(
                     "--output: '\(partial.path)' is left from other rows or another run, or is damaged; remove it, or choose another path")
             }

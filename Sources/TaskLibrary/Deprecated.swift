@@ -6,7 +6,8 @@ public import Autodidact
 @available(*, deprecated, renamed: "TaskFileFault") public typealias OwnTaskFault = TaskFileFault
 
 /// What no file is refused for any more, since JSON of any layout is read.
-@available(*, deprecated, message: "files of JSON are read, however they are laid out")
+///
+/// Only the case that holds it is deprecated: otherwise the declaration of that case would cause a warning.
 public enum WholeJSON: Hashable, Sendable {
     case array
     case brokenObjects

@@ -22,7 +22,15 @@ extension String {
 
 extension StringProtocol {
     /// The text without white space at either end, and one space for every other run of it.
-    package var collapsingSpace: String { split(whereSeparator: \.isWhitespace).joined(separator: " ") }
+    package var collapsingSpace: String {
+        // Bytes are much faster than characters, and give the same result for ASCII.
+        var bytes: [UInt8] = []
+        for byte in String(self).utf8 {
+            guard byte < 0x80 else { return split(whereSeparator: \.isWhitespace).joined(separator: " ") }
+            if byte != 0x20, !(9...13 ~= byte) { bytes.append(byte) } else if bytes.last ?? 0x20 != 0x20 { bytes.append(0x20) }
+        }
+        return String(decoding: bytes.dropLast(bytes.last == 0x20 ? 1 : 0), as: UTF8.self)
+    }
 }
 
 extension Unicode.Scalar {

@@ -26,16 +26,12 @@ public struct Secret: Sendable {
         self.bytes = bytes
     }
 
-    /// The secret that the bytes of a file hold, which some editors and shells write in UTF-16.
+    /// The secret that the bytes of a file hold, in any encoding.
     ///
     /// - Throws: As `init(_:from:)`.
     public init(bytes: some Collection<UInt8>, from origin: SecretOrigin) throws(SecretError) {
-        let bytes = Array(bytes)
-        guard let beginning = UTF16Beginning(of: bytes) else {
-            try self.init(String(decoding: bytes, as: UTF8.self), from: origin)
-            return
-        }
-        guard let text = beginning.text(of: bytes) else { throw .unfit(origin) }
+        let text: String
+        do { text = try TextEncoding.text(of: bytes) } catch { throw .unfit(origin) }
         try self.init(text, from: origin)
     }
 

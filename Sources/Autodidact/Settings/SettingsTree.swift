@@ -54,9 +54,12 @@ public struct SettingsTree<Value: Codable & Sendable>: Sendable {
     ///
     /// - Throws: `notJSON`, `notAnObject`, or another `SettingsError` as `inFile`.
     public mutating func apply(contentsOfJSON data: Data, fileName: String) throws(SettingsError) {
-        let file: JSONNode
+        let file: JSONNode, text: String
+        do { text = try TextEncoding.text(of: data) } catch {
+            throw .notJSON(file: fileName, line: 1, column: 1, found: "bytes that are not text", expected: "JSON in UTF-8")
+        }
         do {
-            file = try JSONNode.read(String(decoding: data, as: UTF8.self))
+            file = try JSONNode.read(text)
         } catch {
             throw .notJSON(file: fileName, line: error.line, column: error.column, found: error.found, expected: error.expected)
         }

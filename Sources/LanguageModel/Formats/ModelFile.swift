@@ -15,7 +15,7 @@ package enum ModelFile {
     /// The most bytes of a file that is read whole: the largest published tokenizers have half as many.
     static let mostTextBytes = 64 << 20
 
-    /// The text of a file that is read whole, in UTF-8: editors save some in UTF-16, or put a byte order mark before them.
+    /// The text of a file that is read whole, in UTF-8: editors save some in UTF-16 or UTF-32, or put a byte order mark before them.
     static func text(at url: URL) throws(ModelFileFault) -> Data {
         let size = try size(of: url)
         guard size <= mostTextBytes else {
@@ -23,20 +23,10 @@ package enum ModelFile {
         }
         let bytes: Data
         do { bytes = try Data(contentsOf: url) } catch { throw ModelFileFault(reason: error.localizedDescription) }
-        return try utf8(bytes)
-    }
-
-    /// A text in UTF-8 without its mark.
-    private static func utf8(_ bytes: Data) throws(ModelFileFault) -> Data {
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Data(bytes.dropFirst(3)) }
-        guard !bytes.starts(with: [0xFF, 0xFE, 0, 0]), !bytes.starts(with: [0, 0, 0xFE, 0xFF]) else {
-            throw ModelFileFault(reason: "it is UTF-32; save it as UTF-8")
-        }
-        guard let beginning = UTF16Beginning(of: bytes) else { return bytes }
-        guard bytes.count.isMultiple(of: 2), let text = beginning.text(of: bytes) else {
-            throw ModelFileFault(reason: "it begins as UTF-16 and is not; save it as UTF-8")
-        }
-        return Data(text.utf8)
+        let text: ArraySlice<UInt8>, codePage: String?
+        do { (text, codePage) = try TextEncoding.decoded([UInt8](bytes)) } catch { throw ModelFileFault(reason: "\(error)") }
+        // A wrong guess of a code page would change tokens unnoticed, so the parser reports such bytes instead.
+        return codePage == nil ? Data(text) : bytes
     }
 
     /// The first bytes of a file of any size, at most so many: of texts in which nothing is looked for far from their beginning.

@@ -349,8 +349,8 @@ extension Secret {
         try self.init(bytes: content, from: .file(path))
     }
 
-    /// Room for a secret in UTF-16 with blank lines around it.
-    private static let mostBytes = 4 * longest
+    /// Room for a secret in UTF-32 with blank lines around it.
+    private static let mostBytes = 8 * longest
 
     /// What the file is and, where it may be taken, what it holds, as far as it is read.
     private static func content(of path: String) throws(SecretError) -> (FileStatus, Data) {

@@ -156,7 +156,7 @@ struct DelimitedHeader: Sendable {
 
     /// Whether a cell has nothing but the line that sets off names.
     private static func isRule(_ cell: String) -> Bool {
-        cell.isEmpty || cell.contains("--") && cell.utf8.allSatisfy { " :-+".utf8.contains($0) }
+        cell.isEmpty || cell.utf8.allSatisfy { " :-+".utf8.contains($0) } && cell.contains("--")
     }
 
     /// Whether a line without a stroke is no row: text below a table whose rows begin with one, or `(30 rows)` as databases end theirs.
@@ -253,7 +253,7 @@ struct RecordReader: Sendable {
         let start = line
         var cells: [String] = []
         while true {
-            cells.append(cell(before: separator))
+            cells.append(cell(before: separator).withoutByteOrderMark)
             guard position < bytes.endIndex else { return (start, cells) }
             let end = bytes[position]
             position += 1
@@ -266,6 +266,7 @@ struct RecordReader: Sendable {
 
     /// The cell that comes next, up to what ends it.
     private mutating func cell(before separator: UInt8) -> String {
+        if rest.starts(with: "\u{FEFF}".utf8) { position += 3 }
         let isQuoted = !isPlain && position < bytes.endIndex && bytes[position] == UInt8(ascii: "\"")
         if isQuoted, let text = quoted(before: separator) { return text }
         let text = bytes[position...].prefix { $0 != separator && !$0.isLineEnd }

@@ -1,6 +1,8 @@
 /// Why a file that begins as one of a known form cannot be read: a clause for a message, without place or remedy.
 struct TableFault: Error, Hashable, Sendable {
     let reason: String
+    /// Whether the file is past a limit, and not damaged.
+    var isTooLarge = false
 }
 
 /// Files compressed by gzip (RFC 1952).
@@ -18,6 +20,25 @@ enum Gzip {
             case .tooLarge: throw TableFault(reason: "is compressed by gzip, and holds more than \(most) bytes")
             case .foreign(let what): throw TableFault(reason: "is compressed by gzip, and \(what)")
             }
+        }
+    }
+
+    /// Whether the content has more than so many bytes, found without keeping it.
+    ///
+    /// A damaged file gives false: unpacking it reports the damage.
+    static func exceeds(_ most: Int, _ bytes: [UInt8]) -> Bool {
+        // Deflate expands by a factor of at most 1032.
+        guard bytes.count > most / 1_032 else { return false }
+        var (input, output) = (ByteReader(bytes), UnpackedBytes(atMost: most, onlyCounts: true))
+        do {
+            repeat {
+                try skipHeader(&input)
+                try Inflate.unpack(&input, into: &output)
+                _ = try input.take(8)
+            } while input.slice.contains { $0 != 0 }
+            return false
+        } catch {
+            return error == .tooLarge
         }
     }
 

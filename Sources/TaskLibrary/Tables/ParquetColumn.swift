@@ -61,6 +61,7 @@ struct ParquetColumn {
     /// Reads the next page; it may be one without entries.
     private mutating func beginPage() throws(ReadingFault) {
         let page = try ParquetPage(&file)
+        guard page.size <= 256 << 20 else { throw .foreign("has a page of more than 256 MiB, which is the limit") }
         // What it costs to look at a page at all counts too: a file can have many that are empty.
         try allowance.spend(page.size + 64)
         switch page.kind {

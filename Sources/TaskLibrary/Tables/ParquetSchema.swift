@@ -359,20 +359,34 @@ struct UnpackedBytes {
     /// How many there may be.
     let most: Int
 
-    init(atMost most: Int) { self.most = most }
+    /// The number of bytes so far if they are only counted; nil if they are kept.
+    private var counted: Int?
+
+    init(atMost most: Int, onlyCounts: Bool = false) { (self.most, counted) = (most, onlyCounts ? 0 : nil) }
+
+    /// Counts bytes; false if they must be kept instead.
+    private mutating func counts(_ more: Int) throws(ReadingFault) -> Bool {
+        guard let count = counted else { return false }
+        guard more <= most - count else { throw .tooLarge }
+        counted = count + more
+        return true
+    }
 
     mutating func add(_ byte: UInt8) throws(ReadingFault) {
+        if try counts(1) { return }
         guard bytes.count < most else { throw .tooLarge }
         bytes.append(byte)
     }
 
     mutating func add(_ more: ArraySlice<UInt8>) throws(ReadingFault) {
+        if try counts(more.count) { return }
         guard more.count <= most - bytes.count else { throw .tooLarge }
         bytes.append(contentsOf: more)
     }
 
     /// Says again what stands `distance` bytes before the end, and what is said thereby where `count` is more than that.
     mutating func addAgain(_ count: Int, from distance: Int) throws(ReadingFault) {
+        if try counts(count) { return }
         guard distance > 0, distance <= bytes.count else { throw .damaged }
         guard count <= most - bytes.count else { throw .tooLarge }
         let start = bytes.count - distance

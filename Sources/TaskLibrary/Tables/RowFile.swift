@@ -106,7 +106,8 @@ public struct RowFile: Sendable {
 
     /// The content of a file that gzip has compressed; any other file as it is.
     static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
-        Gzip.isOne(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
+        if Gzip.isOne(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }
+        return Gzip.isOne(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
     }
 
     /// The rows of a Parquet file.

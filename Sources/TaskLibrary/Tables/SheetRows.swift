@@ -13,7 +13,10 @@ struct SheetRows {
     /// Reads the table of a workbook; nil if the file is of another kind.
     static func read(_ bytes: [UInt8], names: ColumnNames) throws(RowFileFault) -> SheetRows? {
         let workbook: Workbook?
-        do { workbook = try Workbook.read(bytes) } catch { throw RowFileFault(.damaged(.workbook, reason: error.reason)) }
+        do { workbook = try Workbook.read(bytes) } catch {
+            throw RowFileFault(
+                error.isTooLarge ? .unpacksTooLarge(.workbook, limit: Workbook.mostBytes) : .damaged(.workbook, reason: error.reason))
+        }
         guard let sheets = workbook?.sheets else { return nil }
         if sheets.isEmpty { throw RowFileFault(.noRows) }
         let likely = sheets.filter { $0.rows[header(of: $0, names: names)].cells.contains { names.isPrompt($0.withoutOuterSpace) } }

@@ -52,6 +52,10 @@ struct TextChunks: Sendable {
 
     /// The next chunk; nil at the end of the file.
     mutating func next() throws(TaskFileFault) -> [UInt8]? {
+        try nextText().map { Array(TextEncoding.withoutInnerMarks($0[...])) }
+    }
+
+    private mutating func nextText() throws(TaskFileFault) -> [UInt8]? {
         guard let bytes = try nextBytes() else { return nil }
         switch encoding {
         case .utf8: return bytes

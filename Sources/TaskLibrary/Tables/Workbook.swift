@@ -22,7 +22,7 @@ struct Workbook {
     private var room = Self.mostBytes
 
     /// The most bytes of unpacked XML, and of cells.
-    static let mostBytes = 1 << 30
+    static let mostBytes = 128 << 20
     private static let mainPart = "xl/workbook.xml"
     private static let mostColumns = 16_384
 
@@ -39,7 +39,7 @@ struct Workbook {
             guard isWorkbook ?? (bytes.prefix(1 << 20).firstRange(of: Array("xl/work".utf8)) != nil) else { return nil }
             switch error {
             case .damaged: throw TableFault(reason: "is an Excel workbook, and damaged or cut off")
-            case .tooLarge: throw TableFault(reason: "is an Excel workbook, and holds more than \(mostBytes) bytes")
+            case .tooLarge: throw TableFault(reason: "is an Excel workbook, and holds more than \(mostBytes) bytes", isTooLarge: true)
             case .foreign(let clause): throw TableFault(reason: "is an Excel workbook, and \(clause)")
             }
         }

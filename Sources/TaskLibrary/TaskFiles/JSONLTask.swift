@@ -383,9 +383,10 @@ extension JSONLTask {
         let scalars = Array(prompt.lowercased().unicodeScalars)
         func isDigit(_ index: Int) -> Bool { scalars.indices.contains(index) && "0"..."9" ~= scalars[index] }
         let kept = scalars.indices.filter { index in
-            if scalars[index].properties.isWhitespace { return false }
+            if "a"..."z" ~= scalars[index] { return true }
+            if scalars[index] == " " || scalars[index].properties.isWhitespace { return false }
             return !punctuation.contains(scalars[index]) || isDigit(index - 1) && isDigit(index + 1)
         }
-        return kept.isEmpty ? prompt : String(String.UnicodeScalarView(kept.map { scalars[$0] }))
+        return kept.isEmpty ? prompt : String(decoding: kept.map { scalars[$0].value }, as: UTF32.self)
     }
 }

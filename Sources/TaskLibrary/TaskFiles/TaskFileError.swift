@@ -81,6 +81,8 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case openQuote
     /// The file has more bytes than are read.
     case tooManyBytes(Int, limit: Int)
+    /// A compressed file holds more bytes than are read.
+    case unpacksTooLarge(PackedKind, limit: Int)
     /// The rows that differ have more bytes than are read.
     case tooLarge(limit: Int)
     /// The file has more rows that differ than are read.
@@ -145,6 +147,10 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case preference(PreferenceFault)
     /// A split has fewer problems than a run needs.
     case tooFew(split: String, count: Int, needed: Int, rows: Int, rowsNeeded: Int)
+    /// Never thrown, since JSON of any layout is read.
+    @available(*, deprecated, message: "files of JSON are read, however they are laid out") case wholeJSON(WholeJSON)
+    /// Never thrown, since Parquet is read.
+    @available(*, deprecated, message: "Parquet files are read") case parquet
 
     /// What is wrong, and what can be done.
     public var description: String {
@@ -168,6 +174,11 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .openQuote: "the cell begins with a quote that is never closed; close it, or write it as two within two others"
         case .tooManyBytes(let bytes, let limit): "has \(bytes) bytes, more than the \(limit) that are read; take a part of it"
         case .tooLarge(let limit): "has more than \(limit) bytes of different rows, and no more are read; take a part of it"
+        case .unpacksTooLarge(let kind, let limit):
+            "holds more than \(limit >> 20) MiB when unpacked, which is the limit; "
+                + (kind == .workbook ? "save the sheet as CSV" : "unpack only a part of it, such as its first 100,000 rows")
+        case .wholeJSON: "is one JSON value, and JSONL has one object a line"
+        case .parquet: "is a Parquet file"
         case .tooManyRows(let limit): "has more than the \(limit) different rows that are read; take a part of it"
         case .lineTooLong(let bytes, let limit): "the line has \(bytes) bytes, more than the \(limit) that are read; leave the row out"
         case .notUTF8(let byte): "byte \(byte) of the line is not UTF-8; save the file as UTF-8"

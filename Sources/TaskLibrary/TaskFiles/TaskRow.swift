@@ -210,7 +210,9 @@ extension TaskRow {
                 throw .notJSON(column: error.column, found: error.found, expected: error.expected)
             }
         }
-        guard case .object(let members) = node else { throw .notAnObject(found: node.name) }
+        // A byte order mark begins with this byte, or is escaped.
+        let mayHaveMarks = row.utf8.contains { $0 == 0xEF || $0 == UInt8(ascii: "\\") }
+        guard case .object(let members) = mayHaveMarks ? node.withoutByteOrderMarks : node else { throw .notAnObject(found: node.name) }
         return members
     }
 

@@ -104,8 +104,8 @@ struct ModelFileTests {
     }
 
     @Test(
-        "what begins as UTF-16 and is not, and UTF-32, are refused",
-        arguments: [[0xFF, 0xFE, 0, 0xD8], [0xFF, 0xFE, 0, 0, 0x7B, 0, 0, 0]])
+        "damaged UTF-16 and UTF-32 are refused",
+        arguments: [[0xFF, 0xFE, 0, 0xD8], [0xFF, 0xFE, 0, 0, 0x7B, 0, 0, 0x7F]])
     func otherEncodings(bytes: [UInt8]) throws {
         let folder = try TemporaryFolder()
         try Data(bytes).write(to: folder.file("chat_template.jinja"))

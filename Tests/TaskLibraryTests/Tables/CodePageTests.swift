@@ -1,5 +1,7 @@
+import Autodidact
 import Foundation
 import Testing
+import Texts
 
 @testable import TaskLibrary
 
@@ -60,6 +62,25 @@ struct CodePageTests {
         let text = Array(Self.texts[index].text.utf8)
         let (read, guess) = try TextEncoding.utf8(text)
         #expect(Array(read) == text && guess == nil)
+    }
+
+    @Test(
+        "documents are the same in every encoding, with any line ends and marks",
+        arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian, .utf32BigEndian], ["", "\u{FEFF}"])
+    func documents(encoding: String.Encoding, mark: String) throws {
+        let bytes = try #require("\(mark)Zoë\r\n\(mark)two\rthree".data(using: encoding))
+        #expect(try TextEncoding.text(of: bytes) == "Zoë\ntwo\nthree")
+    }
+
+    @Test(
+        "byte order marks inside a file of rows are ignored",
+        arguments: [
+            #"{"prompt":"a","answer":"1"}\#n~{"prompt":"b","answer":"2"}"#, #"{"prompt":"a","answer":"1"}~{"prompt":"b","answer":"2"}"#,
+            #"{"\ufeffprompt":"a","answer":"1"}\#n{"~prompt":"~b","answer":"2"}"#, "~prompt,~answer\na,1\n~prompt,answer\n~\"b\",~2\n",
+        ])
+    func innerMarks(text: String) throws {
+        let task = try JSONLTask(Array(text.replacing("~", with: "\u{FEFF}").utf8), file: "f", verifier: AnswerVerifier(.number))
+        #expect(task.problems.map { $0.problem.prompt + $0.problem.reference } == ["a1", "b2"])
     }
 
     @Test("what tells no language is taken for Western Europe's")

@@ -1,15 +1,40 @@
-import Autodidact
-import Texts
+/// The decoder of all text files from users: UTF-8, UTF-16, UTF-32 or a code page, detected from the bytes.
+package enum TextEncoding {
+    /// The text of a whole document, such as settings or a rubric, with line feeds as line ends and without byte order marks.
+    package static func text(of bytes: some Sequence<UInt8>) throws(TextFault) -> String {
+        let decoded = withoutInnerMarks(try decoded(Array(bytes)).text)
+        var (text, previous) = ([UInt8](), UInt8(0))
+        for byte in decoded {
+            if byte != 0x0A || previous != 0x0D { text.append(byte == 0x0D ? 0x0A : byte) }
+            previous = byte
+        }
+        guard let valid = String(validating: text, as: UTF8.self) else { throw .encoding(name: "UTF-8") }
+        return valid
+    }
 
-/// In what a text is encoded, told by its bytes: UTF-8, UTF-16, UTF-32, or a code page.
-enum TextEncoding {
-    /// The text in UTF-8, without a byte order mark.
+    /// UTF-8 without the byte order marks that joined files leave: at the start of a line, and behind a closing bracket.
+    package static func withoutInnerMarks(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        var (kept, start, place) = ([UInt8](), text.startIndex, text.startIndex)
+        while let found = text[place...].firstIndex(of: 0xEF) {
+            place = found + 1
+            guard text[found...].starts(with: [0xEF, 0xBB, 0xBF]), found == start || "\n\r}]".utf8.contains(text[found - 1]) else {
+                continue
+            }
+            kept += text[start..<found]
+            (start, place) = (found + 3, found + 3)
+        }
+        if start == text.startIndex { return text }
+        kept += text[start...]
+        return kept[...]
+    }
+
+    /// The text in UTF-8, without its leading byte order mark.
     ///
     /// Bytes that are not UTF-8 are left in a text that otherwise is: they are faults of their lines.
     ///
     /// - Returns: Also which code page was guessed, where it is in none of the others.
     /// - Throws: `encoding` where the page is not read, `binary` where there is no text.
-    static func utf8(_ bytes: [UInt8]) throws(TaskFileFault) -> (text: ArraySlice<UInt8>, guess: EncodingGuess?) {
+    package static func decoded(_ bytes: [UInt8]) throws(TextFault) -> (text: ArraySlice<UInt8>, codePage: String?) {
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return try content(of: bytes.dropFirst(3)) }
         if let text = utf32(bytes) { return (Array(text.utf8)[...], nil) }
         if let beginning = UTF16Beginning(of: bytes) {
@@ -35,12 +60,12 @@ enum TextEncoding {
         return text
     }
 
-    private static func content(of bytes: ArraySlice<UInt8>) throws(TaskFileFault) -> (text: ArraySlice<UInt8>, guess: EncodingGuess?) {
+    private static func content(of bytes: ArraySlice<UInt8>) throws(TextFault) -> (text: ArraySlice<UInt8>, codePage: String?) {
         if bytes.prefix(1 << 12).contains(0) { throw .binary }
         if isUTF8(bytes) || isMostlyUTF8(bytes) { return (bytes, nil) }
         guard let page = CodePage.likeliest(for: bytes) else { return (bytes, nil) }
         guard let text = page.utf8(bytes) else { throw .encoding(name: page.name) }
-        return (text[...], EncodingGuess(name: page.name, text: text))
+        return (text[...], page.name)
     }
 
     /// Whether all is UTF-8, looked at in parts, since each is copied for that.
@@ -63,7 +88,7 @@ enum TextEncoding {
     }
 
     /// The number of valid UTF-8 characters beyond ASCII, and the number of bytes that belong to no character.
-    static func counts(in bytes: ArraySlice<UInt8>) -> (characters: Int, others: Int) {
+    package static func counts(in bytes: ArraySlice<UInt8>) -> (characters: Int, others: Int) {
         var (place, characters, others) = (bytes.startIndex, 0, 0)
         while let start = bytes[place...].firstIndex(where: { $0 >= 0x80 }) {
             let length = bytes[start] >= 0xF0 ? 4 : bytes[start] >= 0xE0 ? 3 : 2
@@ -77,24 +102,21 @@ enum TextEncoding {
     }
 }
 
-/// The code page that a text was taken for: nothing in a file says it.
-public struct EncodingGuess: Sendable, Hashable {
-    /// The page's name, such as `Windows-1250`.
-    public let name: String
-    /// Some words as they were read, by which people can tell whether the guess is right.
-    public let words: String
+/// Why bytes are not read as text.
+package enum TextFault: Error, Hashable, CustomStringConvertible {
+    case binary
+    /// The text is damaged, or in an unsupported code page; this one fits best.
+    case encoding(name: String)
 
-    /// The first words of a text in UTF-8 that have a letter beyond ASCII.
-    init(name: String, text: [UInt8]) {
-        let first = text.firstIndex { $0 >= 0x80 } ?? 0
-        // Not within a character.
-        let end = text[first...].dropFirst(24).firstIndex { $0 & 0xC0 != 0x80 } ?? text.endIndex
-        self.name = name
-        words = String(decoding: text[max(0, first - 20)..<end], as: UTF8.self).collapsingSpace
+    package var description: String {
+        switch self {
+        case .binary: "it is not text, or is damaged; save it as UTF-8"
+        case .encoding(let name): "it is damaged or in an unsupported encoding, perhaps \(name); save it as UTF-8"
+        }
     }
 }
 
-extension EncodingGuess: CustomStringConvertible {
-    /// What was guessed, and what to do if that is wrong.
-    public var description: String { "\(name), as in '\(words.shown)'; if that is wrong, save it as UTF-8" }
+extension String {
+    /// The text without byte order marks at its start.
+    package var withoutByteOrderMark: String { utf8.first == 0xEF ? String(unicodeScalars.drop { $0 == "\u{FEFF}" }) : self }
 }

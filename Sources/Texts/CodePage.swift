@@ -4,9 +4,9 @@ import Foundation
 ///
 /// `likeliest(for:)` tells it by the letters beyond ASCII. Those of other alphabets stand together, and those of Latin ones among letters
 /// of ASCII; of the pages of that kind, the one is taken in one of whose languages these letters are commonest.
-struct CodePage: Sendable {
+package struct CodePage: Sendable {
     /// Its name, for people and for iconv.
-    let name: String
+    package let name: String
     private let encoding: String.Encoding
     private let letters: Letters
     /// Letters and signs of languages that are written in it, the commonest first.
@@ -29,16 +29,16 @@ struct CodePage: Sendable {
     }
 
     /// The bytes beyond ASCII of a text that is given in one or more parts.
-    struct Census {
+    package struct Census {
         fileprivate var counts = [Double](repeating: 0, count: 256)
         fileprivate var all = 0
         /// The number of those that stand in runs of three or more.
         fileprivate var together = 0
         private var run = 0
 
-        init() {}
+        package init() {}
 
-        mutating func count(_ text: ArraySlice<UInt8>) {
+        package mutating func count(_ text: ArraySlice<UInt8>) {
             for byte in text {
                 run = byte < 0x80 ? 0 : run + 1
                 if run == 0 { continue }
@@ -57,7 +57,7 @@ struct CodePage: Sendable {
     }
 
     /// The same for a text whose bytes were counted.
-    static func likeliest(for census: Census) -> CodePage? {
+    package static func likeliest(for census: Census) -> CodePage? {
         let (counts, all, together) = (census.counts, census.all, census.together)
         let (kinds, isLatin) = (counts.count { $0 > 0 }, together * 2 <= all)
         if kinds == 1, isLatin, let byte = counts.firstIndex(where: { $0 > 0 }) {
@@ -102,7 +102,7 @@ struct CodePage: Sendable {
     }
 
     /// The text in UTF-8; nil where it is damaged, or the page is known by its name alone.
-    func utf8(_ text: ArraySlice<UInt8>) -> [UInt8]? {
+    package func utf8(_ text: ArraySlice<UInt8>) -> [UInt8]? {
         switch letters {
         case .unread: return nil
         case .pairs: return pairs(in: text)
