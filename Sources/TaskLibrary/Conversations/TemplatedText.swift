@@ -13,7 +13,9 @@ enum TemplatedText {
     /// The marks that open a turn, each with the text after the role.
     private static let headers = [("<|im_start|>", "\n"), ("<|start_header_id|>", "<|end_header_id|>\n\n"), ("<start_of_turn>", "\n")]
 
-    /// The turns of a text that begins as a template does; nil for any other. An assistant's turn that is only opened is left out.
+    /// The turns of a text that begins as a template does; nil for any other.
+    ///
+    /// An assistant's turn that is only opened is left out.
     static func turns(in text: String) -> [ConversationTurn]? {
         guard let first = text.utf8.first(where: { $0 > 0x20 }), first == UInt8(ascii: "<") || first == UInt8(ascii: "[") else {
             return nil
