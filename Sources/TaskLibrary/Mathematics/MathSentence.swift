@@ -12,21 +12,17 @@ import Autodidact
 ///
 /// A line that rejects what it names states nothing: `It could be 45, but that is wrong.`
 enum MathSentence {
-    /// Between several values.
-    private static let joining = Words("or and oder und ou et o y sowie", "或 和")
-    /// Between what is given and what comes of it.
-    private static let yielding = Words("gives give yields yield get equals ergibt liefert donne obtient da obtenemos", "")
-
     /// The sentences of a line that state something, up to a check of the answer.
     static func sentences(of line: String) -> [String] {
-        let all = ResponseSentences(line[...].unicodeScalars).sentences
-        let end = all.dropFirst().firstIndex(where: \.beginsCheck) ?? all.endIndex
-        return all[..<end].filter { $0.end != .question }.map { String(String.UnicodeScalarView($0.text)) }
+        let passage = Passage(line)
+        return passage.sentences.filter { passage.tokens[$0.tokens].contains { $0.standing == .asserted || $0.standing == .withdrawn } }
+            .map { passage.text(of: $0.tokens) }
     }
 
     /// A text up to where it says what a letter stands for: `x² + C, where C is a constant`.
     static func withoutLegend(_ text: String) -> String {
-        text.firstMatch(of: #/, where [$(\\]*[A-Za-z][$)\\]* (?:is|denotes|represents|stands) /#).map {
+        guard text.contains(", where ") else { return text }
+        return text.firstMatch(of: #/, where [$(\\]*[A-Za-z][$)\\]* (?:is|denotes|represents|stands) /#).map {
             String(text[..<$0.range.lowerBound])
         }
             ?? text
@@ -65,15 +61,14 @@ enum MathSentence {
     }
 
     private static func stated(in line: String, to question: String) -> MathAnswer? {
-        let response = ResponseSentences(line[...].unicodeScalars)
-        let words = response.sentences.flatMap(\.words)
-        if NumberWords.rejects(words[(words.lastIndex(where: \.isNumber) ?? 0)...]) { return nil }
+        let response = Passage(line), words = response.words(in: response.tokens.indices)
+        if words.last(where: { $0.kind == .number })?.standing == .withdrawn { return nil }
         if let values = values(endOf: line) { return MathAnswer(values).flatMap { $0.isReadable ? $0 : nil } }
         if let whole = wholes(in: line).lazy.compactMap({ MathAnswer($0) }).first(where: \.isReadable) { return whole }
-        if let word = words.last(where: { NumberWords.resuming.contains($0.text) }) {
+        if let word = words.last(where: { $0.has(.conclusion) }) {
             let conclusion = String(String.UnicodeScalarView(response.scalars[word.range.upperBound...]))
             let isBare = words.allSatisfy {
-                $0.range.lowerBound < word.range.upperBound || $0.isNumber || $0.text.count == 1 || joining.contains($0.text)
+                $0.range.lowerBound < word.range.upperBound || $0.kind == .number || $0.text.count == 1 || $0.has([.or, .and])
             }
             // `so x ≥ 3`; of `so 48 + 24 = 72` only the result is meant.
             if isBare, !conclusion.contains("="), let whole = MathAnswer(conclusion), whole.isReadable { return whole }
@@ -83,20 +78,15 @@ enum MathSentence {
         let relation = answer(behindVerbOf: line)
         if let relation, relation.text.contains(/[<>≤≥∞]|=.*=|^[(\[].*,.*[)\]]$/) { return relation }
         if let answer = answer(inClause: line, to: question) { return answer }
-        if words.contains(where: { AnswerWords.isDenial($0.text) || AnswerWords.supposing.contains($0.text) }) { return nil }
+        if words.contains(where: { $0.has([.negation, .doubt]) }) { return nil }
         return relation ?? newFormula(in: line, besides: question)
             ?? number(in: line, to: question)
     }
 
-    private static let verbs = Words("is are equals be was get gets gives obtain have as ist sind est es", "")
-    private static let becoming = Words("equal simplifies reduces converges comes expands", "")
-
     /// What a sentence says that something is: `12π cm²` of `The area is 12π cm²`.
     static func answer(behindVerbOf line: String) -> MathAnswer? {
-        let response = ResponseSentences(line[...].unicodeScalars)
-        let words = response.sentences.flatMap(\.words)
-        for (index, word) in words.enumerated().reversed() {
-            guard verbs.contains(word.text) || word.text == "to" && index > 0 && becoming.contains(words[index - 1].text) else { continue }
+        let response = Passage(line)
+        for word in response.tokens.filter({ $0.has(.copula) || ["have", "as"].contains($0.text) }).suffix(Passage.reach).reversed() {
             let said = String(String.UnicodeScalarView(response.scalars[word.range.upperBound...]))
                 .replacing(/^\s*(?:at )?(?:an? |the )?(?:point )?/, with: "").replacing(#/,? and /#, with: ", ")
             if let answer = MathAnswer(said), answer.isReadable { return answer }
@@ -113,7 +103,8 @@ enum MathSentence {
 
     /// The number that a line of words states, as under rule `number`; nil where it has formulas.
     private static func number(in line: String, to question: String) -> MathAnswer? {
-        guard !line.contains(where: { "$\\^_√π²³".contains($0) }), case .number(let number, _) = StatedNumber.find(in: line, to: question)
+        guard !line.contains(where: { "$\\^_√π²³".contains($0) }),
+            case .number(let number, _) = StatedNumber.find(in: line, to: question).value
         else {
             return nil
         }
@@ -139,14 +130,18 @@ enum MathSentence {
         if endsLine, pieces.count > 1 {
             if pieces[pieces.count - 1].contains("=") { return MathAnswer(pieces[pieces.count - 1]) }
             let between = parts(of: clause).suffix(3).first ?? ""
-            let words = ResponseSentences(between.unicodeScalars).sentences.flatMap(\.words)
-            return words.contains { yielding.contains($0.text) } ? MathAnswer(pieces[pieces.count - 1]) : nil
+            return Passage(between).tokens.contains { $0.has(.copula) } ? MathAnswer(pieces[pieces.count - 1]) : nil
         }
         guard pieces.isEmpty else { return nil }
         // A calculation in words ends in its result: `So 48 + 24 = 72 clips.`
         let result = clause.lastIndex(of: "=").map { String(clause[clause.index(after: $0)...]) }
         if let answer = result.flatMap({ MathAnswer($0) }), answer.isReadable { return answer }
-        let said = result ?? clause
+        let said = result ?? clause, passage = Passage(said)
+        if let index = passage.tokens.lastIndex(where: { $0.kind == .number }),
+            passage.denies(index..<(index + 1)) || passage.tokens[index].standing == .unasserted
+        {
+            return nil
+        }
         let numbers = said.replacing(/[0-9]+ [0-9]+\/[0-9]+/, with: "1").split { !($0.isASCII && $0.isNumber || ".,/".contains($0)) }
         // A comma that sets no groups of digits apart stands between values here.
         guard numbers.count(where: { $0.contains(where: \.isNumber) }) == 1, !said.contains(where: { "π√".contains($0) }),
@@ -161,14 +156,12 @@ enum MathSentence {
     private static func isValue(in clause: String, endsLine: Bool) -> Bool {
         let parts = parts(of: clause)
         guard parts.count == 3 else { return endsLine }
-        let before = ResponseSentences(parts[0].unicodeScalars).sentences.flatMap(\.words)
-        if let last = before.last, AnswerWords.isDenial(last.text) { return false }
+        let before = Passage(parts[0]).tokens
+        if before.last?.has(.negation) == true { return false }
         if endsLine { return true }
-        let behind = ResponseSentences(parts[2].unicodeScalars).sentences.flatMap(\.words).prefix {
-            !NumberWords.rounding.contains($0.text)
-        }
-        return parts[1].contains { $0.isNumber || $0 == "\\" } && !(before + behind).contains(where: \.isNumber)
-            && !before.contains { AnswerWords.supposing.contains($0.text) }
+        let behind = Passage(parts[2]).tokens.prefix { !["about", "approximately", "roughly"].contains($0.text) }
+        return parts[1].contains { $0.isNumber || $0 == "\\" } && !(before + behind).contains { $0.kind == .number }
+            && !before.contains { $0.has(.doubt) }
     }
 
     /// Words and formulas in turn.
@@ -180,9 +173,10 @@ enum MathSentence {
 
     /// The same of a formula that has nothing else, whose words may be typeset and its letters numbered; nil where it is no such list.
     static func solutions(in formula: String) -> String? {
+        guard formula.utf8.count(where: { $0 == UInt8(ascii: "=") }) > 1 else { return nil }
         let plain = formula.replacing(/\\(?:text|textrm|mathrm|mbox)\{([^{}]*)\}/) { " \($0.output.1) " }
             .replacing(/\\(?:quad|qquad|,|;|:| )/, with: " ")
-        guard plain.count(where: { $0 == "=" }) > 1, plain.firstMatch(of: /^[\s$]*[A-Za-z](?:_\{?[0-9]\}?)?\s*=/) != nil else { return nil }
+        guard plain.firstMatch(of: /^[\s$]*[A-Za-z](?:_\{?[0-9]\}?)?\s*=/) != nil else { return nil }
         return values(endOf: plain)
     }
 
@@ -212,7 +206,7 @@ enum MathSentence {
         guard let start = letter(endOf: side)?.start else { return nil }
         let value = String(side[..<start]).withoutOuterSpace
         if value.last == "," || value.last == ";" { return String(value.dropLast()) }
-        guard let space = value.lastIndex(of: " "), joining.contains(String(value[value.index(after: space)...])) else { return nil }
+        guard let space = value.lastIndex(of: " "), Passage(value[space...]).tokens.first?.has([.or, .and]) == true else { return nil }
         return String(value[..<space]).withoutOuterSpace
     }
 }

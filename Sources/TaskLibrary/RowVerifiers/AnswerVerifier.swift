@@ -1,225 +1,83 @@
 public import Autodidact
 import Texts
 
-/// How the response to a row of a task file is compared with its answer.
-///
-/// All rules read what a response says behind its thoughts, and of that the content of `<answer>…</answer>` where there is one
-/// (`JudgedResponse`).
-public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
-    /// The whole response is the answer, white space at either end left out and any other run of it counted as one space.
-    ///
-    /// Upper and lower case differ; characters that Unicode calls equivalent do not.
-    case exact
-    /// What the response gives as its answer is the answer, word for word; capital letters, accents and an article before it do not count.
-    ///
-    /// Behind `The answer is` and the like, in `\boxed{…}`, or in a sentence that repeats the question (`RestatedQuestion`); else all of it
-    /// counts, as under `exact`.
-    case stated = "answer"
-    /// The choice that the response settles on is the answer's.
-    ///
-    /// By its letter, as in `B`, `So it must be B.` and `La réponse est B`, or by its text: `StatedLetter` says how.
-    case choice
-    /// The number that the response states is the answer, compared exactly.
-    ///
-    /// One that is marked or announced, else the last: `StatedNumber` says which, `PlainNumbers` how it may be written. Nothing is rounded.
-    case number
-    /// The final answer of the response is proven to be equal.
-    ///
-    /// LaTeX as it stands in answers of MATH, or plain text; `MathAnswer` says what is read, `MathResponse` where in a response.
-    case math
-
-    /// Named in run records; changes with the rule.
-    public var version: String { "\(rawValue)/2" }
-
-    /// One line for people.
-    public var summary: String {
-        switch self {
-        case .exact: "the whole response is the answer, but for white space"
-        case .stated: "what follows 'The answer is' or 'The capital of France is' is the answer, word for word"
-        case .choice: "the choice that the response settles on is the answer"
-        case .number: "the last number of the response equals the answer exactly"
-        case .math: "the final answer, in LaTeX or plain text, has the answer's value"
-        }
-    }
-
-    /// What an answer must be, to complete "the answer must be …".
-    var requirement: String {
-        switch self {
-        case .exact, .stated: "some text"
-        case .math: "some text, its braces matched"
-        case .choice:
-            "one letter from A to Z, or the text of a choice in the row's field 'choices'; write that as a list, such as "
-                + "[\"Rome\", \"Paris\"]"
-        case .number: "one number such as 42, -1,234.5, 3/4 or 6e-3, or a solution that ends in one behind ####"
-        }
-    }
-
-    /// The canonical form of an answer from a file, or of a whole response that is right; nil where it can be neither.
-    ///
-    /// - Parameter question: The prompt, whose choices may be numbered.
-    func reference(_ answer: String, to question: String = "") -> String? {
-        switch self {
-        case .exact, .stated: return self.answer(in: answer)
-        case .math: return MathReference.text(of: answer)
-        case .choice:
-            guard let said = JudgedResponse(answer)?.answer else { return nil }
-            return StatedLetter.reference(said, to: question).map(String.init)
-        case .number:
-            guard let said = Self.numeral(in: answer) else { return nil }
-            // Twice, because a reference is read again wherever it is compared with.
-            let number = ExactNumber(said) ?? StatedNumber.spelled(in: said) ?? StatedNumber.reference(said, to: question)
-            return number.flatMap { ExactNumber($0.text) }.map(\.text)
-        }
-    }
-
-    /// What an answer says, its minus signs as numbers have them; nil where it says nothing.
-    fileprivate static func numeral(in answer: String) -> String? {
-        JudgedResponse(answer)?.answer.withoutOuterSpace.replacing("\u{2212}", with: "-")
-    }
-
-    /// The answer that a response to a question commits to, in canonical form; nil where it states none.
-    func answer(in response: String, to question: String = "") -> String? {
-        stated(in: response).flatMap { answer(stated: $0, to: question) }
-    }
-
-    /// The part of a response that states the answer: of JSON its field `answer`, unless all of it is to be compared; nil in thoughts.
-    fileprivate func stated(in response: String) -> String? {
-        guard let said = JudgedResponse(response)?.answer else { return nil }
-        if self == .exact { return said }
-        if let field = StatedField.answer(in: said) { return field }
-        // The rules for numbers and choices pass over such remarks wherever they stand.
-        return self == .math || self == .stated ? ClosingRemark.removed(from: said) : said
-    }
-
-    /// `Yes.` says the same as `yes`, whatever stands in the row.
-    private static func plainWord(_ answer: String) -> String {
-        let word = (answer.last == "." ? String(answer.dropLast()) : answer).lowercased()
-        return ["yes", "no", "true", "false", "valid", "invalid"].contains(word) ? word : answer
-    }
-
-    /// The same of a text without thoughts.
-    fileprivate func answer(stated text: String, to question: String) -> String? {
-        switch self {
-        case .exact:
-            let text = text.collapsingSpace
-            return text.isEmpty ? nil : text
-        case .stated: return StatedText.find(in: text, to: question).map(Self.plainWord)
-        case .choice: return StatedLetter.find(in: text, to: question).map(String.init)
-        case .math: return MathResponse.answer(stated: text).flatMap { MathReference.text(of: $0.canonical) }
-        case .number:
-            guard case .number(let number, _) = StatedNumber.find(in: text, to: question) else { return nil }
-            return number.text
-        }
-    }
-
-    /// Why a text without thoughts states no answer.
-    func lack(in text: String) -> String {
-        switch self {
-        case .exact, .stated: return "the response is empty"
-        case .choice: return "the response settles on no letter"
-        case .math: return "the response states no final answer"
-        case .number:
-            guard case .unclear(let word) = StatedNumber.find(in: text) else { return "the response states no number" }
-            return "'\(word.prefix(40))' at the last digit is not a plain number"
-        }
-    }
-}
-
 /// Compares responses with the answers of rows by one rule; the feedback never tells the answer.
 public struct AnswerVerifier: Verifier, RowVerifier {
     /// How response and answer are compared.
     public let rule: AnswerRule
+    /// Whether only marked answers count, so that a policy cannot learn from the mistakes of the prose layer.
+    public let requiresMark: Bool
+    /// The different answers of the task's rows, if they are few.
+    private var labels: [String] = []
+
+    /// The end of the name of a verifier that requires marks, as in `number:marked`.
+    public static let markedSuffix = ":marked"
 
     /// What messages say of it.
     public static let card = RowVerifierCard(
         names: AnswerRule.allCases.map(\.rawValue),
-        summary: AnswerRule.allCases.map { "\($0.rawValue) (\($0.summary))" }.joined(separator: ", "),
+        summary: AnswerRule.allCases.map { "\($0.rawValue) (\($0.summary))" }.joined(separator: ", ")
+            + ", answer:marked, choice:marked, number:marked and math:marked (the same, but the answer must be marked or stand alone)",
         check: "says whether it accepts the answer of each row")
 
-    /// The verifier that goes by a rule.
-    public init(_ rule: AnswerRule) {
-        self.rule = rule
-    }
+    /// The verifier that goes by a rule and uses both layers.
+    public init(_ rule: AnswerRule) { self.init(rule, requiresMark: false) }
 
-    /// The verifier whose name is its rule's.
+    /// The verifier that goes by a rule. Rule `exact` has no prose layer and ignores `requiresMark`.
+    public init(_ rule: AnswerRule, requiresMark: Bool) { (self.rule, self.requiresMark) = (rule, requiresMark && rule != .exact) }
+
+    /// The verifier whose name is its rule's, perhaps with `:marked`.
     public init(named name: String, with means: VerifierMeans) {
-        guard let rule = AnswerRule(rawValue: name) else { preconditionFailure("there is no rule '\(name)'") }
-        self.rule = rule
+        guard let verifier = Self(name: name) else { preconditionFailure("there is no rule '\(name)'") }
+        self = verifier
     }
 
-    /// The rule's name.
-    public var name: String { rule.rawValue }
+    /// The verifier of a name; nil if the name means another kind.
+    init?(name: String) {
+        let requiresMark = name.hasSuffix(Self.markedSuffix)
+        guard let rule = AnswerRule(rawValue: String(name.dropLast(requiresMark ? Self.markedSuffix.count : 0))) else { return nil }
+        self.init(rule, requiresMark: requiresMark)
+        if self.name != name { return nil }
+    }
 
-    /// The rule's version.
-    public var version: String { rule.version }
+    /// Whether a name is a rule's, perhaps with `:marked`.
+    public static func owns(_ name: String) -> Bool { Self(name: name) != nil }
 
-    /// The verdict; unscorable where the problem's reference is no answer under the rule.
+    /// The rule's name, with `:marked` if marks are required.
+    public var name: String { rule.rawValue + (requiresMark ? Self.markedSuffix : "") }
+
+    /// The rule's version, with `:marked` if marks are required.
+    public var version: String { name + rule.version.dropFirst(rule.rawValue.count) }
+
+    /// The verdict; unscorable if the problem's reference is no answer under the rule.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
-        guard let said = rule.stated(in: response) else { return JudgedResponse.unfinished }
-        if rule == .math { return Self.mathVerdict(on: said, for: problem) }
-        let references = RightAnswers.all(in: problem.reference).compactMap { rule.reference($0, to: problem.prompt) }
-        guard !references.isEmpty else {
-            return .unscorable(reason: "the reference of problem \(problem.id) cannot be read by verifier \(rule.rawValue)")
-        }
-        guard let answer = rule.answer(stated: said, to: problem.prompt) else { return .wrong(rule.lack(in: said)) }
-        let isSame = references.contains { reference in
-            if answer == reference { return true }
-            return switch rule {
-            case .number: Self.isPercentage(answer, of: reference, in: said, to: problem.prompt)
-            case .stated:
-                Self.isSame(answer, as: reference, to: problem.prompt)
-                    || RestatedQuestion.isAnswered(by: reference, in: said, to: problem.prompt)
-            default: false
-            }
-        }
-        return isSame ? .correct : .wrong("'\(answer.shownStart)' is not the answer")
+        guard let said = JudgedResponse(response) else { return JudgedResponse.unfinished }
+        if rule == .stated, JSONValueVerifier.isObject(problem.reference) { return JSONValueVerifier().verdict(on: response, for: problem) }
+        let (verdict, layer) = rule.verdict(on: said.answer, for: problem, labels: labels)
+        guard layer == .prose, verdict.reward != nil else { return verdict }
+        // An `<answer>` tag around a sentence does not make the sentence a marked answer.
+        if requiresMark { return .wrong("the response does not mark its answer; end it with 'The answer is …' or \\boxed{…}") }
+        return verdict.isCorrect ? .correct(score: 1, feedback: Self.proseNote) : .wrong("\(verdict.feedback); \(Self.proseNote)")
     }
 
-    /// Whether two texts differ only by capital letters, accents, an article before them, the question's words around one, or what the
-    /// first adds in brackets.
-    private static func isSame(_ answer: String, as reference: String, to question: String) -> Bool {
-        func bare(_ text: String) -> String {
-            let words = text.split(separator: " ", maxSplits: 1)
-            let isArticle = words.count > 1 && ["the", "a", "an"].contains(words[0].lowercased())
-            return ChoiceWording.withoutAccents(isArticle ? String(words[1]) : text)
-        }
-        let said = [answer, answer.replacing(/(\S) \([^() ]*\)$/) { $0.output.1 }].map(bare)
-        return [reference, AnswerRule.stated.answer(stated: reference, to: question)].contains {
-            $0.map { said.contains(bare($0)) } ?? false
-        }
-    }
+    /// The end of the feedback on an answer that the prose layer found.
+    static let proseNote = "the answer was read from prose"
 
-    /// Whether a response says a share as a percentage: `50 %` for 0.5.
-    private static func isPercentage(_ answer: String, of reference: String, in response: String, to question: String) -> Bool {
-        guard ExactNumber("\(answer)e-2")?.text == reference, !question.contains("%"), !question.lowercased().contains("percent") else {
-            return false
-        }
-        return ["%", " %", "\\%", " percent", " per cent"].contains { response.contains(answer + $0) }
-    }
+    /// The layer that decided a verdict of this verifier, as its feedback records it.
+    public static func layer(of verdict: Verdict) -> AnswerLayer { verdict.feedback.hasSuffix(proseNote) ? .prose : .marked }
 
-    /// Correct where the final answer is proven to be the reference, and is not just the question's own words for it.
-    private static func mathVerdict(on said: String, for problem: Problem) -> Verdict {
-        guard let reference = MathAnswer(reference: problem.reference) else {
-            return .unscorable(reason: "the reference of problem \(problem.id) is empty")
+    /// The same verifier, knowing the answers of a file's rows, so that it can tell a label from a longer one that contains it.
+    ///
+    /// A file with more than 1,000 different answers has no set of labels.
+    func knowing(_ references: some Sequence<String>) -> AnswerVerifier {
+        guard rule == .stated else { return self }
+        var (verifier, labels) = (self, Set<String>())
+        for reference in references where reference.utf8.count <= 200 {
+            labels.formUnion(RightAnswers.all(in: reference))
+            if labels.count > 1_000 { return self }
         }
-        guard let answer = MathResponse.answer(stated: said, to: problem.prompt) else { return .wrong(AnswerRule.math.lack(in: said)) }
-        let shown = answer.text.shownStart
-        do {
-            let isOrdered = MathPrompt.asksForOrder(problem.prompt)
-            let comesTo = MathPrompt.result(of: answer, besides: reference, in: problem.prompt)
-            guard
-                try answer.agrees(with: reference, listsAreOrdered: isOrdered)
-                    || comesTo?.agrees(with: reference, listsAreOrdered: isOrdered) ?? false
-            else {
-                return .wrong(answer.isReadable ? "'\(shown)' is not the answer" : "'\(shown)' cannot be read as an answer")
-            }
-        } catch {
-            return .unscorable(reason: "comparing '\(shown)' with the reference of problem \(problem.id) takes too much work")
-        }
-        if MathPrompt.states(answer, insteadOf: reference, in: problem.prompt) {
-            return .wrong("'\(shown)' only repeats the question")
-        }
-        return .correct
+        verifier.labels = labels.sorted()
+        return verifier
     }
 }
 
@@ -243,7 +101,9 @@ extension AnswerVerifier {
     ///
     /// Where the answer is marked in the text, by `####` or `\boxed{…}`, nothing had to be guessed.
     func textOfNumber(in row: WrittenRow) throws(TaskFileFault) -> String? {
-        guard rule == .number, case .string(let text)? = try row.answer()?.value else { return nil }
+        guard rule == .number, case .string(let text)? = try row.answer()?.value, !text.utf8.allSatisfy(\.isDecimalDigit) else {
+            return nil
+        }
         let written = row.reading.numbers.plain(text.withoutMarks, mayList: false)
         let isMarked = written.contains("####") || written.contains(#"\boxed"#)
         guard !isMarked, let said = AnswerRule.numeral(in: written), ExactNumber(said) == nil else { return nil }
@@ -259,7 +119,10 @@ extension AnswerVerifier {
     public func blank(for problem: Problem) -> String? { nil }
 
     /// The answer that the rule reads in a response.
-    public func answer(in response: String, to question: Question) -> String? { rule.answer(in: response, to: question.prompt) }
+    public func answer(in response: String, to question: Question) -> String? {
+        guard let said = JudgedResponse(response)?.answer, let found = rule.answer(stated: said, to: question.prompt) else { return nil }
+        return requiresMark && found.layer == .prose ? nil : found.value
+    }
 
     /// What a rule compares with: a stated answer in canonical form, the letter where there are choices.
     func reference(
@@ -275,6 +138,7 @@ extension AnswerVerifier {
         }
         if answers.isEmpty { throw .blank(field: stated.field) }
         let stated = (field: stated.field, value: answers.count == 1 ? answers[0] : stated.value)
+        if rule == .stated, let object = JSONValueVerifier.object(stated.value) { return object }
         switch stated.value {
         case .string(let text):
             let isNumeric = choices == nil && (rule == .number || rule == .math)
@@ -305,15 +169,16 @@ extension AnswerVerifier {
     /// Whole responses are read as those of a model are. Of an answer, that is what follows its last `####`, or the one number in it: of
     /// several none is known to be meant.
     private func conclusion(of written: String, in field: String) -> String? {
-        let end = written.ranges(of: "####").last.map { String(written[$0.upperBound...]) }
+        let bytes = Array(written.utf8)[...], end = bytes.endOfLast("####").map { bytes[$0...].text }
         if let end, let reference = rule.reference(end) { return reference }
         let isResponse = Self.responses.contains(field.split(separator: ".").last.map(String.init) ?? field)
         switch rule {
         case .exact, .stated: return nil
         case .math:
             // What is marked as the answer is found by the rule, and a formula is one as it stands.
+            guard isResponse else { return nil }
             let isRead = rule.reference(written).flatMap { MathAnswer(reference: $0) }?.isReadable == true
-            return isResponse && !isRead ? rule.answer(in: written) : nil
+            return isRead ? nil : rule.answer(in: written)
         case .choice:
             if isResponse { return rule.answer(in: end ?? written) }
             return written.wholeMatch(of: /\s*\(?([A-Za-z])[).]\s*/).map { $0.1.uppercased() }
@@ -328,7 +193,7 @@ extension JSONLTask {
     /// Whether answers are letters of choices that no prompt shows, as far as the first hundred tell.
     public var hidesChoices: Bool {
         guard (rowVerifier as? AnswerVerifier)?.rule == .choice, !problems.isEmpty else { return false }
-        return problems.prefix(100).allSatisfy { ShownChoices(in: $0.problem.prompt).wordings.isEmpty }
+        return problems.prefix(100).allSatisfy { ShownChoices(in: $0.problem.prompt).labels.isEmpty }
     }
 }
 
@@ -346,7 +211,8 @@ extension JSONLTask {
     /// The lines whose answers rule `math` cannot read, so that it only compares them as text; none for other verifiers.
     public var answersComparedAsText: [Int] {
         guard (rowVerifier as? AnswerVerifier)?.rule == .math else { return [] }
-        return problems.filter { MathAnswer(reference: $0.problem.reference)?.isReadable != true }.map(\.line)
+        let unreadable = Set(problems.map(\.problem.reference)).filter { MathAnswer($0)?.isReadable != true }
+        return problems.filter { unreadable.contains($0.problem.reference) }.map(\.line)
     }
 }
 
@@ -371,14 +237,6 @@ extension JSONLTask {
 }
 
 extension String {
-    /// The first scalars, for messages; a character may hold any number of them.
-    var shownStart: String {
-        let start = unicodeScalars.prefix(40)
-        return String(String.UnicodeScalarView(start)) + (start.endIndex < endIndex ? "…" : "")
-    }
-}
-
-extension String {
     /// The text without characters that take no room: byte order marks, zero-width spaces, marks of the writing direction.
     ///
     /// Joiners are left within, where they shape letters and signs.
@@ -387,7 +245,7 @@ extension String {
             "\u{200B}\u{2060}\u{FEFF}\u{00AD}\u{200E}\u{200F}\u{202A}\u{202B}\u{202C}\u{202D}\u{202E}\u{2066}\u{2067}\u{2068}\u{2069}"
             .unicodeScalars
         let joiners = "\u{200C}\u{200D}".unicodeScalars
-        guard unicodeScalars.contains(where: { marks.contains($0) || joiners.contains($0) }) else { return self }
+        guard unicodeScalars.contains(where: { !$0.isASCII && (marks.contains($0) || joiners.contains($0)) }) else { return self }
         var kept = unicodeScalars.filter { !marks.contains($0) }[...]
         while let last = kept.last, joiners.contains(last) { kept.removeLast() }
         while let first = kept.first, joiners.contains(first) { kept.removeFirst() }
@@ -425,7 +283,9 @@ extension AnswerRule {
         guard row["input"] != nil, row["target"] != nil, row["instruction"] == nil, row["prompt"] == nil else { throw .noRule }
         let targets = rows.compactMap { $0["target"]?.anything.withoutOuterSpace }
         // Files of BBH have a target or two that name no choice: these rows are left out.
-        let others = targets.count { $0.wholeMatch(of: /\([A-Z]\)/) == nil }
+        let others = targets.count {
+            !($0.utf8.count == 3 && $0.first == "(" && $0.last == ")" && $0.dropFirst().first?.isUppercase == true)
+        }
         if TaskRows.mayOmit(others, besides: targets.count - others) { return (.choice, false) }
         return (targets.allSatisfy { Self.number.reference($0) != nil } ? .number : .stated, false)
     }

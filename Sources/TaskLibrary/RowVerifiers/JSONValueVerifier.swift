@@ -58,6 +58,15 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
     /// The canonical text of the response's value.
     public func answer(in response: String, to question: Question) -> String? { Self.value(in: response)?.text }
 
+    /// The canonical text of an object, or of text that holds one; nil for other values.
+    static func object(_ written: JSONNode) -> String? {
+        guard case .object(let members)? = canonical(written) else { return nil }
+        return line(.object(members))
+    }
+
+    /// Whether a reference is the text of an object.
+    static func isObject(_ reference: String) -> Bool { reference.utf8.first == UInt8(ascii: "{") && object(.string(reference)) != nil }
+
     private static func canonical(_ written: JSONNode) -> JSONNode? {
         var value = written
         if case .string(let text) = written { value = JSONNode.string(text.withoutOuterSpace).spelled }

@@ -52,8 +52,7 @@ struct NumberStyle: Sendable {
     /// - Parameter mayList: Whether `2,7` may be two values. Without semicolons it then tells nothing about points.
     func plain(_ text: String, mayList: Bool) -> String {
         if hasPoints { return text }
-        let isGrouped = text.wholeMatch(of: /\s*[-+]?[1-9][0-9]{0,2}(?:\.[0-9]{3})+\s*/) != nil
-        if isGrouped && (isBetweenSemicolons || hasCommas && !mayList) { return text.replacing(".", with: "") }
+        if isBetweenSemicolons || hasCommas && !mayList, text.unsigned.pointedGroups > 0 { return text.replacing(".", with: "") }
         return hasDecimalCommas ? text.withDecimalPoint : text
     }
 
@@ -62,7 +61,7 @@ struct NumberStyle: Sendable {
 
     /// What a number such as `12.000` may be, 12000 and 12, where nothing tells; nil for others.
     func meanings(of number: String) -> [String]? {
-        guard isUnclear, number.wholeMatch(of: /\s*[-+]?[1-9][0-9]{0,2}\.[0-9]{3}\s*/) != nil,
+        guard isUnclear, number.unsigned.pointedGroups == 2,
             let small = ExactNumber(number.withoutOuterSpace)?.text
         else { return nil }
         // 1.234 would be as unclear again.
@@ -71,9 +70,17 @@ struct NumberStyle: Sendable {
 }
 
 extension String {
+    /// The text without outer white space and a leading sign.
+    fileprivate var unsigned: String {
+        let text = withoutOuterSpace
+        return text.first == "-" || text.first == "+" ? String(text.dropFirst()) : text
+    }
+
     /// A number that is written `1.234,5` as `1234.5`; any other text as it is.
     fileprivate var withDecimalPoint: String {
-        guard wholeMatch(of: /\s*[-+]?(?:[0-9]+|[0-9]{1,3}(?:\.[0-9]{3})+),[0-9]+\s*/) != nil else { return self }
+        let sides = unsigned.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        let isDigits = { (side: String) in !side.isEmpty && side.utf8.allSatisfy(\.isDecimalDigit) }
+        guard sides.count == 2, isDigits(sides[0]) || sides[0].pointedGroups > 0, isDigits(sides[1]) else { return self }
         return replacing(".", with: "").replacing(",", with: ".")
     }
 }

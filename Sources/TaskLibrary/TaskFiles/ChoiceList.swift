@@ -66,8 +66,9 @@ struct ChoiceList: Sendable, Hashable {
     /// The texts without the letters that number them; nil where one has none.
     private static func withoutLetters(_ texts: [String]) -> [String]? {
         let rests = texts.enumerated().compactMap { place, text -> String? in
-            guard let match = text.wholeMatch(of: /\(?([A-Za-z])[).:]\s*(\S.*)/.dotMatchesNewlines()) else { return nil }
-            return match.1.uppercased() == letter(place) ? String(match.2) : nil
+            let marked = text.dropFirst(text.first == "(" ? 1 : 0), rest = marked.dropFirst(2).drop(while: \.isWhitespace)
+            guard marked.first?.uppercased() == letter(place), marked.dropFirst().first.map(").:".contains) == true else { return nil }
+            return rest.isEmpty ? nil : String(rest)
         }
         return rests.count == texts.count ? rests : nil
     }
@@ -122,7 +123,10 @@ struct ChoiceList: Sendable, Hashable {
 
     /// The letter that an answer is, perhaps in brackets.
     private static func stated(_ written: String) -> String? {
-        written.wholeMatch(of: /\s*\(?([A-Za-z])[).]?\s*/).map { $0.1.uppercased() }
+        var text = written.withoutOuterSpace[...]
+        if text.first == "(" { text.removeFirst() }
+        if text.last == ")" || text.last == "." { text.removeLast() }
+        return text.utf8.count == 1 && text.first?.isLetter == true ? text.uppercased() : nil
     }
 
     private static func letter(_ index: Int) -> String { String(UnicodeScalar(UInt8(ascii: "A") + UInt8(index))) }
@@ -201,7 +205,10 @@ struct ChoiceCensus: Sendable {
 
 extension JSONNode {
     /// Whether it is a whole number, or its digits.
-    fileprivate var isWhole: Bool { anything.wholeMatch(of: /\s*[0-9]+\s*/) != nil }
+    fileprivate var isWhole: Bool {
+        let digits = anything.withoutOuterSpace.utf8
+        return !digits.isEmpty && digits.allSatisfy(\.isDecimalDigit)
+    }
 
     /// The elements of a list, or of one that a text spells.
     var elements: [JSONNode]? {

@@ -99,7 +99,7 @@ public struct JSONLTask: TaskFamily {
         file = rows.name
         contentHash = rows.contentHash
         (unit, places, encodingGuess) = (rows.unit, content.places, rows.encodingGuess)
-        rowVerifier = content.verifier
+        rowVerifier = (content.verifier as? AnswerVerifier)?.knowing(content.rows.lazy.map(\.row.answer)) ?? content.verifier
         (repetitions, omissions, doubtfulPlace) = (content.repetitions, content.omissions, content.doubtfulPlace)
         votedBy = content.rows.lazy.compactMap(\.row.votedBy).first
         readNumbers = content.rows.compactMap { line, row in

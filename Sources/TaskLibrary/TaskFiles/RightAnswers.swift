@@ -24,7 +24,8 @@ public enum RightAnswers {
         case .array(let answers): return answers
         case .object(let members):
             if case .array(let texts)? = members["text"] { return texts }
-            guard let value = members["value"] else { return [.object(members)] }
+            // `{"value": 3, "unit": "kg"}` is one answer.
+            guard let value = members["value"], members.count == 1 || members["aliases"] != nil else { return [.object(members)] }
             return if case .array(let aliases)? = members["aliases"] { [value] + aliases } else { [value] }
         default: return [value]
         }

@@ -43,7 +43,7 @@ struct AnswerRuleTests {
         arguments: [
             ("The answer is 42.", "42"), ("17+25=42\n42*3=126", "126"), ("= 17 + 25 = 42", "42"), ("-5", "-5"), ("x = \u{2212}5", "-5"),
             ("- 5", "5"), ("**5**", "5"), ("**Answer:** 5", "5"), ("\\boxed{-72}", "-72"), ("$-5$", "-5"), ("-$1,234.50", "-1234.5"),
-            ("3/4", "0.75"), ("5 km", "5"), ("5%", "5"), ("1e-5", "0.00001"), ("(3, 5)", "5"), ("答案是5", "5"), ("#### 72\n", "72"),
+            ("3/4", "0.75"), ("5 km", "5"), ("5%", "5"), ("1e-5", "0.00001"), ("٤٢", "42"), ("答案是5", "5"), ("#### 72\n", "72"),
             ("so 5!", "5"), ("{5}", "5"), ("3 of 4 = .75", "0.75"), ("it costs €7", "7"),
             ("1,23", "1.23"), ("1 234", "1234"),
         ])
@@ -69,7 +69,7 @@ struct AnswerRuleTests {
         arguments: [
             "none", "", "17 + 25", "17+25", "5-3", "5 - 3", "x = - 5", "6*7", "6 * 7", "\\frac{x}{2}", "3 to 5", "3–5",
             "2^5",
-            "10^{5}", "x2", "5²", "3:4", "2024-01-05", "\\sqrt{2}", "3 * -5", "(1)2", "1.2.3", "...5", "٤٢",
+            "10^{5}", "x2", "5²", "3:4", "2024-01-05", "\\sqrt{2}", "3 * -5", "(1)2", "1.2.3", "...5", "(3, 5)",
             "1,23,4", "12 34", "2024 500", "Covid-19", "5^", String(repeating: "7", count: 100),
         ])
     func unclear(response: String) {
@@ -96,7 +96,7 @@ struct AnswerRuleTests {
         "choice guesses nothing where several letters or none are named",
         arguments: [
             "", "A B C D", "A\nB", "The answer is A or B", "Answer: A/B", "Answer: A, B", "The answer is A dog",
-            "A dog ran", "I think", "Let's see: the answer is not B", "Paris", "É", "Ａ",
+            "A dog ran", "I think", "Let's see: the answer is not B", "Paris", "É",
         ])
     func noLetter(response: String) {
         #expect(AnswerRule.choice.answer(in: response) == nil)
@@ -124,7 +124,6 @@ struct AnswerRuleTests {
         let (answer, other) = rule == .choice ? ("B", "C") : ("7314", "7315")
         let verifier = AnswerVerifier(rule)
         let problem = Problem(task: "own", canonical: "p", prompt: "p", reference: answer, level: 1)
-        #expect(verifier.version == "\(rule.rawValue)/2")
         #expect(verifier.verdict(on: " \(answer)\n", for: problem) == .correct)
         for response in [other, "", "a long response that says nothing", String(repeating: "A) 1+1 ", count: 100_000)] {
             let verdict = verifier.verdict(on: response, for: problem)

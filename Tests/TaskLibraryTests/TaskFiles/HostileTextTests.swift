@@ -8,9 +8,9 @@ struct HostileTextTests {
     @Test("words that announce an answer, again and again, are walked once", arguments: ["option ", "answer is the ", "choice letter "])
     func announcements(words: String) {
         let text = String(repeating: words, count: 200_000)
-        #expect(StatedLetter.find(in: text) == nil)
-        #expect(StatedLetter.find(in: text + "B") == "B")
-        #expect(StatedLetter.find(in: "answer is C. " + text + "A or B") == nil)
+        #expect(AnswerRule.choice.answer(in: text) == nil)
+        #expect(AnswerRule.choice.answer(in: text + "B") == "B")
+        #expect(AnswerRule.choice.answer(in: "answer is C. " + text + "A or B") == nil)
     }
 
     @Test("rules read texts in which something is repeated once")

@@ -30,44 +30,46 @@ struct ResponseVerdictTests {
         }
     }
 
-    /// A line of the files in Tests/Verdicts, whose labels are model-labelled.
-    private struct Labelled {
-        let rule: AnswerRule
+    /// A line of the files in Tests/Verdicts, whose responses are model-written and model-labelled.
+    struct Labelled {
+        let verifier: String
         let row: JSONNode
         let response: String
         let isRight: Bool
 
-        init?(_ line: Substring) throws {
-            guard case .object(let fields) = try JSONNode.read(String(line)), case .string(let response)? = fields["response"],
-                case .bool(let isRight)? = fields["expected"], case .object(var row)? = fields["row"]
-            else { return nil }
-            let name = if case .string(let name)? = fields["verifier"] { name } else { AnswerRule.choice.rawValue }
-            guard let rule = AnswerRule(rawValue: name) else { return nil }
-            row["prompt"] = row["prompt"] ?? .string("Solve.")
-            (self.rule, self.row, self.response, self.isRight) = (rule, .object(row), response, isRight)
+        static func read(_ file: String) throws -> [Labelled] {
+            let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+            let text = try String(contentsOf: tests.appendingPathComponent("Verdicts/\(file).jsonl"), encoding: .utf8)
+            return try text.split(separator: "\n").compactMap { line in
+                guard case .object(let fields) = try JSONNode.read(String(line)), case .string(let response)? = fields["response"],
+                    case .bool(let isRight)? = fields["expected"], case .object(var row)? = fields["row"]
+                else { return nil }
+                let name = if case .string(let name)? = fields["verifier"] { name } else { AnswerRule.choice.rawValue }
+                row["prompt"] = row["prompt"] ?? .string("Solve.")
+                return Labelled(verifier: name, row: .object(row), response: response, isRight: isRight)
+            }
+        }
+
+        func isAccepted(by verifier: any RowVerifier) async throws -> Bool {
+            let task = try JSONLTask(Array(row.text.utf8), file: "f.jsonl", verifier: verifier)
+            return await task.verifier.verdict(on: response, for: task.problems[0].problem).isCorrect
         }
     }
 
     @Test(
-        "err as seldom as docs/VERIFIERS.md says",
-        arguments: [
-            ("blind", AnswerRule.number, 0, 3), ("blind", .math, 0, 2), ("blind", .choice, 0, 8), ("sentences", .number, 1, 5),
-            ("sentences", .math, 0, 3), ("sentences", .choice, 0, 0), ("chat", .number, 0, 3), ("chat", .math, 0, 3),
-            ("chat", .choice, 0, 3),
-            ("chat", .stated, 0, 2),
-        ])
-    func rates(file: String, rule: AnswerRule, accepted: Int, refused: Int) throws {
-        let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let text = try String(contentsOf: tests.appendingPathComponent("Verdicts/\(file).jsonl"), encoding: .utf8)
-        let cases = try text.split(separator: "\n").compactMap(Labelled.init).filter { $0.rule == rule }
-        try #require(cases.count >= 30)
-        let misjudged = try cases.filter { labelled in
-            let task = try JSONLTask(Array(labelled.row.text.utf8), file: "f.jsonl", verifier: AnswerVerifier(rule))
-            return AnswerVerifier(rule).verdict(on: labelled.response, for: task.problems[0].problem).isCorrect != labelled.isRight
+        "accept no wrong response, and refuse few right ones",
+        arguments: [("blind", 14), ("sentences", 11), ("chat", 6), ("responses", 1), ("languages", 0), ("hedges", 0)])
+    func rates(file: String, mostRefused: Int) async throws {
+        var (accepted, refused, count) = ([String](), [String](), 0)
+        for labelled in try Labelled.read(file) {
+            guard let rule = AnswerRule(rawValue: labelled.verifier) else { continue }
+            count += 1
+            guard try await labelled.isAccepted(by: AnswerVerifier(rule)) != labelled.isRight else { continue }
+            if labelled.isRight { refused.append(labelled.response) } else { accepted.append(labelled.response) }
         }
-        let wrong = misjudged.filter { !$0.isRight }.map(\.response), right = misjudged.filter(\.isRight).map(\.response)
-        #expect(wrong.count <= accepted, "accepted: \(wrong)")
-        #expect(right.count <= refused, "refused: \(right)")
+        #expect(count >= 100)
+        #expect(accepted == [])
+        #expect(refused.count <= mostRefused, "refused: \(refused)")
     }
 
     static let rules = AnswerRule.allCases.map { (rule: $0, cases: Case.read($0)) }

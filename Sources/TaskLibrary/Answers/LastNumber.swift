@@ -1,114 +1,3 @@
-/// The number that a response states as its answer.
-///
-/// The first of these that is there decides: the last `\boxed{…}`, the last line behind `####` that begins with a number (GSM8K's strict
-/// reading), the number that is announced (`The answer is 5, since …`, `5 is the answer`) unless it is taken back, and the last number
-/// that is stated otherwise, as `NumberPassage` tells.
-enum StatedNumber {
-    private static let longestLine = 4_000
-    /// The longest line that may be a number alone.
-    private static let longestPlain = 200
-
-    /// The number that a text without thoughts states in answer to a question.
-    static func find(in text: String, to question: String = "") -> LastNumber {
-        let bytes = Array(text.utf8)[...]
-        let stated: LastNumber
-        switch MathResponse.box(in: bytes) {
-        case .stated(let content): stated = LastNumber(in: content)
-        case .unfinished: return .none
-        case .none:
-            if let number = spelled(in: text) { return .number(number, power: 0) }
-            let hasDigits = text.unicodeScalars.contains(where: \.isNumeral)
-            let text = hasDigits ? text : SpelledNumber.inDigits(text) ?? text
-            stated =
-                marked(in: Array(text.utf8)[...], to: question) ?? emphasised(in: text, to: question)
-                ?? NumberPassage.number(in: text, to: question)
-        }
-        return stated.counted(in: question)
-    }
-
-    /// The number that is an answer in words, as in `The answer is seven.`; nil where digits stand anywhere.
-    static func spelled(in text: String) -> ExactNumber? {
-        guard !text.unicodeScalars.contains(where: \.isNumeral), let answer = StatedText.find(in: text) else { return nil }
-        return SpelledNumber.value(of: answer).flatMap { ExactNumber("\($0)") }
-    }
-
-    /// The number that a row's answer states which is a whole response; nil where that is not told beyond doubt.
-    static func reference(_ text: String, to question: String) -> ExactNumber? {
-        let bytes = Array(text.utf8)[...]
-        let line = text.split(whereSeparator: \.isNewline).last { $0.contains(where: \.isNumber) } ?? ""
-        // `12 000` is one.
-        let plain = line.utf8.count > longestPlain ? String(line) : String(String.UnicodeScalarView(PlainNumbers(line.unicodeScalars).text))
-        let numbers = plain.split { !$0.isNumber && !".,/".contains($0) }.count { $0.contains(where: \.isNumber) }
-        let isSum = !line.contains(", ") && (line.contains("=") || line.contains(" is "))
-        var stated = find(in: text, to: question)
-        // A row that says `at least 5` means the number, whatever a response would mean by it.
-        if stated == .none && numbers == 1 { stated = LastNumber(in: text).counted(in: question) }
-        let isMarked = MathResponse.box(in: bytes) != .none || marked(in: bytes, to: question) != nil
-        guard numbers == 1 || isSum || isMarked, case .number(let number, _) = stated else { return nil }
-        return number
-    }
-
-    /// The number in the only words that a response sets in bold.
-    ///
-    /// That is 206 in `An adult has **206 bones**. Babies have about 270.`; nil where these are a heading or a label, or something is
-    /// concluded behind them.
-    private static func emphasised(in text: String, to question: String) -> LastNumber? {
-        // Where the question gives numbers, they lead to the answer step by step.
-        guard !question.contains(where: \.isNumber) else { return nil }
-        let bold = text.suffix(longestLine).matches(of: /\*\*([^*\n]+)\*\*/).filter { $0.1.contains(where: \.isNumber) }
-        guard bold.count == 1, let words = bold.first, !words.1.hasSuffix(":"), text[words.range.upperBound...].first != ":",
-            words.1.split(whereSeparator: \.isWhitespace).count(where: { $0.contains(where: \.isNumber) }) == 1,
-            !NumberPassage.refuses(in: text), !Announcement.isRevised(by: text[words.range.upperBound...])
-        else { return nil }
-        let stated = NumberPassage.number(in: String(words.1), to: question)
-        return stated == .none ? nil : stated
-    }
-
-    /// The number behind `####`, or the one that is announced.
-    private static func marked(in text: ArraySlice<UInt8>, to question: String) -> LastNumber? {
-        if case .stated(let line) = MathResponse.hashed(in: text) {
-            let isNumber = line.utf8.first { !" *$-+".utf8.contains($0) }?.isDecimalDigit == true
-            let number = LastNumber(in: String(line.prefix(longestLine)))
-            if isNumber, case .number = number { return number }
-        }
-        let announced = Announcement.end(in: text)
-        if let statement = Announcement.statementBefore(in: text), statement.endIndex > announced ?? text.startIndex,
-            !Announcement.isRevised(by: text[statement.endIndex...].prefix(longestLine).text)
-        {
-            return LastNumber(in: statement.text)
-        }
-        guard let start = announced else { return nil }
-        let sentence = Announcement.sentence(text[start...].line.prefix(longestLine).text[...])
-        let clause = String(clause(of: sentence))
-        // What is only a limit is no answer, announced or not.
-        let stated = NumberPassage.endsInLimit(clause, to: question) ? .none : LastNumber(in: clause)
-        let rest = text[start...].dropFirst(sentence.utf8.count).prefix(longestLine)
-        return stated == .none || Announcement.isRevised(by: rest.text) ? nil : stated
-    }
-
-    /// Words behind a number that lead to another of which it is a part, as in `42 out of 50`.
-    private static let others: Set<String> = ["out", "of", "per", "than", "von", "sur", "pro", "из"]
-
-    /// A sentence up to where something else begins behind its number, as in `42, since 6 times 7 is that` and `42 (6 × 7)`.
-    private static func clause(of sentence: Substring) -> Substring {
-        var hasNumber = false
-        for word in sentence.split(separator: " ") {
-            if hasNumber {
-                let isOther =
-                    word.first == "(" || AnswerWords.parts(word.lowercased()) || AnswerWords.isDenial(word.lowercased())
-                    || others.contains(String(word))
-                if isOther { return sentence[..<word.startIndex] }
-            }
-            guard word.contains(where: \.isNumber) else { continue }
-            // `3, 5` is one statement of two numbers.
-            let next = sentence[word.endIndex...].first { $0 != " " }
-            if ",;".contains(word.last ?? " "), next?.isNumber == false { return sentence[..<word.endIndex] }
-            hasNumber = true
-        }
-        return sentence
-    }
-}
-
 /// The last number that a text states.
 ///
 /// It stands where the text's last digit stands. Where that digit belongs to something else than a plain number (a date, a ratio, a range,
@@ -157,39 +46,34 @@ enum LastNumber: Sendable, Hashable {
     func counted(in question: String) -> LastNumber {
         guard case .number(let number, let power) = self, power > 0 else { return self }
         let asked = question.lowercased().split { !$0.isLetter }
-        if asked.contains(where: { Self.power(of: String($0)) == power }) { return .number(number, power: 0) }
+        if asked.contains(where: { Lexicon.power(of: String($0)) == power }) { return .number(number, power: 0) }
         return ExactNumber("\(number.text)e\(power)").map { .number($0, power: 0) } ?? .unclear(number.text)
     }
-
-    private static let powers: [(power: Int, words: Words)] = [
-        (3, Words("k thousand thousands tausend duizend mil тысяч* тыс tysięcy tysiące", "")),
-        (6, Words("million millions millionen mio mln млн millón millones milhão milhões milione milioni miljoen миллион*", "")),
-        (9, Words("billion billions bn mrd mld milliard* miliard* miljard млрд миллиард*", "")),
-        (12, Words("trillion trillions billionen billones", "")),
-        (4, Words("万 萬 만", "")), (8, Words("亿 億 억", "")),
-    ]
-
-    private static func power(of word: String) -> Int? { powers.first { $0.words.contains(word) }?.power }
 
     /// The power of ten that the first word behind a number says; 0 where it says none.
     private static func power(in rest: ArraySlice<Unicode.Scalar>) -> Int {
         let words = rest.drop { $0 == " " || $0 == "-" }
-        let word = String(String.UnicodeScalarView(words.prefix { $0.properties.isAlphabetic }))
+        let word = String(String.UnicodeScalarView(words.prefix { $0.properties.isAlphabetic || $0.properties.isDiacritic && !$0.isASCII }))
         // `300 K` is a temperature.
         if word.lowercased() == "k" && (word == "K" || words.startIndex > rest.startIndex) { return 0 }
         // Chinese, Japanese and Korean set no space behind it.
         let isEastern = word.unicodeScalars.first.map { $0.value >= 0x1100 } ?? false
-        return power(of: isEastern ? String(word.prefix(1)) : word.lowercased()) ?? 0
+        return Lexicon.power(of: isEastern ? String(word.prefix(1)) : word.lowercased()) ?? 0
     }
 
     /// A number with the decimal comma that most of Europe writes as one with a point, where its commas set no groups apart: `3,5`.
     ///
     /// So are points left out that do, which only the sign of money behind it tells: `1.500 €`.
     private static func pointed(_ written: String, before rest: ArraySlice<Unicode.Scalar>) -> String {
-        if written.wholeMatch(of: /(?:0,[0-9]+|[0-9]+,(?:[0-9]{1,2}|[0-9]{4,}))/) != nil { return written.replacing(",", with: ".") }
+        let sides = written.split(separator: ",", omittingEmptySubsequences: false)
+        if sides.count == 2, sides.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy(\.isDecimalDigit) }),
+            sides[0] == "0" || sides[1].count != 3
+        {
+            return sides.joined(separator: ".")
+        }
         let next = rest.drop { $0 == " " }.prefix(4)
         let isMoney = next.first == "€" || String(String.UnicodeScalarView(next)).lowercased().hasPrefix("eur")
-        return isMoney && written.wholeMatch(of: /[1-9][0-9]{0,2}\.[0-9]{3}/) != nil ? written.replacing(".", with: "") : written
+        return isMoney && written.pointedGroups == 2 ? written.replacing(".", with: "") : written
     }
 
     /// Whether a character before the last digit is part of the same word.
@@ -218,15 +102,11 @@ enum LastNumber: Sendable, Hashable {
         if last == ":" && before.dropLast().last?.isDigit == true { return nil }
         let apart = before.trimmed(while: isSpace)
         if let whole = mixed(written, after: apart) { return signed(whole.written, after: whole.context) }
-        let word = apart.trimmed(while: \.isLetter)
-        if ["minus", "negative", "moins", "menos", "meno"].contains(String(String.UnicodeScalarView(apart[word.endIndex...])).lowercased())
-        {
-            let operand = word.trimmed(while: isSpace).last
-            return operand?.isDigit == true || isClosing(operand) || isRefused(by: word) ? nil : ExactNumber("-" + written)
+        let words = Passage(String(apart.suffix(24))).tokens
+        if words.last?.has(.minus) == true {
+            return words.dropLast().last.map { $0.kind == .number || $0.isSign(")") } == true ? nil : ExactNumber("-" + written)
         }
-        guard !isClosing(last), apart.last?.isDigit != true, isWrapped(before), !isOperation(apart), !isRefused(by: apart) else {
-            return nil
-        }
+        guard !isClosing(last), apart.last?.isDigit != true, isWrapped(before), !isOperation(apart) else { return nil }
         return ExactNumber(written)
     }
 
@@ -243,20 +123,6 @@ enum LastNumber: Sendable, Hashable {
         else { return nil }
         let (product, isLarge) = whole.multipliedReportingOverflow(by: sides[1])
         return isLarge || product > 1 << 53 ? nil : ("\(product + sides[0])/\(sides[1])", rest)
-    }
-
-    /// Whether words before a number make it no answer: `not 5`, `3 or 5`, `3 to 5`, `between 3 and 5`.
-    private static func isRefused(by before: ArraySlice<Unicode.Scalar>) -> Bool {
-        let words = String(String.UnicodeScalarView(before.suffix(32))).lowercased().split { $0.isWhitespace }
-        guard let last = words.last else { return false }
-        let near = words.suffix(3).reversed()
-        let linked = near.prefix { AnswerWords.light.contains(String($0)) }
-        if let word = near.dropFirst(linked.count).first, ["not", "nicht", "pas", "niet", "не"].contains(word) || word.hasSuffix("n't") {
-            return true
-        }
-        guard let other = words.dropLast().last, other.last?.isNumber == true else { return false }
-        let opening = words.dropLast(2).last
-        return ["or", "oder", "ou", "bis"].contains(last) || last == "to" && opening != "from" || last == "and" && opening == "between"
     }
 
     /// Whether a text ends in an operator between two numbers, or in a sign that stands apart and begins no line.
@@ -280,7 +146,7 @@ enum LastNumber: Sendable, Hashable {
     /// Whether what follows leaves the number as it is; units and closing marks do.
     private static func ends(_ rest: ArraySlice<Unicode.Scalar>) -> Bool {
         guard let next = rest.first else { return true }
-        return next != "^" && (next.properties.numericType == nil || power(of: String(next)) != nil)
+        return next != "^" && (next.properties.numericType == nil || Lexicon.power(of: String(next)) != nil)
     }
 
     private static func isOperand(_ scalar: Unicode.Scalar?) -> Bool {
@@ -321,10 +187,10 @@ struct PlainNumbers {
     /// Digits and signs of full width, thin spaces and the minus sign as ASCII has them; a dash before a digit is a minus.
     private static func folded(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
         switch scalar.value {
-        case 0xFF01...0xFF5E: Unicode.Scalar(scalar.value - 0xFEE0) ?? scalar
-        case 0x2212, 0xFE63: "-"
         case 0x2007, 0x2009, 0x202F: "\u{A0}"
-        default: scalar
+        // Chinese commas separate numbers and never group digits.
+        case 0x3001, 0xFF0C, 0x60C, 0x2019: scalar
+        default: scalar.halfWidth
         }
     }
 
@@ -464,7 +330,8 @@ struct PlainNumbers {
 
     /// Where the power of a unit ends that stands here, as in `24 m^2`, `9.8 m/s²` and `5 km2`; nil where none does.
     private func endOfUnitPower() -> Int? {
-        let unit = text.reversed().prefix { $0.isLetter }
+        guard "^23⁻".unicodeScalars.contains(source[place]) || Self.raised.contains(source[place]) else { return nil }
+        let unit = text.suffix(13).reversed().prefix { $0.isLetter }
         guard !unit.isEmpty, unit.count <= 12 else { return nil }
         let before = text.dropLast(unit.count).last
         let word = String(String.UnicodeScalarView(unit.reversed())).lowercased()
@@ -492,5 +359,14 @@ extension ArraySlice {
     /// Without the elements at the end that fulfil the condition.
     fileprivate func trimmed(while condition: (Element) -> Bool) -> ArraySlice {
         self[startIndex..<(lastIndex { !condition($0) }.map { $0 + 1 } ?? startIndex)]
+    }
+}
+
+extension String {
+    /// The number of digit groups if the text is a whole number with points between them, such as `12.000`; otherwise 0.
+    var pointedGroups: Int {
+        let groups = utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        guard groups.count > 1, 1...3 ~= groups[0].count, groups[0].first != UInt8(ascii: "0") else { return 0 }
+        return groups.dropFirst().allSatisfy { $0.count == 3 } && groups.joined().allSatisfy(\.isDecimalDigit) ? groups.count : 0
     }
 }

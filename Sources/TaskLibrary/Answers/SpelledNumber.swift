@@ -8,11 +8,7 @@ enum SpelledNumber {
     private static let scales = ["thousand": 1_000, "million": 1_000_000, "billion": 1_000_000_000]
     private static let longest = 120
     /// Behind a number these make it another one.
-    private static let dividing = Words(
-        """
-        half halves third thirds quarter quarters fourth* fifth* sixth* seventh* eighth* ninth* tenth* hundredth* thousandth* dozen* \
-        percent
-        """, "")
+    private static let dividing = ["half", "halves", "third", "quarter", "fourth", "fifth", "sixth", "eighth", "tenth", "dozen", "percent"]
 
     /// The number that a text spells and says nothing else beside; nil for any other text.
     static func value(of text: String) -> Int? {
@@ -43,8 +39,8 @@ enum SpelledNumber {
     /// `One` alone is mostly no number. Longer texts than answers of a few sentences are left as they are.
     static func inDigits(_ text: String) -> String? {
         guard text.utf8.count <= 2_000 else { return nil }
-        let words = ResponseSentences(text[...].unicodeScalars).sentences.flatMap(\.words)
-        if words.contains(where: { dividing.contains($0.text) }) { return nil }
+        let words = Token.all(in: Array(text.unicodeScalars)).filter { $0.kind != .sign }
+        if words.contains(where: { word in dividing.contains { word.text.hasPrefix($0) } }) { return nil }
         var (scalars, end, hasNumber) = (Array(text.unicodeScalars), words.count, false)
         while end > 0 {
             let found = (max(0, end - 12)..<end).lazy.compactMap { start -> (start: Int, number: Int)? in

@@ -1,0 +1,184 @@
+import Autodidact
+import Texts
+
+/// How the response to a row of a task file is compared with its answer.
+///
+/// All rules read what a response says behind its thoughts, and of that the content of `<answer>…</answer>` where there is one
+/// (`JudgedResponse`).
+public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
+    /// The whole response is the answer, white space at either end left out and any other run of it counted as one space.
+    ///
+    /// Upper and lower case differ; characters that Unicode calls equivalent do not.
+    case exact
+    /// The response gives the answer word for word; capital letters, accents and an article before it do not count.
+    ///
+    /// It may mark the answer, or give it in a sentence (`StatedText`). A JSON object is compared by value.
+    case stated = "answer"
+    /// The choice that the response settles on is the answer's.
+    ///
+    /// By its letter, as in `B`, `So it must be B.` and `La réponse est B`, or by its text: `StatedChoice` says how.
+    case choice
+    /// The number that the response states is the answer, compared exactly.
+    ///
+    /// One that is marked or announced, else the last: `StatedNumber` says which, `PlainNumbers` how it may be written. Nothing is rounded.
+    case number
+    /// The final answer of the response is proven to be equal.
+    ///
+    /// LaTeX as it stands in answers of MATH, or plain text; `MathAnswer` says what is read, `MathResponse` where in a response.
+    case math
+
+    /// Named in run records; changes with the rule.
+    public var version: String { "\(rawValue)/\(self == .exact ? 2 : 3)" }
+
+    /// One line for people.
+    public var summary: String {
+        switch self {
+        case .exact: "the whole response is the answer, but for white space"
+        case .stated: "what follows 'The answer is' or 'The capital of France is' is the answer, word for word"
+        case .choice: "the choice that the response settles on is the answer"
+        case .number: "the last number of the response equals the answer exactly"
+        case .math: "the final answer, in LaTeX or plain text, has the answer's value"
+        }
+    }
+
+    /// What an answer must be, to complete "the answer must be …".
+    var requirement: String {
+        switch self {
+        case .exact, .stated: "some text"
+        case .math: "some text, its braces matched"
+        case .choice:
+            "one letter from A to Z, or the text of a choice in the row's field 'choices'; write that as a list, such as "
+                + "[\"Rome\", \"Paris\"]"
+        case .number: "one number such as 42, -1,234.5, 3/4 or 6e-3, or a solution that ends in one behind ####"
+        }
+    }
+
+    /// The canonical form of an answer from a file, or of a whole response that is right; nil where it can be neither.
+    ///
+    /// - Parameter question: The prompt, whose choices may be numbered.
+    func reference(_ answer: String, to question: String = "") -> String? {
+        switch self {
+        case .exact, .stated: return self.answer(in: answer)
+        case .math: return MathReference.text(of: answer)
+        case .choice:
+            guard let said = JudgedResponse(answer)?.answer else { return nil }
+            return StatedChoice.reference(said, to: question).map(String.init)
+        case .number:
+            guard let said = Self.numeral(in: answer) else { return nil }
+            // Twice, because a reference is read again wherever it is compared with.
+            let number = ExactNumber(said) ?? StatedNumber.reference(said, to: question)
+            return number.flatMap { ExactNumber($0.text) }.map(\.text)
+        }
+    }
+
+    /// What an answer says, its minus signs as numbers have them; nil where it says nothing.
+    static func numeral(in answer: String) -> String? {
+        guard let text = JudgedResponse(answer)?.answer.withoutOuterSpace else { return nil }
+        return text.unicodeScalars.contains("\u{2212}") ? text.replacing("\u{2212}", with: "-") : text
+    }
+
+    /// The answer that a response to a question commits to, in canonical form; nil where it states none.
+    func answer(in response: String, to question: String = "") -> String? {
+        JudgedResponse(response).flatMap { answer(stated: $0.answer, to: question)?.value }
+    }
+
+    /// `Yes.` says the same as `yes`, whatever stands in the row.
+    private static func plainWord(_ answer: String) -> String {
+        let word = (answer.last == "." ? String(answer.dropLast()) : answer).lowercased()
+        return ["yes", "no", "true", "false", "valid", "invalid"].contains(word) ? word : answer
+    }
+
+    /// The same of a text without thoughts, with the layer that found it.
+    func answer(stated text: String, to question: String) -> (value: String, layer: AnswerLayer)? {
+        switch self {
+        case .exact:
+            let text = text.collapsingSpace
+            return text.isEmpty ? nil : (text, .marked)
+        case .stated: return StatedText.find(in: text, to: question).map { (Self.plainWord($0.value), $0.layer) }
+        case .choice: return StatedChoice.find(in: text, to: question).map { (String($0.value), $0.layer) }
+        case .math:
+            guard let (answer, layer) = MathResponse.answer(stated: text) else { return nil }
+            return MathReference.text(of: answer.canonical).map { ($0, layer) }
+        case .number:
+            guard case (.number(let number, _), let layer) = StatedNumber.find(in: text, to: question) else { return nil }
+            return (number.text, layer)
+        }
+    }
+
+    /// Why a text without thoughts states no answer.
+    func lack(in text: String) -> String {
+        switch self {
+        case .exact: return "the response is empty"
+        case .stated: return "the response states no answer"
+        case .choice: return "the response settles on no letter"
+        case .math: return "the response states no final answer"
+        case .number:
+            guard case .unclear(let word) = StatedNumber.find(in: text).value else { return "the response states no number" }
+            return "'\(word.prefix(40))' at the last digit is not a plain number"
+        }
+    }
+}
+
+extension AnswerRule {
+    /// The verdict on a text without thoughts, and the layer that found its answer; no layer if there is no answer.
+    ///
+    /// - Parameter labels: The answers of the other rows.
+    func verdict(on said: String, for problem: Problem, labels: [String] = []) -> (verdict: Verdict, layer: AnswerLayer?) {
+        if self == .math { return Self.mathVerdict(on: said, for: problem) }
+        let references = RightAnswers.all(in: problem.reference).compactMap { reference($0, to: problem.prompt) }
+        guard !references.isEmpty else {
+            return (.unscorable(reason: "the reference of problem \(problem.id) cannot be read by verifier \(rawValue)"), nil)
+        }
+        if references.contains(said) { return (.correct, .marked) }
+        if self == .stated, let layer = StatedText.layer(stating: references, in: said, to: problem.prompt, labels: labels) {
+            return (.correct, layer)
+        }
+        guard let (answer, layer) = answer(stated: said, to: problem.prompt) else { return (.wrong(lack(in: said)), nil) }
+        if self == .stated, references.contains(answer) { return (.wrong("the response does not commit to one answer"), layer) }
+        let isSame = references.contains {
+            $0 == answer || self == .number && Self.isPercentage(answer, of: $0, in: said, to: problem.prompt)
+        }
+        return (isSame ? .correct : .wrong("'\(answer.shownStart)' is not the answer"), layer)
+    }
+
+    /// Whether a response gives a share as a percentage: `50 %` for 0.5.
+    private static func isPercentage(_ answer: String, of reference: String, in response: String, to question: String) -> Bool {
+        guard ExactNumber("\(answer)e-2")?.text == reference, !question.contains("%"), !question.lowercased().contains("percent") else {
+            return false
+        }
+        return ["%", " %", "\\%", " percent", " per cent"].contains { response.contains(answer + $0) }
+    }
+
+    /// Correct if the final answer is proven to equal the reference, and does not just repeat the question.
+    private static func mathVerdict(on said: String, for problem: Problem) -> (verdict: Verdict, layer: AnswerLayer?) {
+        guard let written = MathReference.text(of: problem.reference) else {
+            return (.unscorable(reason: "the reference of problem \(problem.id) is empty"), nil)
+        }
+        if said == "\\boxed{\(written)}" { return (.correct, .marked) }
+        guard let reference = MathAnswer(written), let (answer, layer) = MathResponse.answer(stated: said, to: problem.prompt) else {
+            return (.wrong(math.lack(in: said)), nil)
+        }
+        let shown = answer.text.shownStart, isOrdered = MathPrompt.asksForOrder(problem.prompt)
+        do {
+            guard
+                try answer.agrees(with: reference, listsAreOrdered: isOrdered)
+                    || MathPrompt.result(of: answer, besides: reference, in: problem.prompt)?.agrees(
+                        with: reference, listsAreOrdered: isOrdered) ?? false
+            else {
+                return (.wrong(answer.isReadable ? "'\(shown)' is not the answer" : "'\(shown)' cannot be read as an answer"), layer)
+            }
+        } catch {
+            return (.unscorable(reason: "comparing '\(shown)' with the reference of problem \(problem.id) takes too much work"), layer)
+        }
+        let repeats = MathPrompt.states(answer, insteadOf: reference, in: problem.prompt)
+        return (repeats ? .wrong("'\(shown)' only repeats the question") : .correct, layer)
+    }
+}
+
+extension String {
+    /// The first scalars, for messages; a character may hold any number of them.
+    var shownStart: String {
+        let start = unicodeScalars.prefix(40)
+        return String(String.UnicodeScalarView(start)) + (start.endIndex < endIndex ? "…" : "")
+    }
+}
