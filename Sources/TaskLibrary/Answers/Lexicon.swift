@@ -44,7 +44,9 @@ struct WordRole: OptionSet, Sendable, Hashable {
     static let minus = Self(rawValue: 1 << 22)
 }
 
-/// All words that the answer finder knows. No other file of it lists words of a natural language, except `SpelledNumber` and mathematics.
+/// All words that the answer finder knows.
+///
+/// No other file of it lists words of a natural language, except `SpelledNumber` and mathematics.
 ///
 /// Entries are separated by commas. An entry may have several words, the longest one wins, and `*` stands for any ending. A language
 /// without entries still gets the rules that use punctuation, capital letters and the words of the question.
@@ -90,11 +92,15 @@ enum Lexicon {
         """,
     ]
 
-    /// German, French, Spanish, Italian, Portuguese and Dutch. They are ignored in English text, where `die` and `pas` mean other things.
+    /// German, French, Spanish, Italian, Portuguese and Dutch.
+    ///
+    /// They are ignored in English text, where `die` and `pas` mean other things.
     private static let latin: [WordRole: String] = [
         .answer: "antwort,lösung,ergebnis,réponse,respuesta,risposta,resposta,antwoord,odpowiedź,cevap,jawaban*,jibu,đáp án",
-        .copula:
-            "ist,sind,war,lautet,beträgt,heißt,sein,ergibt,est,sont,était,être,donne,es,son,fue,era,ser,è,sono,é,são,foi,zijn,jest,adalah,là",
+        .copula: """
+        ist,sind,war,lautet,beträgt,heißt,sein,ergibt,est,sont,était,être,\
+        donne,es,son,fue,era,ser,è,sono,é,são,foi,zijn,jest,adalah,là
+        """,
         .negation: "nicht,kein*,weder,statt,pas,ni,non,não,nao,nem,niet,geen,nein,nee,nie,değil*,bukan,tidak,không,ei,inte,ikke,není",
         .wrong: "falsch*,ausgeschlossen,scheide*,faux,fausse,exclu*,falso,falsa,errad*,errat*,sbagliat*,incorret*,descartad*,onjuist*,fout",
         .right: """
@@ -139,13 +145,19 @@ enum Lexicon {
         это,является,был,была,было,равен,равна,равно,составляет,هو,هي,كان,كانت,يساوي,है,हैं,था,थी,थे,होगा,是,为,為,等于,叫,は,です,である,\
         은,는,입니다,이다,คือ
         """,
-        .negation: "не,нет,ни,δεν,όχι,לא,نیست,نہیں,নয়,لا,ليس*,وليس*,لم,لن,غير,नहीं,न,不,不是,没,没有,沒有,并非,而非,ではな,ではありません,じゃな,ません,아니,아닙니다,아닌,않,ไม่",
+        .negation: """
+        не,нет,ни,δεν,όχι,לא,نیست,نہیں,নয়,لا,ليس*,وليس*,لم,لن,غير,नहीं,\
+        न,不,不是,没,没有,沒有,并非,而非,ではな,ではありません,じゃな,ません,아니,아닙니다,아닌,않,ไม่
+        """,
         .wrong: "неверн*,неправильн*,ошиб*,خطأ,خاطئ*,गलत,ग़लत,错,錯,错误,不对,不正确,排除,誤り,間違,不正解,틀,오답",
         .right: "верн*,правильн*,выбира*,подходит,الصحيح*,صحيح*,أختار,सही,正确,正確,选,選,选择,符合,正しい,맞",
         .or: "или,либо,або,ή,או,یا,বা,أو,او,أم,या,अथवा,或,或者,还是,還是,または,あるいは,또는,혹은,หรือ", .and: "и,و,और,तथा,和,与,以及,と,그리고",
         .doubt: "если,возможно,может быть,наверное,إذا,ربما,لعل,قد يكون,قد تكون,यदि,अगर,शायद,如果,假设,可能,也许,或许,もし,たぶん,かもしれ,만약,아마",
         .reason: "потому,поскольку,так как,хотя,لأن*,بينما,क्योंकि,जबकि,因为,因為,由于,虽然,なぜなら,왜냐하면",
-        .conclusion: "итак,поэтому,значит,следовательно,таким образом,итого,إذن,لذلك,لذا,بالتالي,وبالتالي,इसलिए,अतः,所以,因此,故,综上,したがって,よって,따라서",
+        .conclusion: """
+        итак,поэтому,значит,следовательно,таким образом,итого,إذن,لذلك,\
+        لذا,بالتالي,وبالتالي,इसलिए,अतः,所以,因此,故,综上,したがって,よって,따라서
+        """,
         .contrast: "но,а,однако,لكن*,ولكن*,بل,लेकिन,बल्कि,但,但是,而是,しかし,하지만",
         .correction: "подождите,постойте,стоп,на самом деле,انتظر,عفوا,रुकिए,रुको,等等,更正,待って,잠깐",
         .remark: "проверка,проверим,объяснение,пояснение,примечание,التحقق,للتحقق,ملاحظة,जाँच,व्याख्या,验证,检验,验算,解析,解释,注意,解説,検算,설명",
@@ -167,7 +179,9 @@ enum Lexicon {
         "the", "and", "it", "that", "this", "are", "with", "which", "what", "he", "she", "they", "to",
     ]
 
-    /// Frequent German words. German capitalises all nouns, so a capital letter after an article does not indicate a name.
+    /// Frequent German words.
+    ///
+    /// German capitalises all nouns, so a capital letter after an article does not indicate a name.
     static let germanMarkers: Set<String> = ["der", "das", "ist", "und", "wurde", "von", "im", "ein", "eine"]
 
     /// Words that cannot end a sentence, besides articles and conjunctions.
@@ -203,11 +217,14 @@ enum Lexicon {
     ].map { Set($0.split(separator: " ")) }
 
     private static let powers: [String: Int] = [
-        3: "k thousand thousands tausend duizend mil тысяча тысячи тысяч тыс tysięcy tysiące ألف آلاف हजार हज़ार", 4: "万 萬 만", 5: "lakh लाख",
+        3: "k thousand thousands tausend duizend mil тысяча тысячи тысяч тыс tysięcy tysiące ألف آلاف हजार हज़ार",
+        4: "万 萬 만", 5: "lakh लाख",
         6: "million millions millionen mio mln млн millón millones milhão milhões milione milioni miljoen миллион миллиона миллионов مليون",
         7: "crore करोड़", 8: "亿 億 억",
-        9:
-            "billion billions bn mrd mld milliard milliards milliarde milliarden miliardo miliardi miljard млрд миллиард миллиарда миллиардов",
+        9: """
+        billion billions bn mrd mld milliard milliards milliarde milliarden \
+        miliardo miliardi miljard млрд миллиард миллиарда миллиардов
+        """,
         12: "trillion trillions billionen billones",
     ].reduce(into: [:]) { powers, entry in
         for word in entry.value.split(separator: " ") { powers[String(word)] = entry.key }

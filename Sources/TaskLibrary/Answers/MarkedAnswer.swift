@@ -19,10 +19,14 @@ struct MarkedAnswer: Sendable {
     let form: Form
     /// The marked text; empty if the mark is unfinished, negated or one of several alternatives.
     let content: String
-    /// The content of an announcement in the sentence just before this one. If the two differ, the response lists candidates.
+    /// The content of an announcement in the sentence just before this one.
+    ///
+    /// If the two differ, the response lists candidates.
     var rival: String?
 
-    /// The marks that may state the answer, the decisive one first. Only announcements, which may state none, are followed by others.
+    /// The marks that may state the answer, the decisive one first.
+    ///
+    /// Only announcements, which may state none, are followed by others.
     static func all(in text: String) -> [MarkedAnswer] {
         let bytes = Array(text.utf8)[...]
         if let content = field(in: bytes) { return [MarkedAnswer(form: .field, content: content)] }
@@ -36,7 +40,9 @@ struct MarkedAnswer: Sendable {
     private static let fieldNames: Set<String> = ["answer", "finalanswer", "correctanswer"]
     private static let longestValue = 2_000
 
-    /// The value of the last field `answer`. The JSON around it need not be valid: models leave TeX and line breaks unescaped.
+    /// The value of the last field `answer`.
+    ///
+    /// The JSON around it need not be valid: models leave TeX and line breaks unescaped.
     private static func field(in text: ArraySlice<UInt8>) -> String? {
         let quote = UInt8(ascii: "\"")
         for end in text.indices.reversed() where text[end] == quote {
@@ -55,7 +61,9 @@ struct MarkedAnswer: Sendable {
         return nil
     }
 
-    /// The text of a JSON string. If `\frac` or `\times` was not escaped, it is kept as written.
+    /// The text of a JSON string.
+    ///
+    /// If `\frac` or `\times` was not escaped, it is kept as written.
     private static func unescaped(_ literal: ArraySlice<UInt8>) -> String {
         if case .string(let text)? = try? JSONNode.read(literal.text),  // An invalid escape is TeX.
             !text.utf8.contains(where: { $0 < 0x20 && $0 != 0x0A })

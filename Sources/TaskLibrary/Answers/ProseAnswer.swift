@@ -10,7 +10,7 @@
 struct ProseAnswer {
     let response: Passage
     let prompt: Passage
-    /// The tokens of the prompt that ask: its last question, else its first sentence.
+    /// The tokens of the prompt that ask: its last question, else its first sentence that is more than a heading.
     let question: Range<Int>
     /// The stems of the question's content words.
     let asked: Set<String>
@@ -18,7 +18,8 @@ struct ProseAnswer {
     init(_ response: String, to prompt: String) {
         let prompt = Passage(prompt)
         (self.response, self.prompt) = (Passage(response), prompt)
-        question = (prompt.sentences.last(where: \.isQuestion) ?? prompt.sentences.first)?.tokens ?? 0..<0
+        let instruction = prompt.sentences.first { prompt.tokens[$0.tokens].count { $0.kind == .word } >= 3 }
+        question = (prompt.sentences.last(where: \.isQuestion) ?? instruction ?? prompt.sentences.first)?.tokens ?? 0..<0
         asked = Set(prompt.tokens[question].filter(\.isContent).map(\.stem))
     }
 

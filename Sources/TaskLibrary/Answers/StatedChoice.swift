@@ -152,11 +152,17 @@ private struct ChoiceProse {
     }
 
     private func isAsserted(_ mention: Mention, isMarked: Bool) -> Bool {
-        response.tokens[mention.range.lowerBound].standing != .unasserted
-            && !(isMarked ? response.denies(mention.range) : isDenied(mention))
+        // The text of a choice may itself be a question.
+        let quotesQuestion =
+            mention.range.count > 1 && response[mention.range.upperBound]?.isSign("?") == true
+            && zip(choices.labels, choices.texts).contains { mention.labels == [$0] && $1.hasSuffix("?") }
+        guard quotesQuestion || response.tokens[mention.range.lowerBound].standing != .unasserted else { return false }
+        return !(isMarked ? response.denies(mention.range) : isDenied(mention))
     }
 
-    /// Whether its clause negates a choice. If the question is negated too, `B is not a fruit` selects B.
+    /// Whether its clause negates a choice.
+    ///
+    /// If the question is negated too, `B is not a fruit` selects B.
     private func isDenied(_ mention: Mention) -> Bool {
         let rest = response.after(mention.range).prefix { !$0.has([.and, .or]) }
         let isException = prose.prompt.tokens[prose.question].contains { $0.has([.negation, .wrong]) }
@@ -202,7 +208,9 @@ private struct ChoiceProse {
         return SpelledNumber.value(of: key).map { "\($0)" } ?? (key.count > 3 && key.hasSuffix("s") ? String(key.dropLast()) : key)
     }
 
-    /// All mentions in order. A choice's text takes precedence over a letter in it, as in `vitamin C`.
+    /// All mentions in order.
+    ///
+    /// A choice's text takes precedence over a letter in it, as in `vitamin C`.
     private func named() -> [Mention] {
         let tokens = response.tokens, places = tokens.indices.filter { Self.isCompared(tokens[$0]) || isLabel(at: $0) }
         let keys = places.map { Self.key(tokens[$0]) }
@@ -269,7 +277,9 @@ private struct ChoiceProse {
         return choices.label(atPlace: number + 1).map { ($0, index..<(index + (next.has(.or) ? 1 : 2))) }
     }
 
-    /// Whether a letter or digit names a choice. In `50°C`, `∠C`, `vitamin D`, `B cells` and `A dog` it is part of a term.
+    /// Whether a letter or digit names a choice.
+    ///
+    /// In `50°C`, `∠C`, `vitamin D`, `B cells` and `A dog` it is part of a term.
     private func isLabel(at index: Int) -> Bool {
         let token = response.tokens[index], (last, next) = (response[index - 1], response[index + 1])
         guard token.text.utf8.count == 1, choices.label(token.text.uppercased()) != nil else { return false }

@@ -2,7 +2,9 @@
 enum StatedNumber {
     /// The number of a text without thoughts, and the layer that found it.
     static func find(in text: String, to question: String = "") -> (value: LastNumber, layer: AnswerLayer) {
-        if let number = ExactNumber(text), !text.utf8.contains(UInt8(ascii: ",")) { return (.number(number, power: 0), .marked) }
+        if text.utf8.count <= 40, let number = ExactNumber(text), !text.utf8.contains(UInt8(ascii: ",")) {
+            return (.number(number, power: 0), .marked)
+        }
         for mark in MarkedAnswer.all(in: text) {
             let number = marked(mark.content, to: question)
             guard let number else {
@@ -37,7 +39,9 @@ enum StatedNumber {
         return prose.number(in: all, isMarked: true) ?? LastNumber.none
     }
 
-    /// The text with each number in one notation. Numbers in words count only if there are no digits.
+    /// The text with each number in one notation.
+    ///
+    /// Numbers in words count only if there are no digits.
     private static func inDigits(_ text: String) -> String {
         let scalars = text.unicodeScalars.suffix(Passage.longest)
         if scalars.contains(where: \.isNumeral) { return String(PlainNumbers(scalars).text[...]) }
@@ -108,7 +112,9 @@ extension ProseAnswer {
 
     private func value(at index: Int) -> Double? { ExactNumber(response.tokens[index].text).flatMap { Double($0.text) } }
 
-    /// The number that one sentence states. Marked text that begins with a number states that one; otherwise the last new number counts.
+    /// The number that one sentence states.
+    ///
+    /// Marked text that begins with a number states that one; otherwise the last new number counts.
     fileprivate func number(in range: Range<Int>, isMarked: Bool) -> LastNumber? {
         let tokens = response.tokens, all = Array(candidates(in: range).suffix(Passage.reach))
         var numbers = all

@@ -34,7 +34,9 @@ struct Token: Sendable {
     var clause = 0
     var sentence = 0
 
-    /// Whether it is a word or number without a role in the lexicon. A capital letter other than `I` may name a choice, so it is content.
+    /// Whether it is a word or number without a role in the lexicon.
+    ///
+    /// A capital letter other than `I` may name a choice, so it is content.
     var isContent: Bool { kind != .sign && (role.isEmpty || isCapital && text.utf8.count == 1 && text != "i") }
 
     /// Whether it is a character of a script that does not separate words.
@@ -116,7 +118,9 @@ struct Token: Sendable {
         return tokens
     }
 
-    /// The end of a word or number. A trailing sign belongs to a word, as in `C++`, `C#` and `A-`.
+    /// The end of a word or number.
+    ///
+    /// A trailing sign belongs to a word, as in `C++`, `C#` and `A-`.
     private static func end(ofWordAt start: Int, isNumber: Bool, at: (Int) -> Unicode.Scalar) -> Int {
         var end = start + 1
         while true {

@@ -125,6 +125,7 @@ extension AnswerRule {
     /// - Parameter labels: The answers of the other rows.
     func verdict(on said: String, for problem: Problem, labels: [String] = []) -> (verdict: Verdict, layer: AnswerLayer?) {
         if self == .math { return Self.mathVerdict(on: said, for: problem) }
+        if self == .stated, said == problem.reference, said.contains(where: \.isLetter) { return (.correct, .marked) }
         let references = RightAnswers.all(in: problem.reference).compactMap { reference($0, to: problem.prompt) }
         guard !references.isEmpty else {
             return (.unscorable(reason: "the reference of problem \(problem.id) cannot be read by verifier \(rawValue)"), nil)

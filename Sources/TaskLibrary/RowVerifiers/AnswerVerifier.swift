@@ -23,7 +23,9 @@ public struct AnswerVerifier: Verifier, RowVerifier {
     /// The verifier that goes by a rule and uses both layers.
     public init(_ rule: AnswerRule) { self.init(rule, requiresMark: false) }
 
-    /// The verifier that goes by a rule. Rule `exact` has no prose layer and ignores `requiresMark`.
+    /// The verifier that goes by a rule.
+    ///
+    /// Rule `exact` has no prose layer and ignores `requiresMark`.
     public init(_ rule: AnswerRule, requiresMark: Bool) { (self.rule, self.requiresMark) = (rule, requiresMark && rule != .exact) }
 
     /// The verifier whose name is its rule's, perhaps with `:marked`.

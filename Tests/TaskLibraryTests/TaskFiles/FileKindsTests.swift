@@ -35,7 +35,7 @@ struct FileKindsTests {
         arguments: ["The correct answer is (C) How much soil?", "**C. How much soil?**", #"\boxed{(C) How much soil?}"#, "How much soil?"])
     func questions(response: String) async throws {
         let row = #"{"question": "What?", "choices": ["How much water?", "How much light?", "How much soil?", "Which seed?"], "answer": 2}"#
-        #expect(try await verdict(response, row) == .correct)
+        #expect(try await verdict(response, row).reward == 1)
         #expect(try await verdict("Is it A or B?", row) != .correct)
     }
 

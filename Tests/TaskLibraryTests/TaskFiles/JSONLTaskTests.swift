@@ -69,7 +69,7 @@ struct JSONLTaskTests {
         let task = try task((0..<100).map(row))
         for (_, problem) in task.problems {
             let response = "so it is \(problem.reference)."
-            #expect(await task.verifier.verdict(on: response, for: problem) == .correct)
+            #expect(await task.verifier.verdict(on: response, for: problem).reward == 1)
             #expect(task.answer(in: response, to: problem.question) == problem.reference)
             #expect(await task.verifier.verdict(on: "\(problem.reference)1", for: problem).isCorrect == false)
         }

@@ -7,7 +7,19 @@ import Testing
 struct VerifierVersionTests {
     /// The hash of each version's verdicts on the labelled responses in Tests/Verdicts.
     private static let pins = [
-        "": ""
+        "answer/3": "f9559a31bce8",
+        "answer:marked/3": "ed436d9e862e",
+        "choice/3": "a09542f60a29",
+        "choice:marked/3": "653d0c75c605",
+        "exact/2": "d8a01d51982f",
+        "json-schema/2": "a80faf3be39d",
+        "json/1": "5cd3d1b883fa",
+        "label/1": "1a71797cab8e",
+        "math/3": "c42dae533c71",
+        "math:marked/3": "27266b7c6485",
+        "number/3": "07fb2b55b1ba",
+        "number:marked/3": "f29a1da9674c",
+        "regex/2": "f16281ede836",
     ]
 
     private static let verifiers: [any RowVerifier] =
@@ -28,8 +40,8 @@ struct VerifierVersionTests {
         #expect(
             Self.pins[version] == hash,
             """
-            PIN "\(version)": "\(hash)". If the rules changed, raise the verifier's version and pin the new one; if only the labelled \
-            responses changed, update the pin.
+            The verdicts give "\(version)": "\(hash)". If the rules changed, raise the verifier's version and pin the new one; \
+            if only the labelled responses changed, update the pin.
             """)
     }
 }
