@@ -124,8 +124,8 @@ extension AnswerRule {
     ///
     /// - Parameter labels: The answers of the other rows.
     func verdict(on said: String, for problem: Problem, labels: [String] = []) -> (verdict: Verdict, layer: AnswerLayer?) {
+        if isVerbatim(said, problem.reference) { return (.correct, .marked) }
         if self == .math { return Self.mathVerdict(on: said, for: problem) }
-        if self == .stated, said == problem.reference, said.contains(where: \.isLetter) { return (.correct, .marked) }
         let references = RightAnswers.all(in: problem.reference).compactMap { reference($0, to: problem.prompt) }
         guard !references.isEmpty else {
             return (.unscorable(reason: "the reference of problem \(problem.id) cannot be read by verifier \(rawValue)"), nil)
@@ -142,6 +142,16 @@ extension AnswerRule {
         return (isSame ? .correct : .wrong("'\(answer.shownStart)' is not the answer"), layer)
     }
 
+    /// Whether a response repeats the reference exactly, so that neither needs to be parsed.
+    private func isVerbatim(_ said: String, _ reference: String) -> Bool {
+        switch self {
+        case .exact, .number: false
+        case .stated: said == reference && said.contains(where: \.isLetter)
+        case .choice: said == reference && said.utf8.count == 1 && said.first?.isUppercase == true
+        case .math: said == "\\boxed{\(reference)}" && !reference.allSatisfy(\.isWhitespace)
+        }
+    }
+
     /// Whether a response gives a share as a percentage: `50 %` for 0.5.
     private static func isPercentage(_ answer: String, of reference: String, in response: String, to question: String) -> Bool {
         guard ExactNumber("\(answer)e-2")?.text == reference, !question.contains("%"), !question.lowercased().contains("percent") else {
@@ -155,7 +165,6 @@ extension AnswerRule {
         guard let written = MathReference.text(of: problem.reference) else {
             return (.unscorable(reason: "the reference of problem \(problem.id) is empty"), nil)
         }
-        if said == "\\boxed{\(written)}" { return (.correct, .marked) }
         guard let reference = MathAnswer(written), let (answer, layer) = MathResponse.answer(stated: said, to: problem.prompt) else {
             return (.wrong(math.lack(in: said)), nil)
         }
