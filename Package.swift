@@ -104,17 +104,16 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "Backends", "LanguageModel", "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems",
-                "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "Backends", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports", "RunStore",
+                "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: light
         ),
         .target(
             name: "Improvement",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Queries", "Randomness", "Remote", "Reports", "RunStore",
-                "Systems",
-                "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: light
         ),

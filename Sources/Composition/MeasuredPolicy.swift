@@ -102,7 +102,7 @@ package struct PromptReader: Sendable {
 
 /// The form in which a run asked its model, found again from the model's own files: tokenizer and chat template, without the weights.
 package struct RunConversation: TurnReader {
-    private let encoder: ConversationEncoder
+    package let encoder: ConversationEncoder
     /// Whether the model's directory has a chat template.
     package let hasTemplate: Bool
     /// The form by its name, where it is a conversation that the model's own chat template does not write; nil elsewhere.
@@ -121,7 +121,8 @@ package struct RunConversation: TurnReader {
         case .endpoint: throw BadInput("run \(manifest.runID): a model at an endpoint does not tell its tokens")
         }
         let file = folder.appendingPathComponent("tokenizer.json")
-        guard FileManager.default.fileExists(atPath: file.path) else {
+        let packed = try ModelDirectory.ggufFile(at: folder).map { try ModelMetadata($0) }
+        guard packed != nil || FileManager.default.fileExists(atPath: file.path) else {
             let remedy =
                 model.place == .here
                 ? "put the model back, or name the folder that it lies in with --models"
@@ -129,10 +130,14 @@ package struct RunConversation: TurnReader {
             throw BadInput(
                 "run \(manifest.runID) asked its model in the form that the model's files state, and there is no '\(file.path)'; \(remedy)")
         }
-        let template = try ChatTemplate.load(from: folder)
+        let template = try packed == nil ? ChatTemplate.load(from: folder) : packed?.chatTemplate
         hasTemplate = template != nil
         let tokenizer: BPETokenizer
-        do { tokenizer = try BPETokenizer(tokenizerJSON: file) } catch { throw ModelDirectoryError.tokenizer(error) }
+        if let packed {
+            tokenizer = packed.tokenizer
+        } else {
+            do { tokenizer = try BPETokenizer(tokenizerJSON: file) } catch { throw ModelDirectoryError.tokenizer(error) }
+        }
         let format = try ConversationFormat(named: asked.format, template: template)
         encoder = try ConversationEncoder(format, tokenizer: tokenizer).instructed(manifest.recordedInstruction)
         departure = format == .plain || template.map { format.agrees(with: $0) } ?? true ? nil : format.name

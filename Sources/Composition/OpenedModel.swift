@@ -317,9 +317,11 @@ package struct OpenedModel: Sendable {
     ///
     /// - Throws: `ConversationError` or `AdapterError`.
     package func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
-        let conversation = try conversation(name)
-        guard let path else { return EmbeddedPolicy(directory, name: self.name, conversation: conversation, cores: cores) }
+        guard let path else { return EmbeddedPolicy(directory, name: self.name, conversation: try conversation(name), cores: cores) }
         let folder = URL(fileURLWithPath: path).standardizedFileURL
+        // An adapter's folder holds the template that it was trained with.
+        let format = try ConversationFormat(named: name, template: try ChatTemplate.load(from: folder) ?? directory.chatTemplate)
+        let conversation = try ConversationEncoder(format, tokenizer: directory.tokenizer)
         let adapter = try LowRankAdapter(directory: folder, of: directory.transformer, named: place.folder.path)
         return EmbeddedPolicy(
             directory, name: "\(self.name) + \(folder.path)", conversation: conversation, adapter: adapter, cores: cores)

@@ -13,6 +13,8 @@ public struct RunEnvironment: Sendable {
     public var keyFile: String?
     /// The file with the API key of a remote judge; nil to read `AUTODIDACT_JUDGE_KEY`.
     public var judgeKeyFile: String?
+    /// The folder to which runs and improvements write event files for TensorBoard as they go; nil for none.
+    public var tensorBoardFolder: String?
     /// The clock and the disk.
     public var world: World
     /// Receives notes and warnings for the user, one text at a time.

@@ -52,7 +52,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
             for case let note? in [setup.composed.task.note, setup.composed.preferences?.note] { environment.notify(note) }
-            let summary = try await setup.run(events: events)
+            let summary = try await setup.run(events: environment.recording(setup.manifest.runID, then: events))
             return (setup.manifest, summary)
         }
     }

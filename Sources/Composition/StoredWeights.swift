@@ -29,8 +29,13 @@ package struct StoredWeights: IncumbentWeights {
 
     package var isAdapter: Bool { adapter != nil }
 
+    package var base: OpenedModel? { opened }
+
+    package func readAdapter() -> LowRankAdapter? { adapter }
+
     package func saveAdapter(to folder: URL) throws { try adapter?.save(to: folder, baseModel: baseModel) }
 
+    /// Writes the model into a new folder, an adapter merged into it, with the base's own template and settings.
     package func saveModel(to folder: URL) throws {
         adapter?.merge(into: opened.directory.transformer)
         try opened.directory.save(to: folder)
@@ -43,8 +48,10 @@ package protocol IncumbentWeights {
     var isAdapter: Bool { get }
     /// Writes the adapter into a new folder, for PEFT.
     func saveAdapter(to folder: URL) throws
-    /// Writes the model into a new folder, an adapter merged into it.
-    func saveModel(to folder: URL) throws
+    /// The model that they belong to, which holds them unless they are an adapter; nil if it was not read.
+    var base: OpenedModel? { get }
+    /// The adapter, fitted to `base`; nil if they are none, or `base` was not read.
+    func readAdapter() throws -> LowRankAdapter?
 }
 
 /// The adapter of a run's incumbent as the service that trained it has handed it out.
@@ -52,7 +59,7 @@ package struct FetchedWeights: IncumbentWeights {
     /// A folder of PEFT's, there for as long as the weights are worked with.
     private let adapter: URL
     /// The base model, where it is needed.
-    private let base: OpenedModel?
+    package let base: OpenedModel?
 
     /// Does some work with the adapter of a run, which is fetched for as long.
     ///
@@ -60,7 +67,7 @@ package struct FetchedWeights: IncumbentWeights {
     package static func with<Result>(
         _ run: RunOverview, in store: RunStore, from source: TrainingSource, merged isMerged: Bool,
         notify: @escaping @Sendable (String) -> Void,
-        _ work: (FetchedWeights) throws -> Result
+        _ work: (FetchedWeights) async throws -> Result
     ) async throws -> Result {
         let base = isMerged ? try base(of: source) : nil
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-adapter-\(UUID().uuidString)")
@@ -70,13 +77,13 @@ package struct FetchedWeights: IncumbentWeights {
         try await TrainedAdapter.fetch(
             try store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
             pacing: source.settings.pacing(at: .service, tell: notify), keepsAdapters: source.settings.keepsAdapters)
-        return try work(FetchedWeights(adapter: folder, base: base))
+        return try await work(FetchedWeights(adapter: folder, base: base))
     }
 
     /// The base model, from the directory that has its tokenizer.
     private static func base(of source: TrainingSource) throws(BadInput) -> OpenedModel {
         let named = source.settings.tokenizer
-        let merging = "--model: the adapter is merged into \(source.address.baseModel.shown), "
+        let merging = "the adapter is merged into \(source.address.baseModel.shown), "
         let remedy = "; name its directory with --set backend.tokenizer=DIR, or take the adapter alone: --adapter DIR"
         guard let folder = named.isEmpty ? LocalText.folder(of: source.address) : URL(fileURLWithPath: named) else {
             throw BadInput(merging + "which is not known to be on this machine" + remedy)
@@ -90,10 +97,8 @@ package struct FetchedWeights: IncumbentWeights {
 
     package func saveAdapter(to folder: URL) throws { try FileManager.default.copyItem(at: adapter, to: folder) }
 
-    package func saveModel(to folder: URL) throws {
-        guard let base else { preconditionFailure("the base model was not asked for") }
-        try LowRankAdapter(directory: adapter, of: base.directory.transformer).merge(into: base.directory.transformer)
-        try base.directory.save(to: folder)
+    package func readAdapter() throws -> LowRankAdapter? {
+        try base.map { try LowRankAdapter(directory: adapter, of: $0.directory.transformer) }
     }
 }
 
@@ -120,25 +125,6 @@ package struct WeightsRecord {
         let disk = SystemDisk()
         try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
-    }
-
-    /// Makes the run's instruction the default system message of the model in a folder.
-    ///
-    /// - Returns: Whether it is now; not if the model has no chat template, or if the instruction spells a special token.
-    package func writeInstruction(in folder: URL) throws -> Bool {
-        guard let template = try ChatTemplate.load(from: folder) else { return false }
-        let tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json"))
-        let instructed: ChatTemplate?
-        do {
-            instructed = try ConversationEncoder(ConversationFormat(running: template), tokenizer: tokenizer).instructed(
-                dossier.manifest.recordedInstruction
-            ).standaloneTemplate()
-        } catch {
-            // A run with a format by name may have a template that cannot be run; the export then points to the model card.
-            return false
-        }
-        try instructed?.save(to: folder)
-        return instructed != nil
     }
 
     private static let lineageFile = "autodidact-lineage.json"

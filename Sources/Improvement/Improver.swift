@@ -3,6 +3,7 @@ import Backends
 import Composition
 import Foundation
 import LanguageModel
+import Observability
 import Remote
 import Reports
 import RunStore
@@ -37,6 +38,7 @@ final class Improver {
         let (environment, clock) = (host.environment, host.environment.world.clock)
         var watch = Stopwatch(clock: clock)
         try StageModel.check(request.settings)
+        _ = try environment.tensorBoard()
         var prepared = try await PreparedJob(request, host: host)
         environment.notify(prepared.job.summary)
         var request = request
@@ -106,10 +108,12 @@ final class Improver {
         let beforeBaselines = watch.seconds
         let baselines = Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
         record.evaluationSeconds += watch.seconds - beforeBaselines
+        let figures = try environment.tensorBoard()?.liveLog(of: id, notify: environment.notify)
+        try figures?.add(record, in: store)
         var ending: String?
         while ending == nil {
             if let pending = record.pending {
-                try await run(pending)
+                try await run(pending, figures: figures)
                 continue
             }
             if let measured = record.stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
@@ -124,6 +128,7 @@ final class Improver {
         }
         let result = try await test(beside: baselines, ending: ending ?? "")
         record.result = result
+        figures?.add(result, time: environment.world.clock.secondsSince1970())
         try save()
         return try withExtendedLifetime(lock) { try folder.publish(result) }
     }
@@ -153,7 +158,7 @@ final class Improver {
             settings: settings.map { "\($0)=\($1)" }.sorted(), isUnconfined: record.request.isUnconfined)
     }
 
-    private func run(_ pending: ImprovementRecord.Pending) async throws {
+    private func run(_ pending: ImprovementRecord.Pending, figures: TensorBoardLog?) async throws {
         let (plan, clock, earlier) = (pending.plan, environment.world.clock, pending.progress?.seconds ?? 0)
         let began = watch.seconds - earlier, number = record.stages.count + 1
         environment.notify("Stage \(number): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
@@ -169,7 +174,7 @@ final class Improver {
             try folder.save(record)
             try folder.removeCheckpoints(except: checkpoint.progress.step)
         }
-        var loop = setup.loop { _ in }
+        var loop = setup.loop { figures?.receive($0, time: clock.secondsSince1970()) }
         let temperature = plan.settings["evaluation.temperature"]
         if temperature != evaluations.temperature { evaluations = (temperature, EvaluationCache()) }
         (loop.timeBudget, loop.evaluations) = (budget, evaluations.cache)

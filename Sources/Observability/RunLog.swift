@@ -195,10 +195,13 @@ public final class LogSink: Sendable {
     public var failure: (any Error)? { firstFailure.withLock { $0 } }
 
     /// Adds a line; `line` has no end.
-    func append(_ line: String) {
+    func append(_ line: String) { append(bytes: Data((line + "\n").utf8)) }
+
+    /// Adds bytes as they are.
+    package func append(bytes: Data) {
         firstFailure.withLock { firstFailure in
             do {
-                try write(Data((line + "\n").utf8))
+                try write(bytes)
             } catch {
                 if firstFailure == nil { failed(error) }
                 firstFailure = firstFailure ?? error

@@ -32,6 +32,38 @@ extension CommandLineTests {
             }
         }
 
+        @Test("writes all outputs or none, is not blocked by a failed or killed export, and takes a GGUF file as a base")
+        func whole() async throws {
+            try await Workplace.with { place in
+                let files = FileManager.default
+                func names() throws -> [String] { try files.contentsOfDirectory(atPath: place.folder.path).sorted() }
+                try SumsFile.write(in: place)
+                let run =
+                    ["run", "sft", "--task", "sums.jsonl", "--verifier", "number", "--maximum-tokens", "3", "--generations", "1"]
+                    + ["--no-gate", "--set", "recipe.steps=1", "retention.tasks=", "evaluation.problems=4", "evaluation.sealedProblems=4"]
+                let first = try await Program.run(run + ["--instruction", "Add.", "--tensorboard", "board"] + RunTests.models, in: place.folder)
+                #expect(first.code == 0, "\(first)")
+                let export = ["export", "last", "--model", "out", "--gguf", "m.gguf", "--json"] + RunTests.models, before = try names()
+                let limited = "trap '' XFSZ; ulimit -f 1000; \"$1\" " + export.map { "'\($0)'" }.joined(separator: " ")
+                let failed = try await place.run(through: limited)
+                #expect(failed.code == 1 && failed.errors.contains("cannot be written"), "\(failed)")
+                #expect(try names() == before)
+
+                try files.createDirectory(at: place.folder.appendingPathComponent(".out.partial/files/out"), withIntermediateDirectories: true)
+                let outcome = try await Program.run(export, in: place.folder)
+                let exported = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
+                let check = try #require((exported["gguf"] as? [String: Any])?["check"] as? [String: Any])
+                #expect(check["problems"] as? Int == check["equalPrompts"] as? Int && check["correctOfFile"] is Int, "\(check)")
+                #expect(exported["instructionInTemplate"] as? Bool == true && before.contains("board"))
+                #expect(try names() == (before + ["m.Modelfile", "m.gguf", "out"]).sorted())
+
+                #expect(try await Program.run(run + ["--model", "m.gguf"], in: place.folder).code == 0)
+                let again = try await place.run("export", "last", "--model", "second")
+                let template = try String(contentsOf: place.folder.appendingPathComponent("second/chat_template.jinja"), encoding: .utf8)
+                #expect(again.code == 0 && template.contains("Add."), "\(again)")
+            }
+        }
+
         @Test("of a model that is not there any more says what is missing, and of one that solved nothing what there may be instead")
         func refused() async throws {
             try await Workplace.with { place in

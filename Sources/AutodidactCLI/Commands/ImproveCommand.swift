@@ -40,6 +40,8 @@ struct ImproveCommand: AsyncParsableCommand {
     var assignments: [String] = []
     @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, the beginning of it, or 'last'.", valueName: "id"))
     var resume: String?
+    @Option(help: ArgumentHelp("Write the figures of each stage into this folder, for TensorBoard.", valueName: "dir"))
+    var tensorboard: String?
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var programs: ProgramOptions
     @OptionGroup(title: "Where things are") var models: ModelsOptions
@@ -84,13 +86,14 @@ struct ImproveCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let (command, console, id) = (self, output.console, ImprovementName(resume))
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        var environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        environment.tensorBoardFolder = tensorboard
         let options = CommandPlaces.option("--api-key-file", remote.keyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
             console.note(id.value.map { "stopped; go on with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
         }
         do {
-            let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
+            let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
                 if let resume = command.resume {
                     return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment)
                 }
@@ -163,7 +166,7 @@ struct ApplyCommand: AsyncParsableCommand {
 
 extension RunEnvironment {
     /// The environment that a command's options describe.
-    fileprivate init(_ console: Console, models: ModelsOptions, engine: EngineOptions, remote: RemoteOptions) {
+    init(_ console: Console, models: ModelsOptions, engine: EngineOptions, remote: RemoteOptions) {
         self.init(console)
         (modelsFolder, cores, keyFile) = (models.folder, engine.cores, remote.keyFile)
     }

@@ -19,6 +19,9 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup(title: "For machines") var log: LogOptions
     @OptionGroup(title: "For machines") var metrics: MetricsOptions
 
+    @Option(help: ArgumentHelp("Write the figures of each generation into this folder, for TensorBoard.", valueName: "dir"))
+    var tensorboard: String?
+
     @Option(help: ArgumentHelp("Go on with an unfinished run: its id, the beginning of it, or 'last'.", valueName: "run"))
     var resume: String?
 
@@ -32,6 +35,7 @@ struct RunCommand: AsyncParsableCommand {
         let (command, world) = (self, World.system)
         // A report that could not be written is refused before any work.
         if let report { _ = try OutputPath.file(report, for: "--report") }
+        if let tensorboard { _ = try OutputPath.folder(tensorboard, for: "--tensorboard") }
         if let observation = try RunObservation(log: log, metrics: metrics, clock: world.clock, console: output.console) {
             try await observation.during { try await command.run(in: world, observedBy: observation) }
         } else {
@@ -58,7 +62,7 @@ struct RunCommand: AsyncParsableCommand {
         let confinement = try begun.map { try options.programs.confinement(of: $0.run.manifest) } ?? options.programs.confinement
         var environment = try await options.own.environment(
             models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
-        environment.world = world
+        (environment.world, environment.tensorBoardFolder) = (world, tensorboard)
         try await ProgramHost.with(confinement, in: environment) { programs in
             let setup: RunSetup
             if let begun {
@@ -75,7 +79,8 @@ struct RunCommand: AsyncParsableCommand {
                 }
             }
             tell(of: setup)
-            let summary = try await perform(setup, clock: world.clock, observe: observation?.begin(setup))
+            let observe = try environment.recording(setup.manifest.runID, then: observation?.begin(setup))
+            let summary = try await perform(setup, clock: world.clock, observe: observe)
             try show(summary, of: setup.manifest, in: setup.store)
             if let doubt = setup.doubt(of: summary) { output.console.note(doubt) }
         }

@@ -67,7 +67,8 @@ struct Ending {
             badInput
         case let error as ModelDirectoryError: error.isOfWriting ? workFailed : badInput
         case let error as AdapterError: error.isOfWriting ? workFailed : badInput
-        case is ConversationError: badInput
+        case is ConversationError, GGUFWritingError.unsupported: badInput
+        case is GGUFWritingError: workFailed
         case let error as HubError: error.isOfInput ? badInput : workFailed
         case let error as TinkerError: error.isOfInput ? badInput : workFailed
         case let error as OpenAIError: error.isOfInput ? badInput : workFailed

@@ -51,7 +51,7 @@ public struct ModelConfiguration: Hashable, Sendable {
     /// The token that starts a text, where the model has one.
     public let bosTokenID: Int32?
     /// The tokens that end a text; may be empty.
-    public let eosTokenIDs: [Int32]
+    public internal(set) var eosTokenIDs: [Int32]
     /// The token that fills unused places of a batch, where the model has one.
     public let padTokenID: Int32?
     /// The number format in which the weights are stored.
@@ -318,6 +318,8 @@ public struct GenerationConfiguration: Hashable, Sendable {
     public var topP: Double?
     /// Whether to sample; false means greedy.
     public var doSample: Bool?
+    /// The most tokens of a completion.
+    public var maximumNewTokens: Int?
 
     /// A configuration; all parts are optional.
     public init(
@@ -355,6 +357,7 @@ extension GenerationConfiguration: Codable {
         case topK = "top_k"
         case topP = "top_p"
         case doSample = "do_sample"
+        case maximumNewTokens = "max_new_tokens"
     }
 
     /// Reads the fields that matter and checks their ranges; other fields are ignored.
@@ -367,6 +370,7 @@ extension GenerationConfiguration: Codable {
         topK = try fields.optional(.topK)
         topP = try fields.optional(.topP)
         doSample = try fields.optional(.doSample)
+        maximumNewTokens = try fields.optional(.maximumNewTokens)
         try fields.check((temperature ?? 1) >= 0, .temperature, temperature ?? 1, "0 or more")
         try fields.check((topK ?? 0) >= 0, .topK, topK ?? 0, "0 or more")
         try fields.check((topP ?? 1) > 0 && (topP ?? 1) <= 1, .topP, topP ?? 1, "above 0, at most 1")
@@ -385,5 +389,6 @@ extension GenerationConfiguration: Codable {
         try container.encodeIfPresent(topK, forKey: .topK)
         try container.encodeIfPresent(topP, forKey: .topP)
         try container.encodeIfPresent(doSample, forKey: .doSample)
+        try container.encodeIfPresent(maximumNewTokens, forKey: .maximumNewTokens)
     }
 }

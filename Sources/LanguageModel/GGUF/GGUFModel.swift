@@ -4,9 +4,31 @@ import Texts
 
 extension GGUFFile {
     /// The families by what `general.architecture` calls them.
-    private static let families: [String: ModelFamily] = [
+    static let families: [String: ModelFamily] = [
         "llama": .llama, "qwen2": .qwen2, "qwen3": .qwen3, "gpt2": .gpt2, "gemma3": .gemma3, "smollm3": .smolLM3, "olmo2": .olmo2,
     ]
+
+    /// The architectures whose files have the two rows of each rotated pair of a query or key head next to each other.
+    static let interleaving = ["llama", "smollm3"]
+
+    /// Our own field with the four parameters from which the tensor `rope_freqs` was computed.
+    static let llama3Scaling = "rope.scaling.llama3_parameters"
+
+    /// The `query_pre_attn_scalar` that llama.cpp assumes: the width of a head, except in the largest Gemma 3.
+    static func queryScalar(layers: Int, width: Int, heads: Int, headWidth: Int) -> Double {
+        Double(layers == 62 ? width / heads : headWidth)
+    }
+
+    /// Blocks of which all but every n-th slide; all of them if n is 0.
+    static func slidingBlocks(exceptEvery period: Int, of layers: Int) -> [ModelConfiguration.BlockKind] {
+        (0..<min(layers, ModelConfiguration.mostLayers)).map { period > 0 && ($0 + 1) % period == 0 ? .full : .sliding }
+    }
+
+    /// The numbers by which a scaling divides the rotary frequencies, as the tensor `rope_freqs` holds them.
+    static func divisors(of scaling: RotaryScaling, theta: Double, headWidth: Int) -> [Double] {
+        let plain = RotaryScaling.none.frequencies(theta: theta, headWidth: headWidth)
+        return zip(plain, scaling.frequencies(theta: theta, headWidth: headWidth)).map { $0 / $1 }
+    }
 
     /// What the file calls its architecture.
     var architecture: String {
@@ -44,10 +66,7 @@ extension GGUFFile {
             throw .unsupported(
                 file: name, field: "\(architecture).\(field)", found: "\(other)", supported: "\(headWidth), the width of a head")
         }
-        for cap in ["attn_logit_softcapping", "final_logit_softcapping"] {
-            guard let value = try number("\(architecture).\(cap)"), value != 0 else { continue }
-            throw .unsupported(file: name, field: "\(architecture).\(cap)", found: "\(value)", supported: "no cap")
-        }
+        try refuseUnsupported(architecture)
         let layers = try required("block_count"), theta = try number("\(architecture).rope.freq_base") ?? family.ropeTheta
         let epsilon = try number("\(architecture).attention.layer_norm_\(family.norm == .layer ? "" : "rms_")epsilon")
         let table = try tensor("token_embd.weight")
@@ -63,10 +82,12 @@ extension GGUFFile {
                 attentionBias: family.mayBiasAttention && tensors["blk.0.attn_q.bias"] != nil,
                 feedForwardBias: family.mayBiasFeedForward && tensors["blk.0.ffn_up.bias"] != nil,
                 bosTokenID: try token("bos_token_id"), eosTokenIDs: try ends(), padTokenID: try token("padding_token_id"),
+                blockKinds: family.slidingWindow == nil ? nil : try slidingBlocks(architecture, layers: layers),
                 slidingWindow: family.slidingWindow == nil ? nil : try size("attention.sliding_window"),
                 slidingRopeTheta: family.slidingWindow == nil ? nil : try number("\(architecture).rope.freq_base_swa"),
-                // The largest Gemma 3 divides by the root of another width than its heads'.
-                queryScalar: family.queryScalar == nil ? nil : Double(layers == 62 ? width / heads : headWidth))
+                queryScalar: family.queryScalar.map { _ in
+                    Self.queryScalar(layers: layers, width: width, heads: heads, headWidth: headWidth)
+                })
         } catch let error as GGUFError {
             throw error
         } catch let error as ConfigurationError {
@@ -76,21 +97,53 @@ extension GGUFFile {
         }
     }
 
+    /// Refuses fields that change a model's numbers in llama.cpp and that this engine does not have.
+    private func refuseUnsupported(_ architecture: String) throws(GGUFError) {
+        var neutral = [("attn_logit_softcapping", 0.0), ("final_logit_softcapping", 0), ("rope.scaling.attn_factor", 1)]
+        // With a window, such a file holds OLMo 3.
+        if architecture == "olmo2" { neutral.append(("attention.sliding_window", 0)) }
+        for (field, usual) in neutral {
+            guard let value = try number("\(architecture).\(field)"), value != usual else { continue }
+            throw .unsupported(file: name, field: "\(architecture).\(field)", found: "\(value)", supported: "\(Int(usual))")
+        }
+        if try flag("\(architecture).attention.causal") == false {
+            throw .unsupported(file: name, field: "\(architecture).attention.causal", found: "false", supported: "true")
+        }
+    }
+
+    /// Which blocks slide: none without a window, else those of the file's pattern, else five of six.
+    private func slidingBlocks(_ architecture: String, layers: Int) throws(GGUFError) -> [ModelConfiguration.BlockKind] {
+        let window = "\(architecture).attention.sliding_window", pattern = window + "_pattern"
+        guard metadata[window] != nil else { return Self.slidingBlocks(exceptEvery: 1, of: layers) }
+        if case .integers(let flags)? = metadata[pattern] { return flags.map { $0 == 0 ? .full : .sliding } }
+        return Self.slidingBlocks(exceptEvery: try integer(pattern, in: 0...1 << 30) ?? 6, of: layers)
+    }
+
     /// The tokens that end a text.
     func ends() throws(GGUFError) -> [Int32] {
         var ends: [Int32] = []
-        for field in ["eos_token_id", "eot_token_id"] {
-            if let token = try token(field), !ends.contains(token) { ends.append(token) }
-        }
-        return ends
+        for field in ["eos_token_id", "eot_token_id", "eom_token_id"] { ends += try token(field).map { [$0] } ?? [] }
+        // Ollama's field for any number of them.
+        if case .integers(let ids)? = metadata["tokenizer.ggml.eos_token_ids"] { ends += ids.map { Int32(clamping: $0) } }
+        var known: Set<Int32> = []
+        return ends.filter { known.insert($0).inserted }
     }
 
     /// How rotary frequencies are stretched: by one factor, or by one for each pair of a head, which are Llama 3's.
     private func scaling(_ architecture: String, headWidth: Int, theta: Double) throws(GGUFError) -> RotaryScaling {
         let field = "\(architecture).rope.scaling"
-        switch try string("\(field).type") ?? "none" {
+        // As in llama.cpp, a factor without a type is linear, older files call it scale_linear, and 0 means none.
+        switch try string("\(field).type") ?? "linear" {
         case "none": break
-        case "linear": return .linear(factor: try number("\(field).factor") ?? 1)
+        case "linear":
+            let (newer, older) = (try number("\(field).factor"), try number("\(architecture).rope.scale_linear"))
+            let factor = newer ?? older ?? 1
+            if factor == 0 || factor == 1 { break }
+            guard tensors["rope_freqs.weight"] == nil else {
+                throw .unsupported(
+                    file: name, field: field, found: "a linear factor beside the tensor rope_freqs", supported: "one of them")
+            }
+            return .linear(factor: factor)
         case let other: throw .unsupported(file: name, field: "\(field).type", found: other, supported: "none, linear")
         }
         guard let tensor = tensors["rope_freqs.weight"] else { return .none }
@@ -99,9 +152,13 @@ extension GGUFFile {
         }
         let factors = floats(tensor).map(Double.init), largest = factors.max() ?? 1
         guard factors.contains(where: { $0 != 1 }) else { return .none }
-        let scaling = RotaryScaling.llama3(factor: largest, lowFrequencyFactor: 1, highFrequencyFactor: 4, originalPositions: 8192)
-        let plain = RotaryScaling.none.frequencies(theta: theta, headWidth: headWidth)
-        let expected = zip(plain, scaling.frequencies(theta: theta, headWidth: headWidth)).map { $0 / $1 }
+        var scaling = RotaryScaling.llama3(factor: largest, lowFrequencyFactor: 1, highFrequencyFactor: 4, originalPositions: 8192)
+        if case .numbers(let given)? = metadata["\(architecture).\(Self.llama3Scaling)"], given.count == 4,
+            let positions = Int(exactly: given[3])
+        {
+            scaling = .llama3(factor: given[0], lowFrequencyFactor: given[1], highFrequencyFactor: given[2], originalPositions: positions)
+        }
+        let expected = Self.divisors(of: scaling, theta: theta, headWidth: headWidth)
         guard zip(factors, expected).allSatisfy({ abs($0 / $1 - 1) < 1e-3 }) else {
             throw .unsupported(
                 file: name, field: "tensor rope_freqs.weight", found: "a stretching of positions by other factors", supported: "Llama 3's")
@@ -171,182 +228,6 @@ extension ConfigurationError {
     }
 }
 
-/// The tokenizer in the metadata, as the `tokenizer.json` that would say the same.
-extension GGUFFile {
-    /// The kinds of tokens in `tokenizer.ggml.token_type`.
-    private enum TokenKind: Int {
-        case normal = 1
-        case unknown, control, userDefined, unused, byte
-    }
-
-    /// The tokenizer.
-    /// - Throws: `ModelDirectoryError.gguf` or `.tokenizer`.
-    func tokenizer() throws(ModelDirectoryError) -> BPETokenizer {
-        let document: JSONValue
-        do { document = try tokenizerDocument() } catch { throw .gguf(error) }
-        do {
-            return try BPETokenizer(json: Data(document.text(pretty: false)), name: "\(name) (tokenizer.ggml)")
-        } catch {
-            throw .tokenizer(error)
-        }
-    }
-
-    /// The tokens that a chat template can name, by the names that it has for them.
-    func marks() throws(GGUFError) -> [String: String] {
-        let tokens = try strings("tokenizer.ggml.tokens") ?? []
-        var marks: [String: String] = [:]
-        for (mark, field) in [("bos", "bos"), ("eos", "eos"), ("unk", "unknown"), ("pad", "padding")] {
-            if let id = try token("\(field)_token_id"), tokens.indices ~= Int(id) { marks["\(mark)_token"] = tokens[Int(id)] }
-        }
-        return marks
-    }
-
-    private func tokenizerDocument() throws(GGUFError) -> JSONValue {
-        func field(_ name: String) -> String { "tokenizer.ggml.\(name)" }
-        guard let tokens = try strings(field("tokens")) else {
-            throw .malformed(file: name, field: field("tokens"), reason: "it is missing")
-        }
-        let kinds = try kinds(of: tokens.count), model = try string(field("model")) ?? ""
-        let added = zip(tokens, kinds).enumerated().filter { [.control, .userDefined, .unknown].contains($1.1) }.map { id, token in
-            JSONValue.object([
-                .init("id", .integer(id)), .init("content", .string(token.0)), .init("single_word", .bool(false)),
-                .init("lstrip", .bool(false)), .init("rstrip", .bool(false)), .init("normalized", .bool(false)),
-                .init("special", .bool(token.1 != .userDefined)),
-            ])
-        }
-        let vocabulary = JSONValue.object(tokens.enumerated().map { .init($1, .integer($0)) })
-        var members: [JSONValue.Member] = [.init("added_tokens", .array(added))]
-        let addsBeginning: Bool
-        switch model {
-        case "gpt2":
-            let words = try words(named: try string(field("pre")) ?? "gpt-2")
-            addsBeginning = words.ignoresMerges
-            guard let merges = try strings(field("merges")) else {
-                throw .malformed(file: name, field: field("merges"), reason: "it is missing")
-            }
-            members += [
-                .init("normalizer", words.composes ? Self.part("NFC") : .null), .init("pre_tokenizer", words.preTokenizer.json),
-                .init("decoder", PreTokenizer.byteLevel(useRegex: true)),
-                .init(
-                    "model",
-                    .object([
-                        .init("type", .string("BPE")), .init("ignore_merges", .bool(words.ignoresMerges)), .init("vocab", vocabulary),
-                        .init("merges", .array(merges.map { .string($0) })),
-                    ])),
-            ]
-        case "llama":
-            addsBeginning = true
-            members += try characterParts(tokens, vocabulary: vocabulary)
-        default: throw .unsupported(file: name, field: field("model"), found: "“\(model)”", supported: "gpt2, llama")
-        }
-        if let beginning = try token("bos_token_id"), try flag(field("add_bos_token")) ?? addsBeginning, tokens.indices ~= Int(beginning) {
-            members.append(.init("post_processor", Self.framing(tokens[Int(beginning)], id: beginning)))
-        }
-        return .object(members)
-    }
-
-    private func kinds(of count: Int) throws(GGUFError) -> [TokenKind] {
-        let field = "tokenizer.ggml.token_type"
-        guard let value = metadata[field] else { return Array(repeating: .normal, count: count) }
-        guard case .integers(let numbers) = value, numbers.count == count else {
-            throw .malformed(file: name, field: field, reason: "it must be a list of \(count) whole numbers")
-        }
-        return numbers.map { TokenKind(rawValue: $0) ?? .normal }
-    }
-
-    /// How text is cut into words by the name of a pre-tokenizer.
-    private func words(
-        named name: String
-    ) throws(GGUFError) -> (preTokenizer: PreTokenizer, composes: Bool, ignoresMerges: Bool) {
-        switch name {
-        case "gpt-2", "olmo": return (.gpt2, false, false)
-        case "smollm": return (.individualDigits, false, false)
-        case "qwen2", "deepseek-r1-qwen": return (.qwen2, true, false)
-        case "llama-bpe", "llama3", "llama-v3": return (.llama3, false, true)
-        case "dbrx", "smaug-bpe": return (.llama3, false, false)
-        default:
-            throw .unsupported(
-                file: self.name, field: "tokenizer.ggml.pre", found: "“\(name)”",
-                supported: "gpt-2, olmo, smollm, qwen2, deepseek-r1-qwen, llama-bpe, dbrx, smaug-bpe")
-        }
-    }
-
-    /// A vocabulary of sentencepiece: over characters, pairs joined in the order of their scores.
-    private func characterParts(_ tokens: [String], vocabulary: JSONValue) throws(GGUFError) -> [JSONValue.Member] {
-        let field = "tokenizer.ggml.scores", mark = "▁"
-        guard case .numbers(let scores)? = metadata[field], scores.count == tokens.count else {
-            throw .malformed(file: name, field: field, reason: "it must be a list of \(tokens.count) numbers")
-        }
-        let unknown = try token("unknown_token_id").map { Int($0) } ?? 0
-        guard tokens.indices ~= unknown else {
-            throw .malformed(file: name, field: "tokenizer.ggml.unknown_token_id", reason: "\(unknown) is no token")
-        }
-        let marksFront = try flag("tokenizer.ggml.add_space_prefix") ?? true
-        func replace(_ old: String, by new: String) -> JSONValue {
-            Self.part("Replace", [.init("pattern", .object([.init("String", .string(old))])), .init("content", .string(new))])
-        }
-        let normalizers = (marksFront ? [Self.part("Prepend", [.init("prepend", .string(mark))])] : []) + [replace(" ", by: mark)]
-        let front = Self.part("Strip", [.init("content", .string(" ")), .init("start", .integer(1)), .init("stop", .integer(0))])
-        let decoders = [replace(mark, by: " "), Self.part("ByteFallback"), Self.part("Fuse")] + (marksFront ? [front] : [])
-        return [
-            .init("normalizer", Self.part("Sequence", [.init("normalizers", .array(normalizers))])), .init("pre_tokenizer", .null),
-            .init("decoder", Self.part("Sequence", [.init("decoders", .array(decoders))])),
-            .init(
-                "model",
-                .object([
-                    .init("type", .string("BPE")), .init("unk_token", .string(tokens[unknown])), .init("fuse_unk", .bool(true)),
-                    .init("byte_fallback", .bool(true)), .init("vocab", vocabulary),
-                    .init("merges", .array(Self.merges(tokens, scores: scores).map { .array([.string($0.left), .string($0.right)]) })),
-                ])),
-        ]
-    }
-
-    /// Every way to join a token of two others: by score, then the longer parts first, then in the order of the parts' ids.
-    private static func merges(_ tokens: [String], scores: [Double]) -> [(left: String, right: String)] {
-        let ids = Dictionary(tokens.enumerated().map { (Spelling($1), $0) }) { first, _ in first }
-        var merges: [(left: String, right: String, leftLength: Int, rightLength: Int, score: Double, order: Int)] = []
-        for (token, score) in zip(tokens, scores) where !score.isNaN {
-            let scalars = Array(token.unicodeScalars)
-            // Longer ones would take time by the square of their length; no published token comes near.
-            guard 2...256 ~= scalars.count else { continue }
-            var parts: [(left: Int, right: Int, length: Int)] = []
-            for cut in 1..<scalars.count {
-                let (left, right) = (Self.text(scalars[..<cut]), Self.text(scalars[cut...]))
-                if let left = ids[Spelling(left)], let right = ids[Spelling(right)] { parts.append((left, right, cut)) }
-            }
-            for part in parts.sorted(by: { ($0.left, $0.right) < ($1.left, $1.right) }) {
-                merges.append((tokens[part.left], tokens[part.right], part.length, scalars.count - part.length, score, merges.count))
-            }
-        }
-        merges.sort { ($1.score, $1.leftLength, $1.rightLength, $0.order) < ($0.score, $0.leftLength, $0.rightLength, $1.order) }
-        return merges.map { ($0.left, $0.right) }
-    }
-
-    private static func text(_ scalars: ArraySlice<Unicode.Scalar>) -> String {
-        var text = String.UnicodeScalarView()
-        text.append(contentsOf: scalars)
-        return String(text)
-    }
-
-    private static func framing(_ beginning: String, id: Int32) -> JSONValue {
-        let token = JSONValue.object([.init("SpecialToken", .object([.init("id", .string(beginning)), .init("type_id", .integer(0))]))])
-        let text = JSONValue.object([.init("Sequence", .object([.init("id", .string("A")), .init("type_id", .integer(0))]))])
-        let special = JSONValue.object([
-            .init("id", .string(beginning)), .init("ids", .array([.integer(Int(id))])), .init("tokens", .array([.string(beginning)])),
-        ])
-        return part(
-            "TemplateProcessing",
-            [
-                .init("single", .array([token, text])), .init("pair", .array([token, text])),
-                .init("special_tokens", .object([.init(beginning, special)])),
-            ])
-    }
-
-    private static func part(_ type: String, _ fields: [JSONValue.Member] = []) -> JSONValue {
-        .object([.init("type", .string(type))] + fields)
-    }
-}
-
 extension ModelDirectory {
     /// The GGUF file that a path means: itself, or the only one in a folder without a `config.json`; nil where it means none.
     public static func ggufFile(at url: URL) -> URL? {
@@ -361,28 +242,10 @@ extension ModelDirectory {
     init(
         gguf url: URL, transformer make: (Architecture, GGUFFile) throws(GGUFError) -> Transformer
     ) throws(ModelDirectoryError) {
-        let file: GGUFFile, configuration: ModelConfiguration, template: ChatTemplate?
-        do {
-            file = try GGUFFile(url)
-            configuration = try file.configuration()
-            let marks = try file.marks()
-            template = try file.string("tokenizer.chat_template").map {
-                ChatTemplate(text: $0, file: "\(url.path) (tokenizer.chat_template)", marks: marks)
-            }
-        } catch {
-            throw .gguf(error)
-        }
-        let tokenizer = try file.tokenizer()
-        guard tokenizer.vocabularySize <= configuration.vocabularySize else {
-            throw .vocabularyMismatch(url.path, tokenizer: tokenizer.vocabularySize, configuration: configuration.vocabularySize)
-        }
-        let transformer: Transformer
-        do { transformer = try make(Architecture(configuration), file) } catch { throw .gguf(error) }
-        self.init(
-            configuration: configuration,
-            generation: GenerationConfiguration(
-                eosTokenIDs: configuration.eosTokenIDs, padTokenID: configuration.padTokenID, bosTokenID: configuration.bosTokenID),
-            tokenizer: tokenizer, transformer: transformer, chatTemplate: template)
+        let file: GGUFFile
+        do { file = try GGUFFile(url) } catch { throw .gguf(error) }
+        let metadata = try ModelMetadata(file)
+        do { self = metadata.model(with: try make(Architecture(metadata.configuration), file)) } catch { throw .gguf(error) }
     }
 }
 
@@ -390,7 +253,7 @@ extension Transformer {
     /// The weights of a GGUF file, unpacked; names and shapes are compared before anything is allocated.
     convenience init(_ architecture: Architecture, loading file: GGUFFile, use: WeightUse = .changing) throws(GGUFError) {
         let sources = try Self.sources(of: architecture, in: file)
-        let interleaves = ["llama", "smollm3"].contains(try file.architecture)
+        let interleaves = GGUFFile.interleaving.contains(try file.architecture)
         self.init(architecture, frozen: use == .frozenIn8Bits ? .int8 : use.standInForm)
         for (specification, source) in zip(parameters.specifications, sources) {
             var floats = file.floats(source.tensor)

@@ -85,28 +85,9 @@ public struct ModelDirectory: Sendable {
         }
         if let other = Self.otherForm(of: missing, in: directory) { throw other }
         guard missing.isEmpty else { throw .incomplete(directory.path, missing: missing) }
+        let metadata = try ModelMetadata(folder: directory)
         do {
-            configuration = try ModelConfiguration.load(from: directory.appendingPathComponent("config.json"))
-            let generationFile = directory.appendingPathComponent("generation_config.json")
-            generation =
-                FileManager.default.fileExists(atPath: generationFile.path)
-                ? try GenerationConfiguration.load(from: generationFile)
-                : GenerationConfiguration(eosTokenIDs: configuration.eosTokenIDs, padTokenID: configuration.padTokenID)
-        } catch {
-            throw .configuration(error)
-        }
-        do {
-            tokenizer = try BPETokenizer(tokenizerJSON: directory.appendingPathComponent("tokenizer.json"))
-        } catch {
-            throw .tokenizer(error)
-        }
-        do { chatTemplate = try ChatTemplate.load(from: directory) } catch { throw .conversation(error) }
-        guard tokenizer.vocabularySize <= configuration.vocabularySize else {
-            throw .vocabularyMismatch(
-                directory.path, tokenizer: tokenizer.vocabularySize, configuration: configuration.vocabularySize)
-        }
-        do {
-            transformer = try make(Architecture(configuration), SafetensorsCollection(directory: directory))
+            self = metadata.model(with: try make(Architecture(metadata.configuration), SafetensorsCollection(directory: directory)))
         } catch {
             throw .weights(error)
         }
@@ -144,38 +125,7 @@ public struct ModelDirectory: Sendable {
 
     /// Writes all files, each atomically, the weights last.
     public func save(to directory: URL, format: SafetensorsWriter.Format = .float32) throws(ModelDirectoryError) {
-        do {
-            try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
-        } catch {
-            throw .weights(.unwritable(file: directory.path, reason: error.localizedDescription))
-        }
-        do {
-            // What is written is what a reader is told, else transformers would round fp32 weights to the format they once had.
-            var configuration = configuration
-            configuration.dtype = format.dtype
-            try configuration.save(to: directory.appendingPathComponent("config.json"))
-            try generation.save(to: directory.appendingPathComponent("generation_config.json"))
-        } catch {
-            throw .configuration(error)
-        }
-        let special = tokenizer.specialTokens
-        // The first in the order of the file: with several, that is the one that ends a turn.
-        let ends = generation.eosTokenIDs.isEmpty ? configuration.eosTokenIDs : generation.eosTokenIDs
-        let end = ends.lazy.compactMap { id in special.first { $0.id == id } }.first ?? special.first
-        let padding = special.first { $0.id == configuration.padTokenID } ?? end
-        do {
-            try tokenizer.save(
-                to: directory, endOfText: end?.content, padding: padding?.content, marks: chatTemplate?.marks ?? [:],
-                modelMaxLength: configuration.maxPositions)
-        } catch {
-            throw .tokenizer(error)
-        }
-        do { try chatTemplate?.save(to: directory) } catch { throw .conversation(error) }
-        do {
-            try transformer.save(to: directory.appendingPathComponent(SafetensorsCollection.fileName), format: format)
-        } catch {
-            throw .weights(error)
-        }
+        try ModelMetadata(of: self).save(with: transformer, to: directory, format: format)
     }
 }
 

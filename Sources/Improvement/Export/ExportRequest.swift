@@ -1,0 +1,74 @@
+import Autodidact
+public import Composition
+import Foundation
+public import LanguageModel
+public import RunStore
+
+/// Writes the results of a run for other programs: everything that `autodidact export` is asked.
+///
+/// ```swift
+/// var request = ExportRequest(run: "last")
+/// (request.model, request.gguf) = ("taught", "taught.gguf")
+/// let summary = try await request.run(in: store)
+/// print(summary.gguf?.check.equalAnswers ?? 0, "of", summary.gguf?.check.problems ?? 0, "answers are the same")
+/// ```
+public struct ExportRequest: Sendable, Hashable, Codable {
+    /// A run or an improvement: its id, a prefix of the id, or `last`.
+    public var run: String
+    /// The path of a new folder for the model, in the layout of transformers.
+    public var model: String?
+    /// The path of a new folder for the adapter, in the layout of PEFT.
+    public var adapter: String?
+    /// The path of a new GGUF file; a Modelfile for Ollama is written beside it.
+    public var gguf: String?
+    /// The number format of the GGUF file; nil for Q8_0.
+    public var precision: GGUFPrecision?
+    /// The path of a new file for the verified episodes; their provenance is written beside it.
+    public var episodes: String?
+    /// The columns of the episodes; nil for `kto`.
+    public var form: DatasetForm?
+    /// Whether episodes that give the same row are written once.
+    public var isUnique = false
+    /// The path of a folder to which an event file for TensorBoard is added.
+    public var tensorBoard: String?
+    /// The address of the service that trained the run, if it has moved.
+    public var service: String?
+    /// Assignments such as `backend.tokenizer=DIR`, for a run that a service trained.
+    public var settings: [String] = []
+
+    /// A request that asks for nothing yet.
+    public init(run: String) { self.run = run }
+
+    /// Writes all that is asked for.
+    ///
+    /// The new files and folders appear together at the end. After an error, a cancellation or a kill, the same request can be repeated.
+    ///
+    /// - Throws: `BadInput`, `GGUFWritingError`, `CancellationError`, the errors of disk, store and model; `WorkFailed` if the GGUF file
+    ///   does not answer as the run's weights do.
+    public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ExportSummary {
+        try validate()
+        return try await Exporter(self, in: store, environment: environment).export()
+    }
+
+    /// Refuses a request that asks for nothing, or has options without effect.
+    package func validate() throws(BadInput) {
+        let paths = [
+            ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard),
+        ]
+        var options: [String: String] = [:]
+        for case (let option, let path?) in paths {
+            if let other = options.updateValue(option, forKey: URL(fileURLWithPath: path).standardizedFileURL.path) {
+                throw BadInput("\(other) and \(option) name the same \(option == "--adapter" ? "folder" : "path") '\(path)'")
+            }
+        }
+        if form != nil && episodes == nil { throw BadInput("--form needs --episodes, the file that they go to") }
+        if isUnique && episodes == nil { throw BadInput("--unique needs --episodes, the file that they go to") }
+        if precision != nil && gguf == nil { throw BadInput("--gguf-type needs --gguf, the file to write") }
+        if options.isEmpty {
+            throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --episodes FILE or --tensorboard DIR")
+        }
+        if let gguf, URL(fileURLWithPath: gguf).pathExtension.lowercased() != "gguf" {
+            throw BadInput("--gguf: programs recognise the format by the name; let '\(gguf)' end in .gguf")
+        }
+    }
+}

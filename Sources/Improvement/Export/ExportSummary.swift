@@ -1,0 +1,220 @@
+public import Autodidact
+import Composition
+import Reports
+public import RunStore
+import Texts
+
+/// The outcome of an export; its JSON is that of `autodidact export --json`.
+public struct ExportSummary: Sendable, Encodable {
+    /// The run that was exported.
+    public let runID: String
+    /// SHA-256 of its incumbent's weights.
+    public let weightsHash: String
+    /// Whether a gate decided which candidates were kept.
+    public let gated: Bool
+    /// The confinement of the programs that the policy wrote; nil if it wrote none.
+    public let confinement: Confinement?
+    /// The model whose majority vote the answers were; nil if they are not known to be votes.
+    public let votedBy: String?
+    /// The run whose incumbent was this run's base; nil if it began with the model itself.
+    public let parentRun: String?
+    /// Whether the weights are those that the run began with; nil if none were written.
+    public internal(set) var isBase: Bool?
+    /// Whether the chat template supplies the run's instruction; nil if there is no instruction or no weights were written.
+    public internal(set) var instructionInTemplate: Bool?
+    /// The folder of the model.
+    public internal(set) var model: String?
+    /// The folder of the adapter.
+    public internal(set) var adapter: String?
+    /// The defaults that the weights were exported with.
+    public internal(set) var usage: Usage?
+    /// The GGUF file.
+    public internal(set) var gguf: GGUF?
+    /// The event file for TensorBoard.
+    public internal(set) var tensorBoard: String?
+    /// The episodes; in JSON their fields stand beside the others.
+    public internal(set) var data: Episodes?
+
+    /// How the run prompted, stopped and sampled.
+    public struct Usage: Sendable, Hashable, Codable {
+        /// The name of the conversation format.
+        public let conversation: String
+        /// The tokens that end a response.
+        public let stopTokens: [String]
+        /// nil for greedy decoding.
+        public let temperature: Double?
+        /// The most tokens of a response, its stop token included.
+        public let maximumTokens: Int
+        /// Whether the run held responses to a set of labels, which other programs do not.
+        public let isConstrained: Bool
+        /// Why no exported chat template writes the run's prompts; nil if one does.
+        public let templateFault: String?
+    }
+
+    /// A GGUF file that was written and read back.
+    public struct GGUF: Sendable, Hashable, Codable {
+        /// Its path.
+        public let file: String
+        /// The path of its Modelfile for Ollama.
+        public let modelfile: String
+        /// The number format of its matrices: `Q8_0` or `BF16`.
+        public let type: String
+        /// Whether the Modelfile has a template in Ollama's own language; if not, it needs Ollama 0.30 or newer.
+        public let modelfileHasTemplate: Bool
+        /// How it compares with the run's weights.
+        public let check: GGUFCheck
+    }
+
+    init(_ manifest: RunManifest, weightsHash: String) {
+        (runID, self.weightsHash, gated, confinement) = (manifest.runID, weightsHash, manifest.isGated, manifest.confinement)
+        (votedBy, parentRun) = (manifest.votedBy, manifest.parentRun)
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
+        case tensorBoard = "tensorboard"
+    }
+
+    /// Writes the fields that apply.
+    public func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(runID, forKey: .runID)
+        try container.encode(weightsHash, forKey: .weightsHash)
+        try container.encode(gated, forKey: .gated)
+        try container.encodeIfPresent(confinement, forKey: .confinement)
+        try container.encodeIfPresent(votedBy, forKey: .votedBy)
+        try container.encodeIfPresent(isBase, forKey: .isBase)
+        try container.encodeIfPresent(parentRun, forKey: .parentRun)
+        try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
+        try container.encodeIfPresent(model, forKey: .model)
+        try container.encodeIfPresent(adapter, forKey: .adapter)
+        try container.encodeIfPresent(usage, forKey: .usage)
+        try container.encodeIfPresent(gguf, forKey: .gguf)
+        try container.encodeIfPresent(tensorBoard, forKey: .tensorBoard)
+        try data?.encode(to: encoder)
+    }
+
+    /// The summary for people.
+    public var text: String {
+        let paths = [
+            model.map { "model of run \(runID): \($0)" }, adapter.map { "adapter of run \(runID): \($0)" },
+            gguf.map { "GGUF file of run \(runID), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
+            gguf.map { "Modelfile for Ollama\($0.modelfileHasTemplate ? "" : " 0.30 or newer"): \($0.modelfile)" },
+            tensorBoard.map { "event file for TensorBoard: \($0)" },
+        ]
+        let caveats = [
+            gated ? nil : "run \(runID) was not gated: every candidate was kept, better or not",
+            confinement == Confinement.none ? "run \(runID) was not confined: what the model wrote ran without a sandbox" : nil,
+            votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) },
+        ]
+        let lines: [String?] = paths + [baseNote] + usageLines + (data?.lines(of: runID) ?? []) + caveats
+        return lines.compactMap(\.self).joined(separator: "\n")
+    }
+
+    private var baseNote: String? {
+        guard isBase == true else { return nil }
+        if let parentRun { return "note: the run's incumbent is its base, so these are the weights of its parent run \(parentRun)" }
+        let weights = model == nil && gguf == nil ? "an adapter that changes nothing" : "the model that it began with"
+        return "note: the run's incumbent is its base, so this is \(weights)"
+    }
+
+    private var usageLines: [String?] {
+        guard let usage else { return [] }
+        let sampling = usage.temperature.map { "temperature \($0)" } ?? "greedy decoding"
+        let stops = usage.stopTokens.isEmpty ? "" : ", stops at " + usage.stopTokens.map(\.shown).joined(separator: " or ")
+        return [
+            "as in the run: conversation format \(usage.conversation), \(sampling), at most \(usage.maximumTokens) tokens\(stops)",
+            usage.templateFault.map { "note: no exported chat template writes the format \(usage.conversation) as the run did: \($0)" },
+            instructionInTemplate.map {
+                $0
+                    ? "the run's instruction is the default system message of the model's chat template"
+                    : "note: the run was measured with an instruction that no exported chat template supplies; pass it as README.md states"
+            },
+            usage.isConstrained ? "note: the run held responses to the labels of its rows; other programs can write another text" : nil,
+        ]
+    }
+}
+
+extension ExportSummary {
+    /// The episodes that an export wrote and left out.
+    public struct Episodes: Sendable, Encodable {
+        /// The columns.
+        public let form: DatasetForm
+        /// Whether they hold messages instead of plain text.
+        public let isConversational: Bool
+        /// The path of the rows.
+        public let episodes: String
+        /// The path of the file that says where each row came from.
+        public let provenance: String
+        /// The numbers of rows that were written and left out.
+        public let count: ExportCount
+        /// Whether a chat template came with the model; without one TRL cannot make text of messages.
+        private let hasTemplate: Bool
+        private let departure: String?
+
+        init(_ form: DatasetForm, _ count: ExportCount, asking conversation: RunConversation, file: String, provenance: String) {
+            (self.form, self.count, isConversational) = (form, count, conversation.isConversational || form == .messages)
+            (episodes, self.provenance) = (file, provenance)
+            (hasTemplate, departure) = (conversation.hasTemplate, conversation.departure)
+        }
+
+        private enum CodingKeys: String, CodingKey {
+            case form, isConversational = "conversational", episodes, provenance, count, unscorable, heldOut, cutOff, mixed, repeated,
+                barred, forgotten
+        }
+
+        /// Writes the counts beside the paths.
+        public func encode(to encoder: any Encoder) throws {
+            var container = encoder.container(keyedBy: CodingKeys.self)
+            try container.encode(form, forKey: .form)
+            try container.encode(isConversational, forKey: .isConversational)
+            try container.encode(episodes, forKey: .episodes)
+            try container.encode(provenance, forKey: .provenance)
+            try container.encode(count.rows, forKey: .count)
+            try container.encode(count.unscorable, forKey: .unscorable)
+            try container.encode(count.heldOut, forKey: .heldOut)
+            try container.encode(count.cutOff, forKey: .cutOff)
+            try container.encode(count.mixed, forKey: .mixed)
+            try container.encode(count.repeated, forKey: .repeated)
+            try container.encode(count.barred, forKey: .barred)
+            try container.encode(count.forgotten, forKey: .forgotten)
+        }
+
+        /// For people: the files, then what is not in them.
+        func lines(of runID: String) -> [String] {
+            let file = "episodes of run \(runID) as \(form.inWords): \(episodes) (\(count.rows) rows)"
+            let left: [(Int, String)] = [
+                (count.unscorable, "unscorable"), (count.heldOut, "on held-out or sealed problems"),
+                (count.cutOff, "right but cut off"), (count.mixed, "right after a turn that was not"),
+                (count.repeated, "the same as an earlier row"),
+            ]
+            let leftOut = left.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+            let noTemplate = isConversational && !hasTemplate, isOneSided = form == .kto && [0, count.rows].contains(count.right)
+            return [
+                file, "where each row came from: \(provenance)",
+                leftOut.isEmpty ? nil : "left out: " + leftOut.joined(separator: ", "),
+                Self.generations(count.barred).map { "left out: \($0), which failed safety or was taken back" },
+                Self.generations(count.forgotten).map { "left out: \($0), whose episodes are no longer kept (store.keepEpisodes)" },
+                isOneSided ? "note: every row has the same label, and KTO learns from right beside wrong" : nil,
+                noTemplate ? "note: the run's model has no chat template, and TRL needs one to make text of messages" : nil,
+                departure.map { "note: the run asked its model in the form \($0), and the model's own chat template writes another" },
+            ].compactMap(\.self)
+        }
+
+        private static func generations(_ numbers: [Int]) -> String? {
+            numbers.isEmpty ? nil : "generation " + numbers.map(String.init).joined(separator: ", ")
+        }
+    }
+}
+
+extension DatasetForm {
+    /// The form for people.
+    fileprivate var inWords: String {
+        switch self {
+        case .sft: "prompts with right completions"
+        case .messages: "right conversations"
+        case .preference: "preference pairs"
+        case .kto: "labelled completions"
+        }
+    }
+}

@@ -1,0 +1,188 @@
+import Autodidact
+import Composition
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+import RunStore
+import Texts
+
+/// An export under way: it writes every output under a hidden name, and gives them their names when all are whole.
+struct Exporter {
+    private let request: ExportRequest
+    private let store: RunStore
+    private let environment: RunEnvironment
+    private let shelf: ModelShelf
+    private let run: RunOverview
+    /// The improvement that the run is a stage of.
+    private let improvement: ImprovementRecord?
+    private let episodes: StagedOutput?
+    private let adapter: StagedOutput?
+    private let model: StagedOutput?
+    private let gguf: StagedOutput?
+    private let tensorBoard: TensorBoardFolder?
+
+    /// Finds the run, and refuses paths that cannot be written.
+    init(_ request: ExportRequest, in store: RunStore, environment: RunEnvironment) throws {
+        (self.request, self.store, self.environment, shelf) = (request, store, environment, try environment.shelf())
+        episodes = try request.episodes.map { try Self.file($0, for: "--episodes", companion: "provenance.jsonl") }
+        gguf = try request.gguf.map { try Self.file($0, for: "--gguf", companion: "Modelfile") }
+        model = try request.model.map { try StagedOutput(try OutputPath.newFolder($0, for: "--model")) }
+        adapter = try request.adapter.map { try StagedOutput(try OutputPath.newFolder($0, for: "--adapter")) }
+        tensorBoard = try request.tensorBoard.map { try TensorBoardFolder($0, clock: environment.world.clock) }
+        run = try store.run(try Self.runName(for: request.run, in: store))
+        improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
+    }
+
+    func export() async throws -> ExportSummary {
+        if run.state != .finished {
+            environment.notify("note: run \(run.id) is not finished; this is what it has after \(counted(run.generations, "generation"))")
+        }
+        let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
+        var summary = ExportSummary(run.manifest, weightsHash: run.weightsHash)
+        if needsWeights || episodes != nil {
+            try await shelf.fetch([run.manifest.exactModel], environment: environment)
+            let source = try TrainingSource(
+                of: run.manifest, service: request.service, settings: request.settings, isAsked: needsWeights, environment: environment)
+            let tokenizer = source?.settings.tokenizer ?? ""
+            // The episodes come first: they may be refused for what they hold.
+            summary.data = try episodes.map { try writeEpisodes(to: $0, tokenizer: tokenizer) }
+            if needsWeights, let source {
+                try await FetchedWeights.with(run, in: store, from: source, merged: needsModel, notify: environment.notify) {
+                    try await write($0, tokenizer: tokenizer, noting: &summary)
+                }
+            } else if needsWeights {
+                try await write(try StoredWeights(of: run, in: store, on: shelf), tokenizer: tokenizer, noting: &summary)
+            }
+        } else if request.service != nil || !request.settings.isEmpty || environment.keyFile != nil {
+            throw BadInput("--service, --set and --api-key-file would have no effect: --tensorboard reads the store alone")
+        }
+        try Task.checkCancellation()
+        summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
+        try StagedOutput.commit([episodes, adapter, model, gguf].compactMap(\.self))
+        return summary
+    }
+
+    /// A new file with a companion whose name ends in another extension.
+    private static func file(_ path: String, for option: String, companion ending: String) throws -> StagedOutput {
+        let url = try OutputPath.newFile(path, for: option), companion = url.deletingPathExtension().appendingPathExtension(ending)
+        // This removes a companion that a killed export has left, so it comes before the check.
+        let output = try StagedOutput(url, companion: companion)
+        _ = try OutputPath.newFile(companion.path, for: "\(option), the file beside it")
+        return output
+    }
+
+    /// The name of the run that holds an improvement's result, if the name is an improvement's; else the name itself.
+    private static func runName(for name: String, in store: RunStore) throws -> String {
+        guard name.contains("-improve-"), try ImprovementFolder.all(in: store).contains(where: { $0.id.hasPrefix(name) }) else {
+            return name
+        }
+        let record = try ImprovementFolder(named: name, in: store).record()
+        guard let result = record.result else {
+            throw BadInput("improvement \(record.id) is not finished; finish it with 'autodidact improve --resume \(record.id)'")
+        }
+        return result.runID
+    }
+
+    private func writeEpisodes(to output: StagedOutput, tokenizer: String) throws -> ExportSummary.Episodes {
+        guard let staged = output.companion, let provenance = output.companionDestination else {
+            preconditionFailure("episodes are written with their provenance")
+        }
+        let form = request.form ?? .kto, conversation = try RunConversation(of: run.manifest, on: shelf, tokenizer: tokenizer)
+        let count = try store.exportEpisodes(
+            of: run.id, as: form, unique: request.isUnique, reading: conversation, to: output.url, provenance: staged)
+        return ExportSummary.Episodes(form, count, asking: conversation, file: output.destination.path, provenance: provenance.path)
+    }
+
+    private func write(_ weights: some IncumbentWeights, tokenizer: String, noting summary: inout ExportSummary) async throws {
+        if adapter != nil, !weights.isAdapter {
+            throw BadInput("--adapter: run \(run.id) trained all weights and has no adapter; export them with --model")
+        }
+        let record = try WeightsRecord(of: run, in: store)
+        let usage = try MeasuredUsage(of: run, in: store, stageOf: improvement, base: weights.base, on: shelf, tokenizer: tokenizer)
+        let result = try ImprovementFolder.result(ofRun: run, in: store)?.cardSection
+        func describe(_ kind: RunCard.Kind, in folder: URL) throws {
+            let sections = [result, usage.cardSection(of: kind)].compactMap(\.self)
+            try record.describe(kind, in: folder, adding: sections.joined(separator: "\n\n"))
+        }
+        (summary.isBase, summary.usage) = (record.isBase, usage.summary)
+        if !run.manifest.recordedInstruction.isEmpty { summary.instructionInTemplate = usage.summary.templateFault == nil }
+        if let adapter {
+            try weights.saveAdapter(to: adapter.url)
+            try usage.metadata?.saveTokenizerAndGeneration(to: adapter.url)
+            try describe(.adapter, in: adapter.url)
+            summary.adapter = adapter.destination.path
+        }
+        guard model != nil || gguf != nil else { return }
+        guard let base = weights.base, let metadata = usage.metadata, let conversation = usage.conversation else {
+            preconditionFailure("the base model was read for this export")
+        }
+        let (transformer, learned) = (base.directory.transformer, try weights.readAdapter())
+        func mergeAndSave() throws {
+            learned?.merge(into: transformer)
+            guard let model else { return }
+            try metadata.save(with: transformer, to: model.url)
+            try describe(.model, in: model.url)
+        }
+        summary.model = model?.destination.path
+        guard let gguf, let modelfile = gguf.companion else { return try mergeAndSave() }
+        if let fault = usage.summary.templateFault {
+            throw BadInput("--gguf: a GGUF file needs a chat template, and \(fault); use --model")
+        }
+        let (conversion, precision) = (try GGUFConversion(metadata), request.precision ?? .q8_0)
+        let check = try await ProgramHost.with(in: environment) { host in
+            let problems = try await CheckProblems(of: run.manifest, maximumTokens: usage.summary.maximumTokens, host: host)
+            // Before the adapter is merged, so that these are the very weights that the run measured.
+            let reference = try await ReferenceAnswers(of: base.directory, adapter: learned, asked: conversation, on: problems, environment)
+            try mergeAndSave()
+            try conversion.write(
+                transformer, named: gguf.destination.deletingPathExtension().lastPathComponent, precision: precision, to: gguf.url)
+            return try await reference.compared(withFile: gguf.url, named: gguf.destination.path)
+        }
+        let ollama = Modelfile(for: conversion, fileName: gguf.destination.lastPathComponent)
+        try SystemDisk().writeAtomically(Data(ollama.text.utf8), to: modelfile)
+        summary.gguf = ExportSummary.GGUF(
+            file: gguf.destination.path, modelfile: gguf.companionDestination?.path ?? "", type: precision.name,
+            modelfileHasTemplate: ollama.hasTemplate, check: check)
+    }
+}
+
+extension TrainingSource {
+    /// The service that trained a run; nil for a run of this machine.
+    ///
+    /// - Parameter isAsked: Whether weights are to be fetched from it.
+    /// - Throws: `BadInput` or `SettingsError`, also for options that would have no effect.
+    fileprivate init?(
+        of manifest: RunManifest, service: String?, settings assignments: [String], isAsked: Bool, environment: RunEnvironment
+    ) throws {
+        let shelf = try environment.shelf(), model = try ModelName(manifest.exactModel, on: shelf)
+        var settings = try RemoteSettings.resolved(assignments, for: [model])
+        guard case .service(let recorded) = model else {
+            if service != nil { throw BadInput("--service would have no effect: run \(manifest.runID) was trained on this machine") }
+            _ = try environment.key(for: [model])
+            return nil
+        }
+        guard isAsked || (service == nil && environment.keyFile == nil) else {
+            throw BadInput("--service and --api-key-file would have no effect without --model, --gguf or --adapter")
+        }
+        var (used, names) = (BackendSettings(), ["tokenizer"])
+        used.tokenizer = settings.tokenizer
+        if isAsked {
+            (used.patienceSeconds, used.requestSeconds) = (settings.patienceSeconds, settings.requestSeconds)
+            used.keepsAdapters = settings.keepsAdapters
+            names += ["patienceSeconds", "requestSeconds", "keepsAdapters"]
+        }
+        guard settings == used else {
+            throw BadInput("--set: of the backend settings, only these are read here: \(names.joined(separator: ", "))")
+        }
+        let asking = try RecordedAsking(of: manifest)
+        if settings.tokenizer.isEmpty { settings.tokenizer = asking.tokenizer }
+        if asking.keepsAdapters { settings.keepsAdapters = true }
+        let place = try service.map { try ModelName($0, on: shelf) } ?? model
+        guard case .service(let address) = place else { throw BadInput("--service: '\(place.name)' is no model at a training service") }
+        guard address.baseModel == recorded.baseModel else {
+            throw BadInput("--service: run \(manifest.runID) trained \(recorded.baseModel), not \(address.baseModel)")
+        }
+        self.init(address: address, key: isAsked ? try environment.key(for: [place]) : nil, settings: settings)
+    }
+}
