@@ -41,7 +41,8 @@ extension CommandLineTests {
                 let run =
                     ["run", "sft", "--task", "sums.jsonl", "--verifier", "number", "--maximum-tokens", "3", "--generations", "1"]
                     + ["--no-gate", "--set", "recipe.steps=1", "retention.tasks=", "evaluation.problems=4", "evaluation.sealedProblems=4"]
-                let first = try await Program.run(run + ["--instruction", "Add.", "--tensorboard", "board"] + RunTests.models, in: place.folder)
+                let first = try await Program.run(
+                    run + ["--instruction", "Add.", "--tensorboard", "board"] + RunTests.models, in: place.folder)
                 #expect(first.code == 0, "\(first)")
                 let export = ["export", "last", "--model", "out", "--gguf", "m.gguf", "--json"] + RunTests.models, before = try names()
                 let limited = "trap '' XFSZ; ulimit -f 1000; \"$1\" " + export.map { "'\($0)'" }.joined(separator: " ")
@@ -49,7 +50,8 @@ extension CommandLineTests {
                 #expect(failed.code == 1 && failed.errors.contains("cannot be written"), "\(failed)")
                 #expect(try names() == before)
 
-                try files.createDirectory(at: place.folder.appendingPathComponent(".out.partial/files/out"), withIntermediateDirectories: true)
+                try files.createDirectory(
+                    at: place.folder.appendingPathComponent(".out.partial/files/out"), withIntermediateDirectories: true)
                 let outcome = try await Program.run(export, in: place.folder)
                 let exported = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
                 let check = try #require((exported["gguf"] as? [String: Any])?["check"] as? [String: Any])

@@ -5,6 +5,7 @@ import Foundation
 import LanguageModel
 import Randomness
 import Reports
+import RunStore
 import TaskLibrary
 import Texts
 
@@ -140,7 +141,7 @@ struct ReferenceAnswers {
     func compared(withFile url: URL, named name: String) async throws -> GGUFCheck {
         let policy: EmbeddedPolicy
         do {
-            policy = try OpenedModel(ModelShelf.Place(name: name, folder: url), weights: .frozen)
+            policy = try OpenedModel(url.path, on: try environment.shelf(), weights: .frozen)
                 .policy(environment.cores, conversation: ConversationFormat.automatic)
         } catch let error where !(error is CancellationError) {
             throw WorkFailed("'\(name)' is not written, since it does not read back (\(error)); export a folder with --model")

@@ -16,7 +16,8 @@ struct GGUFWritingTests {
     ) throws -> (metadata: ModelMetadata, transformer: Transformer) {
         let marks = ["<|end|>", "<|im_start|>", "<|im_end|>"], spellings = marks + (0...255).map { ByteAlphabet.spelling(of: [UInt8($0)]) }
         let tokenizer = BPETokenizer(
-            spellings: spellings, ids: Dictionary(uniqueKeysWithValues: spellings.enumerated().map { (Spelling($1), Int32($0)) }), merges: [],
+            spellings: spellings, ids: Dictionary(uniqueKeysWithValues: spellings.enumerated().map { (Spelling($1), Int32($0)) }),
+            merges: [],
             addedTokens: marks.enumerated().map { AddedToken(id: Int32($0), content: $1, isSpecial: true) },
             parts: TokenizerParts(preTokenizer: .gpt2))
         let configuration = try ModelConfiguration(
@@ -31,7 +32,9 @@ struct GGUFWritingTests {
         return (ModelMetadata(of: model).answering(by: template, endOfTurn: 2, temperature: nil, maximumTokens: 9), transformer)
     }
 
-    @Test("read back as the same model, with its stop tokens and prompts", arguments: ModelFamily.all.map(\.modelType), GGUFPrecision.allCases)
+    @Test(
+        "read back as the same model, with its stop tokens and prompts", arguments: ModelFamily.all.map(\.modelType), GGUFPrecision.allCases
+    )
     func roundTrip(type: String, precision: GGUFPrecision) throws {
         let llama3 = RotaryScaling.llama3(factor: 4, lowFrequencyFactor: 1, highFrequencyFactor: 2, originalPositions: 32)
         let (metadata, transformer) = try Self.model(
@@ -55,7 +58,8 @@ struct GGUFWritingTests {
     @Test("are refused for a feature that llama.cpp's architecture lacks")
     func refused() throws {
         let cases = [
-            (try Self.model("qwen3", bias: true), "attention_bias"), (try Self.model("smollm3", blocks: [.unrotated, .full]), "no_rope_layers"),
+            (try Self.model("qwen3", bias: true), "attention_bias"),
+            (try Self.model("smollm3", blocks: [.unrotated, .full]), "no_rope_layers"),
             (try Self.model("gemma3_text", blocks: [.full, .sliding]), "layer_types"),
         ]
         for (model, field) in cases {
@@ -67,7 +71,9 @@ struct GGUFWritingTests {
     @Test("a linear factor is read under its older key, and without a type", arguments: ["scale_linear", "scaling.factor"])
     func olderRopeKey(key: String) throws {
         let sizes = ["embedding_length", "feed_forward_length", "block_count", "attention.head_count"]
-        var writer = GGUFWriter(tensors: [.init(name: "token_embd.weight", shape: [1, 8], format: .f32) { _ in Array(repeating: 0, count: 8) }])
+        var writer = GGUFWriter(tensors: [
+            .init(name: "token_embd.weight", shape: [1, 8], format: .f32) { _ in Array(repeating: 0, count: 8) }
+        ])
         writer.metadata = [("general.architecture", .string("llama")), ("llama.rope.\(key)", .number(4))]
         writer.metadata += zip(sizes, [8, 8, 1, 2]).map { ("llama.\($0)", .integer($1)) }
         let folder = try TemporaryFolder()
@@ -101,7 +107,8 @@ struct GGUFWritingTests {
         let read = try ModelDirectory(out.url), settings = try String(contentsOf: out.file("tokenizer_config.json"), encoding: .utf8)
         #expect(read.generation.eosTokenIDs == [2, 0] && read.configuration.eosTokenIDs == [2, 0])
         #expect(read.generation.doSample == false && read.generation.topK == nil && read.generation.maximumNewTokens == 9)
-        #expect(settings.contains("padding_side") && !settings.contains("chat_template") && settings.contains(#""eos_token": "<|im_end|>""#))
+        #expect(
+            settings.contains("padding_side") && !settings.contains("chat_template") && settings.contains(#""eos_token": "<|im_end|>""#))
         #expect(try Data(contentsOf: out.file("tokenizer.model")) == Data(contentsOf: base.file("tokenizer.model")))
     }
 }
