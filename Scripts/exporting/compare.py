@@ -3,6 +3,7 @@
 import argparse
 import importlib
 import json
+import logging
 import sys
 import tempfile
 from pathlib import Path
@@ -54,6 +55,8 @@ def compare(
 def scalars(logdir: Path) -> dict[str, list[tuple[int, float]]]:
     """Steps and values by tag, as TensorBoard reads the only run in a folder."""
     reader = importlib.import_module("tensorboard.backend.event_processing.event_accumulator")
+    # It warns when a file replaces an earlier one.
+    logging.getLogger("tensorboard").setLevel(logging.ERROR)
     (folder,) = logdir.iterdir()
     events = reader.EventAccumulator(str(folder)).Reload()
     return {tag: [(event.step, event.value) for event in events.Scalars(tag)] for tag in events.Tags()["scalars"]}

@@ -15,7 +15,8 @@ CHATML = (
 )
 INST = (
     "{{ bos_token }}{% for m in messages %}{% if m['role'] == 'system' %}{{ raise_exception('no system role') }}"
-    "{% elif m['role'] == 'user' %}{{ '[INST] ' + m['content'] + ' [/INST]' }}{% else %}{{ m['content'] + eos_token }}{% endif %}{% endfor %}"
+    "{% elif m['role'] == 'user' %}{{ '[INST] ' + m['content'] + ' [/INST]' }}"
+    "{% else %}{{ m['content'] + eos_token }}{% endif %}{% endfor %}"
 )
 SPLIT = r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|\p{N}%s| ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
 LLAMA3 = {"rope_type": "llama3", "factor": 8.0, "low_freq_factor": 1.0, "high_freq_factor": 4.0, "original_max_position_embeddings": 32}
@@ -34,7 +35,7 @@ class Toy:
 
 TOYS = {
     "qwen3": Toy("qwen3", "qwen2", CHATML, {"head_dim": 32}, ["--conversation", "template-no-think"]),
-    "qwen2": Toy("qwen2", "qwen2", None, {}, ["--conversation", "chatml", "--instruction", "Name the \"fruit\"; it's für Zoë."]),
+    "qwen2": Toy("qwen2", "qwen2", None, {}, ["--conversation", "chatml", "--instruction", 'Name the "fruit"; it\'s für Zoë.']),
     "llama3": Toy("llama", "llama3", CHATML, {"rope_parameters": LLAMA3 | {"rope_theta": 500.0}}),
     "llama2": Toy("llama", "prepend", INST, {"attention_bias": True, "mlp_bias": True}, ["--instruction", "Name the fruit."]),
     "mistral": Toy("mistral", "metaspace", INST, {"sliding_window": None, "rope_parameters": {"rope_type": "linear", "factor": 4.0}}),
@@ -60,7 +61,8 @@ def tokenizer(kind: str) -> Any:
         if kind == "metaspace":
             made.pre_tokenizer = t.pre_tokenizers.Metaspace(prepend_scheme="first", split=False)
         else:
-            made.normalizer = t.normalizers.Sequence([t.normalizers.Prepend("▁")] * (kind == "prepend") + [t.normalizers.Replace(" ", "▁")])
+            front = [t.normalizers.Prepend("▁")] if kind == "prepend" else []
+            made.normalizer = t.normalizers.Sequence(front + [t.normalizers.Replace(" ", "▁")])
         made.decoder = t.decoders.Sequence([t.decoders.Replace("▁", " "), t.decoders.ByteFallback(), t.decoders.Fuse()])
     else:
         made = t.Tokenizer(t.models.BPE(ignore_merges=kind == "llama3"))

@@ -53,7 +53,9 @@ struct GGUFVocabulary: Sendable {
         if let template = model.chatTemplate {
             // llama.cpp tells a template of these two tokens alone.
             let marks = ["bos_token": tokens[Int(bos)], "eos_token": tokens[Int(stops[0])]]
-            metadata.append(("tokenizer.chat_template", .string(template.replacingMarks(by: marks).text)))
+            // It also always sets enable_thinking, which a run leaves undefined unless the template sets it.
+            let prelude = template.text.contains("enable_thinking") ? "{%- set enable_thinking = autodidact_undefined %}\n" : ""
+            metadata.append(("tokenizer.chat_template", .string(prelude + template.replacingMarks(by: marks).text)))
         }
     }
 
