@@ -165,7 +165,10 @@ let package = Package(
         ),
         .testTarget(
             name: "BackendsTests",
-            dependencies: ["Backends", "Autodidact", "LanguageModel", "Tensors", "Randomness", "TaskLibrary", "TestSupport"],
+            dependencies: [
+                "Backends", "Autodidact", "LanguageModel", "Tensors", "Randomness", "Remote", "Serving", "TaskLibrary", "TestSupport",
+                "Texts",
+            ],
             swiftSettings: quick
         ),
         .testTarget(

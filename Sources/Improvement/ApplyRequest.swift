@@ -50,6 +50,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         let source = try AnswerSource(named: run, in: store)
+        for caveat in source.run.caveats { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
         return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
             let answerer = try await Answerer(source, in: store, host: host)
@@ -126,10 +127,11 @@ private struct AnswerSource {
     var header: (columns: JobColumns, kind: JobKind) {
         if let record { return (record.header.columns, record.header.kind) }
         let file = run.manifest.taskFile
-        return (
-            JobColumns(prompt: file?.promptField.map { [$0] } ?? []),
-            JobKind.allCases.first { $0.verifier == file?.verifier } ?? .shortAnswers
-        )
+        var columns = JobColumns(prompt: file?.promptField.map { [$0] } ?? [])
+        columns.isTaskFile = true
+        // An option such as `:marked` does not change the prompts.
+        let verifier = file.map { String($0.verifier.prefix { $0 != ":" }) }
+        return (columns, JobKind.allCases.first { $0.verifier == verifier } ?? .shortAnswers)
     }
 }
 

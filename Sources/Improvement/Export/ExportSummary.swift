@@ -18,6 +18,8 @@ public struct ExportSummary: Sendable, Encodable {
     public let votedBy: String?
     /// The run whose incumbent was this run's base; nil if it began with the model itself.
     public let parentRun: String?
+    /// Facts that weaken the run's result; nil if none is known.
+    public let caveats: [String]?
     /// Whether the weights are those that the run began with; nil if none were written.
     public internal(set) var isBase: Bool?
     /// Whether the chat template supplies the run's instruction; nil if there is no instruction or no weights were written.
@@ -65,13 +67,16 @@ public struct ExportSummary: Sendable, Encodable {
         public let check: GGUFCheck
     }
 
-    init(_ manifest: RunManifest, weightsHash: String) {
-        (runID, self.weightsHash, gated, confinement) = (manifest.runID, weightsHash, manifest.isGated, manifest.confinement)
+    init(_ run: RunOverview) {
+        let manifest = run.manifest
+        caveats = run.caveats.isEmpty ? nil : run.caveats
+        (runID, weightsHash, gated, confinement) = (manifest.runID, run.weightsHash, manifest.isGated, manifest.confinement)
         (votedBy, parentRun) = (manifest.votedBy, manifest.parentRun)
     }
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
+        case caveats
         case tensorBoard = "tensorboard"
     }
 
@@ -83,6 +88,7 @@ public struct ExportSummary: Sendable, Encodable {
         try container.encode(gated, forKey: .gated)
         try container.encodeIfPresent(confinement, forKey: .confinement)
         try container.encodeIfPresent(votedBy, forKey: .votedBy)
+        try container.encodeIfPresent(caveats, forKey: .caveats)
         try container.encodeIfPresent(isBase, forKey: .isBase)
         try container.encodeIfPresent(parentRun, forKey: .parentRun)
         try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
@@ -108,7 +114,7 @@ public struct ExportSummary: Sendable, Encodable {
             votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) },
         ]
         let lines: [String?] = paths + [baseNote] + usageLines + (data?.lines(of: runID) ?? []) + caveats
-        return lines.compactMap(\.self).joined(separator: "\n")
+        return (lines.compactMap(\.self) + (self.caveats ?? []).map { "run \(runID): \($0)" }).joined(separator: "\n")
     }
 
     private var baseNote: String? {

@@ -39,7 +39,7 @@ struct Exporter {
             environment.notify("note: run \(run.id) is not finished; this is what it has after \(counted(run.generations, "generation"))")
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
-        var summary = ExportSummary(run.manifest, weightsHash: run.weightsHash)
+        var summary = ExportSummary(run)
         if needsWeights || episodes != nil {
             try await shelf.fetch([run.manifest.exactModel], environment: environment)
             let source = try TrainingSource(

@@ -43,9 +43,11 @@ struct MeasuredUsage {
         let encoder = try RunConversation(of: manifest, on: shelf, tokenizer: tokenizer).encoder
         var (template, fault): (ChatTemplate?, String?)
         do {
-            template = try encoder.standaloneTemplate()
-            // The job file of such an improvement has a line break after each prompt, which `apply` adds too.
-            if let kind = improvement?.header.kind, kind != .preferences, encoder.prompt(for: "1").last == own.tokenizer.encode("1").last {
+            template = try encoder.standaloneTemplate(withTools: manifest.rows == .messagesAndTools)
+            // A job file of format 1 has a line break after each prompt for such a model, which `apply` adds too.
+            if let header = improvement?.header, !header.keepsConversations, header.kind != .preferences,
+                encoder.prompt(for: "1").last == own.tokenizer.encode("1").last
+            {
                 template = template?.endingPromptsWithLineBreak
             }
         } catch {

@@ -14,9 +14,11 @@ struct RowConversation: Sendable, Hashable {
     ///
     /// - Parameters:
     ///   - mayEndInReply: Whether a list of messages may end in the answer; by default the field's name tells.
+    ///   - readsSystem: Whether a field `system` counts; `--prompt-field` is the way to leave it out.
     ///   - isFlat: Whether the row becomes one user's message, as in the releases before conversations; their runs go on so.
     init(
-        _ value: JSONNode, field: String, in members: [String: JSONNode], mayEndInReply: Bool? = nil, isFlat: Bool = false
+        _ value: JSONNode, field: String, in members: [String: JSONNode], mayEndInReply: Bool? = nil, readsSystem: Bool = true,
+        isFlat: Bool = false
     ) throws(TaskFileFault) {
         var mayEnd = mayEndInReply ?? TaskRow.mayEndInReply(field)
         switch value {
@@ -42,7 +44,7 @@ struct RowConversation: Sendable, Hashable {
             (asked, remarks) = (AskedConversation([ConversationTurn(.user, asked.transcript)]), [])
             return
         }
-        try complete(from: members, hasMessages: value.isList)
+        try complete(from: members, hasMessages: value.isList, readsSystem: readsSystem)
         if asked.turns.contains(where: { TemplatedText.spellsMark($0.text) }) { remarks.insert(.specialTokens) }
     }
 
@@ -72,10 +74,10 @@ struct RowConversation: Sendable, Hashable {
         asked.turns.removeSubrange(start...)
     }
 
-    private mutating func complete(from members: [String: JSONNode], hasMessages: Bool) throws(TaskFileFault) {
+    private mutating func complete(from members: [String: JSONNode], hasMessages: Bool, readsSystem: Bool) throws(TaskFileFault) {
         for field in ["system", "system_prompt"] {
             guard case .string(let text)? = members[field], !text.withoutOuterSpace.isEmpty else { continue }
-            if asked.turns[0].speaker != .system {
+            if asked.turns[0].speaker != .system && readsSystem {
                 asked.turns.insert(ConversationTurn(.system, text), at: 0)
             } else if asked.turns[0].text.withoutOuterSpace != text.withoutOuterSpace {
                 remarks.insert(.unread(field))

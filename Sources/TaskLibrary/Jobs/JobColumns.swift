@@ -13,6 +13,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     ///
     /// It becomes the system turn, so it is not repeated in the prompt.
     package var system: String?
+    /// True if prompts are read as `run` reads a task file: as they are, and without `system` if their column is named.
+    package var isTaskFile: Bool?
 
     /// Columns with this prompt, and no others known.
     package init(prompt: [String] = []) { self.prompt = prompt }
@@ -110,9 +112,10 @@ extension JobColumns {
         if case .string(let text) = stated.value {
             let tidy = text.withoutMarks.replacing("\r\n", with: "\n").withoutOuterSpace
             if tidy.isEmpty { return nil }
-            stated.value = .string(tidy)
+            if isTaskFile != true { stated.value = .string(tidy) }
         }
-        var conversation = try RowConversation(stated.value, field: stated.field, in: row.members)
+        var conversation = try RowConversation(
+            stated.value, field: stated.field, in: row.members, readsSystem: isTaskFile != true || prompt.isEmpty)
         if let system { conversation.drop(system: system) }
         return (conversation, stated.field)
     }

@@ -63,7 +63,8 @@ public struct WrittenRow: Sendable {
     init(_ members: [String: JSONNode], as reading: RowReading) throws(TaskFileFault) {
         (self.members, self.reading) = (members, reading)
         let (field, value) = try TaskRow.prompt(in: members, fields: reading.fields)
-        conversation = try RowConversation(value, field: field, in: members, isFlat: reading.fields.isFlat == true)
+        conversation = try RowConversation(
+            value, field: field, in: members, readsSystem: reading.fields.prompt == nil, isFlat: reading.fields.isFlat == true)
         (prompt, reply) = (conversation.asked.transcript, conversation.reply.map { (field: field, text: $0) })
         choices = try TaskRow.choices(in: members, fields: reading.fields, verifier: reading.verifier)
     }

@@ -35,6 +35,7 @@ struct RunManifestTests {
     private struct Few: TaskFamily, Verifier {
         var count = 100
         var version = "letter 1"
+        var acceptsAll = false
         var card: TaskCard { LetterTask().card }
         var verifier: any Verifier { self }
 
@@ -44,7 +45,7 @@ struct RunManifestTests {
         }
 
         func verdict(on response: String, for problem: Problem) async -> Verdict {
-            await LetterTask().verifier.verdict(on: response, for: problem)
+            acceptsAll ? .correct : await LetterTask().verifier.verdict(on: response, for: problem)
         }
     }
 
@@ -83,6 +84,20 @@ struct RunManifestTests {
         }
         _ = try await loop(ledger).resume()
         #expect(await ledger.generations.count == 2)
+    }
+
+    @Test("a run goes on under a new version of its verifier, with base and incumbent measured anew and a caveat", arguments: [2, 3])
+    func newVersion(stoppingAt call: Int) async throws {
+        let fault = MemoryLedger.Fault(call: call, takesEffect: true), ledger = MemoryLedger(fault: fault)
+        await #expect(throws: fault) { try await loop(ledger, family: Few(version: "letter/1")).run(named: "mine") }
+        let committed = await ledger.generations.count
+        let summary = try await loop(ledger, family: Few(version: "letter/2", acceptsAll: true)).resume()
+        #expect(summary.caveats?.first?.contains("from letter/1 to letter/2") == true)
+        // Against the old figures, a candidate under the laxer rules would have been promoted.
+        for record in await ledger.generations.dropFirst(committed) {
+            #expect(record.decision.outcome == .rolledBack && record.decision.comparison.meanAtK.value == 0)
+            #expect(record.number > committed + 1 || record.reevaluation?.incumbent.meanAtK().value == 1)
+        }
     }
 
     @Test("settings of the recipe outside of their range, and too few held-out problems, are refused before any work")
