@@ -38,8 +38,8 @@ package struct TrainedPolicy: Sendable {
             let opened: OpenedModel
             do { opened = try OpenedModel(place, weights: settings.weightUse) } catch ModelDirectoryError.adapter(let path, let base) {
                 throw BadInput(
-                    "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, go on from that run with "
-                        + "'autodidact run --from RUN', or train the folder of 'autodidact export RUN --model DIR'; else "
+                    "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, go on from "
+                        + "that run with --from RUN; else "
                         + ModelDirectoryError.merging(adapter: path, into: base))
             }
             let embedded = try opened.policy(environment.cores, of: settings)

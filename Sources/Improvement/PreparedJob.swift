@@ -97,7 +97,7 @@ struct PreparedJob {
         }
     }
 
-    /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that do not fit into the model's context.
+    /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that exceed its context.
     ///
     /// - Returns: The most tokens of a response.
     mutating func fit(to policy: any Policy) throws -> Int {

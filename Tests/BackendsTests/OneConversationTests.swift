@@ -31,7 +31,8 @@ struct OneConversationTests {
         Case(
             testDescription: "system", request: #""messages":[{"role":"system","content":"Rule"},{"role":"user","content":"Q1"}]"#,
             rows: [
-                #"{"messages":[{"role":"developer","content":"Rule"},{"role":"user","content":[{"type":"text","text":"Q1"}]}],"answer":"y"}"#,
+                #"{"messages":[{"role":"developer","content":"Rule"},{"role":"user","content":[{"type":"text","text":"Q1"}]}],"#
+                    + #""answer":"y"}"#,
                 #"{"system":"Rule","instruction":"Q1","input":"","output":"y"}"#, #"{"system":"Rule","question":"Q1","answer":"y"}"#,
                 #"{"system":"Rule","conversations":[{"from":"human","value":"Q1"},{"from":"gpt","value":"y"}]}"#,
                 #"{"prompt":"<s>[INST] <<SYS>>\nRule\n<</SYS>>\n\nQ1 [/INST]","completion":" y</s>"}"#,

@@ -117,10 +117,10 @@ extension CommandLineTests {
             ("recipes grpo", ["did you mean 'recipes show grpo'?"]),
             ("study survey-agent-evolution", ["states no experiment", "docs/MAP.md"]),
             ("eval --model seedling --k 0", ["--k", "from 1 up"]),
-            ("run --conversation llama2", ["conversation", "llama2", "plain, chatml"]),
+            ("run --conversation llama2", ["conversation", "llama2", "plain, lines, chatml"]),
             ("run --conversation chatml --set conversation=plain", ["conversation", "no effect"]),
             ("run --conversation chatml", ["chatml needs the token", "such as plain"]),
-            ("eval --model seedling --conversation llama2", ["--conversation", "llama2", "plain, chatml"]),
+            ("eval --model seedling --conversation llama2", ["--conversation", "llama2", "plain, lines, chatml"]),
             ("export last", ["--model", "--episodes"]),
             ("runs show last", ["no runs"]),
             ("report 20990101-000000-none", ["no runs"]),
@@ -199,9 +199,9 @@ extension CommandLineTests {
                 try Self.write(try place.copiedModel(), "chat_template.jinja", "{% include 'x' %}")
                 let arguments = ["eval", "--model", "./model", "--problems", "5", "--k", "1"]
                 let refused = try await place.run(arguments[0], arguments[1], arguments[2])
-                #expect(refused.failed(2, naming: "plain, chatml", "with --conversation"), "\(refused)")
+                #expect(refused.failed(2, naming: "plain, lines, chatml", "with --conversation"), "\(refused)")
                 let study = try await place.run("study", "nft", "--quick", "--model", "./model")
-                #expect(study.failed(2, naming: "plain, chatml") && !study.errors.contains("--conversation"), "\(study)")
+                #expect(study.failed(2, naming: "plain, lines, chatml") && !study.errors.contains("--conversation"), "\(study)")
                 let named = try await Program.run(arguments + ["--conversation", "plain"], in: place.folder)
                 #expect(named.code == 0, "\(named)")
             }

@@ -69,7 +69,7 @@ public struct ImprovementLoop: Sendable {
 
     /// Goes on after the last committed generation.
     ///
-    /// If the verifier has a new version, such as `number/3` after `number/2`, base and incumbent are measured anew, and the record says so.
+    /// If the verifier has a new version, such as `number/3` after `number/2`, base and incumbent are measured anew, with a caveat.
     ///
     /// - Throws: As `run`, and `RunLedgerError.alreadyFinished` where nothing is left to do, or `LoopError` where the run began under
     ///   another verifier, other settings or other rules of the gate.

@@ -115,8 +115,8 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
             return "the format \(format) is the model's own chat template, and the model has none; choose another, one of \(known)."
         case .textAlone(let format):
             return
-                "the format \(format) writes messages of text alone; choose the model's own, \(ConversationFormat.ownTemplate), or for tools "
-                + "any other but plain."
+                "the format \(format) writes messages of text alone; choose the model's own, \(ConversationFormat.ownTemplate), or "
+                + "for tools any other but plain."
         case .noDefaultTemplate(let file, let names):
             return
                 "\(file) holds the chat templates \(names.joined(separator: ", ").shown) and none called default; choose a format by name, "

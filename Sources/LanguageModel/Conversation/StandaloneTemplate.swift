@@ -165,7 +165,8 @@ extension ChatMLLayout {
     /// As `turns(of:from:)`.
     fileprivate var jinja: String {
         let system = defaultSystem.map {
-            "{%- if messages[0]['role'] != 'system' %}{{- \(PreludeTemplate.literal("\(Self.start)system\n\($0)\(Self.end)\n")) }}{%- endif %}"
+            let turn = PreludeTemplate.literal("\(Self.start)system\n\($0)\(Self.end)\n")
+            return "{%- if messages[0]['role'] != 'system' %}{{- \(turn) }}{%- endif %}"
         }
         let lastQuestion = #"""
             {%- set last = namespace(question=(messages | length) - 1) %}

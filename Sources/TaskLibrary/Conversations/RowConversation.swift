@@ -219,7 +219,7 @@ extension JSONNode {
         return "{" + members.joined(separator: ", ") + "}"
     }
 
-    /// The value of a JSON text in which each object called `arguments` stays text, so that its members keep their order; nil if it is no JSON.
+    /// The value of a JSON text in which each object called `arguments` stays text, and so keeps its order; nil if it is no JSON.
     static func keepingArguments(in json: String) -> JSONNode? {
         guard let value = try? read(json, keepsNumbers: true) else { return nil }
         guard json.contains("\"arguments\""), let parts = parts(of: json) else { return value }

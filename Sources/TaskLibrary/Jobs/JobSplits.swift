@@ -3,7 +3,8 @@ import Texts
 
 /// Divides a job's rows into training, held-out and sealed rows, so that no prompt meets its twin in another split.
 ///
-/// Twins are prompts that differ in case, spacing or punctuation only, or in the system message. The order comes from a hash of the prompt, not from the file.
+/// Twins are prompts that differ in case, spacing or punctuation only, or in the system message. The order comes from a hash
+/// of the prompt, not from the file.
 struct JobSplits {
     /// The rows with their splits; each prompt occurs once.
     private(set) var rows: [Job.Row] = []

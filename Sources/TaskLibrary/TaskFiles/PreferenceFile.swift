@@ -101,7 +101,7 @@ public struct PreferenceFile: Sendable {
         omit()
     }
 
-    /// Leaves out rows whose turns are out of order, and others that published files have where they are few; none where nothing else is there.
+    /// Leaves out rows whose turns are out of order, and a few that published files have; none if nothing else is there.
     private mutating func omit() {
         if preferences.isEmpty { return }
         let few = faults.filter(\.fault.isRareInPreferences)

@@ -115,7 +115,7 @@ struct PreferenceFileTests {
         #expect(file.preferences.count == 2 && file.repetitions.map(\.line) == [2, 3] && file.repetitions.map(\.earlier) == [1, 1])
     }
 
-    @Test("conversations of several turns are left out however many they are, other rows only where they are few")
+    @Test("conversations of several turns are read, but not for runs of earlier releases; a few rows without a choice are left out")
     func omissions() throws {
         let long =
             #"{"chosen": [\#(Self.question), \#(Self.blue), \#(Self.question), \#(Self.blue)], "#
@@ -124,9 +124,10 @@ struct PreferenceFileTests {
             #"{"chosen": "\n\nHuman: a\n\nAssistant: b\n\nHuman: c\n\nAssistant: d", "#
             + #""rejected": "\n\nHuman: a\n\nAssistant: b\n\nHuman: c\n\nAssistant: e"}"#
         let file = try Self.read(long, told, Self.pairs[0].text)
-        #expect(file.preferences.count == 1 && file.omissions.map(\.line) == [1, 2])
-        #expect("\(file.omissions[1].fault)".contains("'chosen' has the turns user, assistant, user"))
-        #expect(throws: TaskFileError.self) { try Self.read(long, told) }
+        #expect(file.preferences.map(\.question.conversation?.turns.count) == [3, 3, nil] && file.omissions.isEmpty)
+        #expect(file.preferences[1].chosen == "d" && file.preferences[1].question.conversation?.turns.map(\.text) == ["a", "b", "c"])
+        let flat = try PreferenceFile(Array([long, told, Self.pairs[0].text].joined(separator: "\n").utf8), named: "p.jsonl", isFlat: true)
+        #expect(flat.preferences.count == 1 && flat.omissions.map(\.line) == [1, 2])
 
         let equal = #"{"prompt": "p", "chosen": "a", "rejected": "a "}"#, empty = #"{"prompt": "q", "chosen": "", "rejected": "a"}"#
         let rows = (0..<100).map { #"{"prompt": "\#($0)", "chosen": "a", "rejected": "b"}"# }.joined(separator: "\n")

@@ -92,17 +92,17 @@ struct RowShapesTests {
         (#"{"prompt": "p", "answer": null}"#, ["'answer'", "null"]),
         (
             #"{"prompt": [{"role": "user", "content": "p"}, {"role": "assistant", "content": "1"}], "answer": "1"}"#,
-            ["'prompt' has the turns user, assistant", "one user's turn"]
+            ["'prompt' has the turns user, assistant", "must end with a user's"]
         ),
         (
-            #"{"messages": [{"role": "user", "content": "s"}, {"role": "user", "content": "p"}, "#
-                + #"{"role": "assistant", "content": "1"}]}"#, ["user, user, assistant", "at most the assistant's reply"]
+            #"{"messages": [{"role": "user", "content": "s"}, {"role": "system", "content": "p"}, "#
+                + #"{"role": "assistant", "content": "1"}]}"#, ["user, system, assistant", "before the assistant's reply"]
         ),
         (
             #"{"conversations": [{"from": "human", "value": "p"}, {"from": "gpt", "value": "1"}, {"from": "human", "value": "q"}]}"#,
-            ["'conversations' has the turns user, assistant, user", "one user's turn"]
+            ["'answer' is missing"]
         ),
-        (#"{"conversations": [{"role": "user", "content": "p"}]}"#, ["'conversations'", "'from' and 'value'"]),
+        (#"{"conversations": [{"from": "narrator", "value": "p"}]}"#, ["'conversations'", "the role 'narrator'"]),
         (#"{"conversations": "p"}"#, ["'conversations'", "the text 'p'", "'from' and 'value'"]),
         (#"{"instruction": 3, "output": "1"}"#, ["'instruction'", "the number 3"]),
         (#"{"instruction": "p", "output": "1", "solution": "2"}"#, ["'solution' and 'output'", "--answer-field"]),
