@@ -7,6 +7,7 @@ import logging
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any
 
 import programs
 import toys
@@ -47,7 +48,9 @@ def compare(
         "transformers": programs.transformers(work / "model", asked),
         "llama-server": programs.llama(options.llama_server, work / "model.gguf", asked, limit),
     }
-    if options.ollama:
+    if options.ollama and any("tools" in conversation for conversation in asked):
+        print("  ollama        not asked: its template has no tools")
+    elif options.ollama:
         found["ollama"] = programs.ollama(options.ollama, work / "model.Modelfile", asked)
     return all([agrees(program, expected, answers, options.least) for program, answers in found.items()])
 
@@ -77,7 +80,16 @@ def compare_toy(options: argparse.Namespace, toy: toys.Toy, work: Path) -> bool:
     asked = [[{"role": "user", "content": row["prompt"]}] for row in toys.ROWS[:18]]
     asked.append([{"role": "system", "content": "Be brief."}] + asked[0])
     asked.append(asked[0] + [{"role": "assistant", "content": "apple"}] + asked[1])
-    return compare(options, store, "last", asked, work) and is_read
+    return compare(options, store, "last", [{"messages": messages} for messages in asked], work) and is_read
+
+
+def conversation_of(row: dict[str, Any], field: str) -> Conversation:
+    """A row's text as a user's message, or its messages in OpenAI's form without a final answer, and its tools."""
+    given = row[field]
+    messages = given if isinstance(given, list) else [{"role": "user", "content": given}]
+    if messages[-1]["role"] == "assistant":
+        messages = messages[:-1]
+    return {"messages": messages} | ({"tools": row["tools"]} if row.get("tools") else {})
 
 
 def compare_run(options: argparse.Namespace, work: Path) -> bool:
@@ -85,12 +97,12 @@ def compare_run(options: argparse.Namespace, work: Path) -> bool:
     column = ["--prompt-field", options.prompt_field] if options.prompt_field else []
     run(options.program, "apply", options.run, options.rows, "--store", options.store, "--output", output, *column)
     rows = [json.loads(line) for line in output.read_text().splitlines()]
-    field = options.prompt_field or next((name for name in ("prompt", "question", "text", "input") if name in rows[0]), None)
+    field = options.prompt_field or next((name for name in ("messages", "prompt", "question", "text", "input") if name in rows[0]), None)
     if field is None:
         raise SystemExit(f"error: name the column of the prompt with --prompt-field; there are: {', '.join(rows[0])}")
     response = [name for name in rows[0] if "response" in name][-1]
     rows = [row for row in rows if row[response] is not None]
-    asked = [[{"role": "user", "content": row[field]}] for row in rows]
+    asked = [conversation_of(row, field) for row in rows]
     return compare(options, options.store, options.run, asked, work, [row[response] for row in rows])
 
 

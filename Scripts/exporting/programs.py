@@ -14,7 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-Conversation = list[dict[str, str]]
+# The members `messages` and, if there are any, `tools` of a chat request.
+Conversation = dict[str, Any]
 
 
 @dataclass
@@ -38,6 +39,13 @@ def request(url: str, body: object = None) -> Any:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(urllib.request.Request(url, data, {"Content-Type": "application/json"}), timeout=600) as response:
         return json.load(response)
+
+
+def text_of(message: dict[str, Any]) -> str:
+    """The content of a reply, followed by its tool calls as a model writes them."""
+    functions = [call["function"] for call in message.get("tool_calls") or []]
+    calls = [json.dumps({"name": f["name"], "arguments": json.loads(f["arguments"])}, ensure_ascii=False) for f in functions]
+    return "\n".join([message["content"] or ""] + [f"<tool_call>\n{call}\n</tool_call>" for call in calls]).strip()
 
 
 def free_port() -> int:
@@ -71,11 +79,11 @@ def serving(words: list[object], port: int, ready: str, env: dict[str, str] | No
 def ours(program: str, store: Path, run_id: str, conversations: list[Conversation], limit: int) -> list[Answer]:
     port, answers = free_port(), []
     with serving([program, "serve", run_id, "--store", store, "--name", "m", "--listen", port], port, "/v1/models") as url:
-        for messages in conversations:
-            body = {"model": "m", "messages": messages, "temperature": 0, "max_tokens": limit, "return_token_ids": True}
+        for asked in conversations:
+            body = asked | {"model": "m", "temperature": 0, "max_tokens": limit, "return_token_ids": True}
             reply = request(url + "/v1/chat/completions", body)
             choice = reply["choices"][0]
-            answers.append(Answer(reply["prompt_token_ids"], choice["message"]["content"].strip(), choice["finish_reason"] == "stop"))
+            answers.append(Answer(reply["prompt_token_ids"], text_of(choice["message"]), choice["finish_reason"] != "length"))
     return answers
 
 
@@ -83,13 +91,13 @@ def llama(server: str, file: Path, conversations: list[Conversation], limit: int
     """A GGUF file has no field for the most tokens of a response, so that alone is passed."""
     port, answers = free_port(), []
     with serving([server, "-m", file, "--host", "127.0.0.1", "--port", port], port, "/health") as url:
-        for messages in conversations:
-            text = request(url + "/apply-template", {"messages": messages})["prompt"]
+        for asked in conversations:
+            text = request(url + "/apply-template", asked)["prompt"]
             tokens = request(url + "/tokenize", {"content": text, "add_special": True})["tokens"]
-            reply = request(url + "/v1/chat/completions", {"messages": messages, "max_tokens": limit})
+            reply = request(url + "/v1/chat/completions", asked | {"max_tokens": limit})
             choice, count = reply["choices"][0], reply["usage"]["prompt_tokens"]
             prompt = tokens if len(tokens) == count else count
-            answers.append(Answer(prompt, choice["message"]["content"].strip(), choice["finish_reason"] == "stop"))
+            answers.append(Answer(prompt, text_of(choice["message"]), choice["finish_reason"] != "length"))
     return answers
 
 
@@ -99,8 +107,8 @@ def ollama(program: str, modelfile: Path, conversations: list[Conversation]) -> 
         env = os.environ | {"HOME": home, "OLLAMA_MODELS": home, "OLLAMA_HOST": f"127.0.0.1:{port}", "OLLAMA_NO_CLOUD": "1"}
         with serving([program, "serve"], port, "/api/version", env) as url:
             run(program, "create", "m", "-f", modelfile, env=env)
-            for messages in conversations:
-                reply = request(url + "/api/chat", {"model": "m", "messages": messages, "stream": False})
+            for asked in conversations:
+                reply = request(url + "/api/chat", asked | {"model": "m", "stream": False})
                 answers.append(Answer(reply["prompt_eval_count"], reply["message"]["content"].strip(), reply["done_reason"] == "stop"))
     return answers
 
@@ -109,8 +117,10 @@ def transformers(folder: Path, conversations: list[Conversation]) -> list[Answer
     library, answers = importlib.import_module("transformers"), []
     tokenizer, model = library.AutoTokenizer.from_pretrained(folder), library.AutoModelForCausalLM.from_pretrained(folder)
     stops = model.generation_config.eos_token_id
-    for messages in conversations:
-        inputs = tokenizer.apply_chat_template(messages, add_generation_prompt=True, return_tensors="pt", return_dict=True)
+    for asked in conversations:
+        inputs = tokenizer.apply_chat_template(
+            asked["messages"], tools=asked.get("tools"), add_generation_prompt=True, return_tensors="pt", return_dict=True
+        )
         prompt = inputs["input_ids"][0].tolist()
         said = model.generate(**inputs)[0].tolist()[len(prompt) :]
         stopped = said[-1] in (stops if isinstance(stops, list) else [stops])

@@ -28,6 +28,23 @@ struct EndpointTextTests {
         #expect(try chat.prompt(of: cutOff) == whole)
     }
 
+    @Test("a conversation is sent with its roles, and a call without an id gets one that its result names")
+    func conversation() throws {
+        var calling = ConversationTurn(.assistant, "")
+        calling.calls = [ToolCall(id: "", name: "weather", arguments: #"{"city": "Köln"}"#)]
+        let turns = [ConversationTurn(.system, "Be brief."), ConversationTurn(.user, "Rain?"), calling, ConversationTurn(.tool, "no")]
+        var asked = AskedConversation(turns)
+        asked.tools = #"[{"type": "function", "function": {"name": "weather"}}]"#
+        let tokens = try chat.prompt(of: asked) + chat.encode("No.") + chat.followUp(to: "Sure?", isClosed: false)
+        guard case .messages(let sent) = try chat.prompt(of: tokens) else { throw OpenAIError.request("no messages") }
+        #expect(sent.map(\.role) == [.system, .user, .assistant, .tool, .assistant, .user])
+        #expect(sent.map(\.content) == ["Be brief.", "Rain?", "", "no", "No.", "Sure?"])
+        let call = try #require(sent[2].calls?.first)
+        #expect(call.function.arguments == #"{"city": "Köln"}"# && call.id?.count == 9 && sent[3].callID == call.id)
+        #expect(try chat.conversation(in: tokens)?.asked == asked)
+        #expect(try plain.decode(plain.prompt(of: asked)) == asked.transcript)
+    }
+
     @Test("an empty message is one, and text without a mark is the other side's")
     func edges() throws {
         #expect(try chat.prompt(of: chat.prompt(for: "")) == .messages([ChatMessage(role: .user, content: "")]))
