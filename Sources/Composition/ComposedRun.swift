@@ -116,8 +116,16 @@ package struct ComposedRun: Sendable {
         }
     }
 
-    /// Refuses a policy that has no room for a prompt of the task.
-    package func check(_ policy: any Policy) throws { try task.checkPrompts(for: policy, levels: settings.levels) }
+    /// Refuses a policy that has no room for a prompt of the task, or would not get a conversation whole.
+    package func check(_ policy: any Policy) throws {
+        try task.checkPrompts(for: policy, levels: settings.levels)
+        guard let file = preferences?.content else { return }
+        var check = ConversationCheck(policy)
+        for (line, preference) in zip(file.lines, file.preferences) {
+            guard let fault = try check.fault(of: preference.question.conversation) else { continue }
+            throw BadInput("\(file.unit.place(line, in: file.file)): \(fault)")
+        }
+    }
 
     /// The same run with the conversation format that `auto` stands for; nobody chose it, so that it still counts as the default.
     package func resolved(conversation: String) throws -> ComposedRun {

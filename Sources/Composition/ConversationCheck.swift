@@ -27,20 +27,27 @@ package struct ConversationCheck {
 
     /// The reason, with a remedy, why the model would not get a conversation whole; nil if it would, or if one of its shape was tried.
     package mutating func fault(of conversation: AskedConversation?) throws -> String? {
-        guard let conversation else { return nil }
+        guard var conversation else { return nil }
         let shape = conversation.turns.map { "\($0.speaker) \($0.calls.count)" } + [conversation.tools == nil ? "" : "tools"]
         guard tried.insert(shape).inserted else { return nil }
         let remedy = "change the row, or name a format with --conversation, such as chatml or lines"
+        // Templates may leave out an assistant's thoughts, and its words beside a call; they also trim and escape.
+        var marks: [(speaker: ConversationTurn.Speaker, text: String)] = []
+        for (place, turn) in conversation.turns.enumerated() {
+            guard turn.calls.isEmpty, case let text = turn.text.withoutOuterSpace, !text.isEmpty, !text.hasSuffix("</think>") else {
+                continue
+            }
+            marks.append((turn.speaker, "70913\(place)52"))
+            conversation.turns[place].text += " " + marks[marks.count - 1].text
+        }
         let shown: String
         do { shown = Self.letters(decode(try prompt(conversation))) } catch let refusal as ConversationRefusal {
             guard case .messages = refusal else { return "the model cannot be told of the row's tools in plain text; \(remedy)" }
             return "\(refusal); \(remedy)"
         }
-        // Templates may leave out an assistant's thoughts, and its words beside a call; they also trim and escape.
-        for turn in conversation.turns where turn.calls.isEmpty && !turn.text.withoutOuterSpace.hasSuffix("</think>") {
-            let lastWord = turn.text.split { !$0.isLetter && !$0.isNumber }.last.map(String.init) ?? ""
-            guard case let word = Self.letters(decode(try encode(lastWord))), !word.isEmpty, !shown.contains(word) else { continue }
-            return "the model's chat template leaves out a message of the role '\(turn.speaker)'; \(remedy)"
+        for mark in marks {
+            guard case let word = Self.letters(decode(try encode(mark.text))), !word.isEmpty, !shown.contains(word) else { continue }
+            return "the model's chat template leaves out a message of the role '\(mark.speaker)'; \(remedy)"
         }
         return nil
     }
@@ -59,11 +66,10 @@ extension ConversationEncoder {
 extension RunManifest {
     /// Whether the run trained on system messages within the user's turn, as releases before conversations did.
     ///
-    /// Those runs did not record it, so their task file tells; if that is gone or has changed, nothing speaks for it.
+    /// Those runs did not record it, so their task file tells; if that is gone, system messages are system turns, as those
+    /// releases served them.
     fileprivate var foldedSystemMessages: Bool {
-        guard rows == nil, let file = taskFile, let bytes = try? OpenedTask.bytes(of: file.path),
-            ContentHash.hexadecimal(of: bytes) == file.contentHash
-        else { return false }
+        guard rows == nil, let file = taskFile, let bytes = try? OpenedTask.bytes(of: file.path) else { return false }
         let fields = RowFields(prompt: file.promptField)
         return (try? RowFile(bytes, named: file.path, fields: fields))?.hasSystemMessages(fields: fields) ?? false
     }

@@ -123,11 +123,15 @@ private struct AnswerSource {
         return try run.createdAt <= record.createdAt || ImprovementFolder.record(ofRun: run, in: store)?.id == record.id ? record : nil
     }
 
+    /// Whether the run made one user's message of each row, as releases before conversations did.
+    var isFlat: Bool { run.manifest.rows == nil || record?.header.keepsConversations == false }
+
     /// The columns and the kind of the rows that the run learned from.
     var header: (columns: JobColumns, kind: JobKind) {
-        if let record { return (record.header.columns, record.header.kind) }
         let file = run.manifest.taskFile
-        var columns = JobColumns(prompt: file?.promptField.map { [$0] } ?? [])
+        var columns = record?.header.columns ?? JobColumns(prompt: file?.promptField.map { [$0] } ?? [])
+        columns.isFlat = isFlat
+        if let record { return (columns, record.header.kind) }
         columns.isTaskFile = true
         // An option such as `:marked` does not change the prompts.
         let verifier = file.map { String($0.verifier.prefix { $0 != ":" }) }
@@ -142,7 +146,6 @@ private struct Answerer {
     private let maximumTokens: Int
     /// The line break with which the prompts of the run ended, if any.
     private let promptEnding: String
-    /// Whether the run made one user's message of each row, as releases before conversations did.
     private let isFlat: Bool
     private let calibration: Calibration?
 
@@ -155,7 +158,7 @@ private struct Answerer {
             manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
         try await trained.restoreIncumbent(of: manifest.runID, in: store)
         policy = trained.policy
-        isFlat = manifest.rows == nil || source.record?.header.keepsConversations == false
+        isFlat = source.isFlat
         let space: ResponseSpace
         if let record = source.record, record.result?.weightsHash == source.run.weightsHash {
             (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)

@@ -84,7 +84,7 @@ public struct PseudoLabels: Recipe {
         -> Label?
     {
         let policy = workshop.policy, ended = completions.filter { $0.stopReason != .length }
-        let answers = ended.map { workshop.answer(in: policy.decode($0.tokens), to: question) }
+        let answers = ended.map { workshop.answer(in: policy.response(in: $0.tokens, to: question), to: question) }
         let second = secondView?.probabilities(of: question)
         let confidences = zip(ended, answers).map { completion, answer -> Double in
             let own = exp(completion.logprobs.sum)

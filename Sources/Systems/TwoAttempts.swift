@@ -26,7 +26,7 @@ extension Workshop {
             return SamplingRequest(prompt: prompt_N[i], count: 1, key: key)
         }
         let said = try await continuations(of: requests, options: options).joined()
-        let texts = said.map { policy.decode($0.tokens) }
+        let texts = zip(open, said).map { policy.response(in: $1.tokens, to: first_N[$0].problem.question) }
         let verdicts = try await self.verdicts(on: zip(open, texts).map { (first_N[$0].problem, $1) })
         var second_N = [Episode?](repeating: nil, count: first_N.count)
         for (i, (completion, (text, verdict))) in zip(open, zip(said, zip(texts, verdicts))) {

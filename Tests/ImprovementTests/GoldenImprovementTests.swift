@@ -15,9 +15,9 @@ struct GoldenImprovementTests {
 
     init() throws { scratch = try Scratch() }
 
-    /// A store with the job file of format 1 and one of its records.
-    private func store(record name: String) throws -> RunStore {
-        let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-1")
+    /// A store with the job file of a format and one of its records.
+    private func store(record name: String, format: Int) throws -> RunStore {
+        let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-\(format)")
         let record = try Data(contentsOf: fixtures.appendingPathComponent(name)), store = try scratch.store()
         let folder = try ImprovementFolder(creating: try JSONDecoder().decode(ImprovementRecord.self, from: record).id, in: store)
         try record.write(to: folder.url.appendingPathComponent("record.json"))
@@ -25,15 +25,17 @@ struct GoldenImprovementTests {
         return store
     }
 
-    @Test("a finished one of format 1 gives its result")
-    func finished() async throws {
-        let result = try await ImprovementRequest.resume("last", in: try store(record: "finished.json"), environment: environment)
+    @Test("a finished one gives its result", arguments: [1, 2])
+    func finished(format: Int) async throws {
+        let store = try store(record: "finished.json", format: format)
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
         #expect(result.headline.hasPrefix("Better") && result.after.n == 16 && result.stages.map(\.recipe) == ["sft"])
     }
 
-    @Test("one of format 1 that was killed in its first stage goes on to its end")
-    func killed() async throws {
-        let result = try await ImprovementRequest.resume("last", in: try store(record: "killed.json"), environment: environment)
+    @Test("one that was killed in its first stage goes on to its end", arguments: [1, 2])
+    func killed(format: Int) async throws {
+        let store = try store(record: "killed.json", format: format)
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
         #expect(result.after.n == 16 && result.after.accuracy.value > 0.9, "\(result.text())")
     }
 }

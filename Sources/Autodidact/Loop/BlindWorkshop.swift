@@ -55,7 +55,7 @@ public struct BlindWorkshop: Sendable {
             return completions.enumerated().map { member, completion in
                 Attempt(
                     question: question, turns: [.environment(request.prompt), .policy(completion)],
-                    response: policy.decode(completion.tokens), stopReason: completion.stopReason,
+                    response: policy.response(in: completion.tokens, to: question), stopReason: completion.stopReason,
                     origin: EpisodeOrigin(weightsHash: "", key: request.key.key, member: member))
             }
         }

@@ -74,7 +74,7 @@ package struct Drafts: Sendable {
             let written = completion.prefix(tokens - (beginning?.tokens.count ?? 0))
             let whole = beginning?.followed(by: written) ?? written
             left -= written.tokens.count
-            all.append(Draft(completion: whole, response: policy.decode(whole.tokens)))
+            all.append(Draft(completion: whole, response: policy.response(in: whole.tokens, to: question)))
             note(.drafted(draft: all.count, response: all[all.count - 1].response, tokens: written.tokens.count))
         }
     }

@@ -115,11 +115,12 @@ extension RunsCommand {
             } catch {
                 throw RunDifferences(runs.0.manifest, runs.1.manifest).refusal ?? error
             }
+            let compared = ComparedRuns(runs, sides: sides, comparison: comparison)
             try output.console.show(
-                ComparedRuns(runs, sides: sides, comparison: comparison),
+                compared,
                 text: comparisonText(
                     task: runs.0.manifest.task, incumbent: (name(of: runs.1), sides.1), candidate: (name(of: runs.0), sides.0),
-                    comparison: comparison, color: output.console.color))
+                    comparison: comparison, color: output.console.color) + (compared.caveats ?? []).map { "\n" + $0 }.joined())
         }
 
         /// A run as it is called here.
@@ -152,6 +153,8 @@ private struct ComparedRuns: Encodable {
     let won: Int
     let lost: Int
     let mcNemar: Double
+    /// Those of both runs, each after its run's id; nil if there are none.
+    let caveats: [String]?
 
     init(_ runs: (RunOverview, RunOverview), sides: (EvaluationResult, EvaluationResult), comparison: PairedComparison) {
         self.runs = [runs.0.id, runs.1.id]
@@ -161,6 +164,8 @@ private struct ComparedRuns: Encodable {
         meanAtK = [sides.0.meanAtK().value, sides.1.meanAtK().value]
         difference = RunResultJSON.Difference(comparison)
         (pValue, won, lost, mcNemar) = (comparison.pValue, comparison.won, comparison.lost, comparison.mcNemarP)
+        let all = [runs.0, runs.1].flatMap { run in run.caveats.map { "run \(run.id): \($0)" } }
+        caveats = all.isEmpty ? nil : all
     }
 }
 

@@ -41,7 +41,8 @@ extension StudyBench {
     func surprise(at family: any TaskFamily, problems count: Int) async throws -> Double {
         let answers = try problems(count, of: family).compactMap { problem in
             try family.knownTurns(for: problem).first.map {
-                ScoredSequence(context: try policy.prompt(asking: problem.question), targets: try policy.turn(saying: $0))
+                ScoredSequence(
+                    context: try policy.prompt(asking: problem.question), targets: try policy.turn(saying: $0, to: problem.question))
             }
         }
         let tokens = answers.reduce(0) { $0 + $1.targets.count }

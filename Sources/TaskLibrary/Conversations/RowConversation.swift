@@ -29,7 +29,8 @@ struct RowConversation: Sendable, Hashable {
             } else {
                 asked.turns = (isFlat ? [] : try history(in: members)) + [ConversationTurn(.user, text)]
             }
-        case .array(let messages): for message in messages { asked.turns.append(try turn(message, field: field)) }
+        case .array(let messages):
+            for message in mayEnd && !isFlat ? weighted(messages) : messages[...] { asked.turns.append(try turn(message, field: field)) }
         default: throw .wrongType(field: field, found: value.name, expected: "text, or a list of messages")
         }
         let roles = asked.turns.map(\.speaker.rawValue)
@@ -45,6 +46,7 @@ struct RowConversation: Sendable, Hashable {
             return
         }
         try complete(from: members, hasMessages: value.isList, readsSystem: readsSystem)
+        noteUnread(in: members, hasMessages: value.isList)
         if asked.turns.contains(where: { TemplatedText.spellsMark($0.text) }) { remarks.insert(.specialTokens) }
     }
 
@@ -65,6 +67,26 @@ struct RowConversation: Sendable, Hashable {
         if asked.turns[0].speaker == .system && asked.turns[0].text.withoutOuterSpace == system { asked.turns.removeFirst() }
     }
 
+    /// Whether the value of a field `history`, `tools` or `functions` is read as a part of a conversation.
+    static func reads(_ value: JSONNode, in field: String) -> Bool {
+        if ["", "[]"].contains(value.anything.withoutOuterSpace) { return true }
+        guard field == "history" else { return tools(value) != nil }
+        guard case .array(let entries) = value.spelled else { return false }
+        return entries.allSatisfy { $0.isMessage || $0.exchange != nil }
+    }
+
+    /// The messages without the last exchanges if their answers have the `weight` 0, with which OpenAI's files exclude them from training.
+    private mutating func weighted(_ messages: [JSONNode]) -> ArraySlice<JSONNode> {
+        func isAnswer(_ message: JSONNode) -> Bool {
+            Self.speaker(of: (message[["role"]] ?? message[["from"]])?.anything ?? "") == .assistant
+        }
+        func counts(_ message: JSONNode) -> Bool { isAnswer(message) && message[["weight"]].flatMap { Double($0.anything) } != 0 }
+        guard let last = messages.last, isAnswer(last), !counts(last) else { return messages[...] }
+        remarks.insert(.unweighted)
+        if let answer = messages.lastIndex(where: counts) { return messages[...answer] }
+        return messages[...(messages.lastIndex { !isAnswer($0) } ?? 0)]
+    }
+
     /// Takes the assistant's last turns off as the reply; some files have its words and its calls in two.
     private mutating func takeReply(withCalls: Bool) {
         let start = (asked.turns.lastIndex { $0.speaker != .assistant } ?? -1) + 1, turns = asked.turns[start...]
@@ -75,8 +97,14 @@ struct RowConversation: Sendable, Hashable {
     }
 
     private mutating func complete(from members: [String: JSONNode], hasMessages: Bool, readsSystem: Bool) throws(TaskFileFault) {
-        for field in ["system", "system_prompt"] {
-            guard case .string(let text)? = members[field], !text.withoutOuterSpace.isEmpty else { continue }
+        for field in ["system", "system_prompt", "system_message"] {
+            guard let value = members[field] else { continue }
+            // Beside a prompt, a column of that name may hold anything.
+            guard let text = try? Self.text(of: value, by: .system, field: field) else {
+                remarks.insert(.unread(field))
+                continue
+            }
+            if text.withoutOuterSpace.isEmpty { continue }
             if asked.turns[0].speaker != .system && readsSystem {
                 asked.turns.insert(ConversationTurn(.system, text), at: 0)
             } else if asked.turns[0].text.withoutOuterSpace != text.withoutOuterSpace {
@@ -87,18 +115,32 @@ struct RowConversation: Sendable, Hashable {
             guard let value = members[field], asked.tools == nil, !["", "[]"].contains(value.anything.withoutOuterSpace) else { continue }
             asked.tools = Self.tools(value)
             // Beside a plain prompt, a column of that name may hold anything.
-            guard asked.tools == nil, hasMessages else { continue }
+            guard asked.tools == nil else { continue }
+            remarks.insert(.unread(field))
+            guard hasMessages else { continue }
             throw .wrongType(field: field, found: value.name, expected: "a list of functions, each an object with a 'name'")
         }
         if let value = members["chat_template_kwargs"]?.spelled, value != .object([:]) {
             guard case .object = value else { throw .wrongType(field: "chat_template_kwargs", found: value.name, expected: "an object") }
             asked.arguments = value.text
         }
-        for field in ["images", "image", "audios", "videos", "documents"]
-        where hasMessages && members[field].map({ $0 != .array([]) }) == true {
-            remarks.insert(.unread(field))
+    }
+
+    /// Remarks on the fields that other tools would show to a model, and that this conversation lacks.
+    private mutating func noteUnread(in members: [String: JSONNode], hasMessages: Bool) {
+        for (field, value) in members where Self.textFields.contains(field) || hasMessages && Self.requestFields.contains(field) {
+            let text = value.anything.withoutOuterSpace
+            if ["", "[]", "{}"].contains(text) || field == "tool_choice" && text == "auto" { continue }
+            if !asked.turns.contains(where: { $0.text.contains(text.prefix { !$0.isNewline }.prefix(20)) }) {
+                remarks.insert(.unread(field))
+            }
         }
     }
+
+    private static let textFields: Set = ["instruction", "instructions", "input"]
+    private static let requestFields: Set = [
+        "history", "images", "image", "audios", "videos", "documents", "tool_calls", "tool_choice", "response_format",
+    ]
 
     /// The definitions of tools as chat templates get them; nil if the value is no list of functions.
     private static func tools(_ value: JSONNode) -> String? {
@@ -115,17 +157,15 @@ struct RowConversation: Sendable, Hashable {
 
     /// The earlier turns of a row in Alpaca's form: pairs of a question and its answer, or messages.
     private mutating func history(in members: [String: JSONNode]) throws(TaskFileFault) -> [ConversationTurn] {
-        guard case .array(let entries)? = members["history"]?.spelled else { return [] }
+        guard let value = members["history"] else { return [] }
+        guard Self.reads(value, in: "history") else {
+            remarks.insert(.unread("history"))
+            return []
+        }
+        guard case .array(let entries) = value.spelled else { return [] }
         var turns: [ConversationTurn] = []
         for entry in entries {
-            if case .array(let pair) = entry, pair.count == 2, case .string(let question) = pair[0], case .string(let answer) = pair[1] {
-                turns += [ConversationTurn(.user, question), ConversationTurn(.assistant, answer)]
-            } else if entry.isMessage {
-                turns.append(try turn(entry, field: "history"))
-            } else {
-                remarks.insert(.unread("history"))
-                return []
-            }
+            if let exchange = entry.exchange { turns += exchange } else { turns.append(try turn(entry, field: "history")) }
         }
         return turns
     }
@@ -161,7 +201,7 @@ extension RowConversation {
         }
         if case .string(let name)? = parts.removeValue(forKey: "name") { turn.name = name }
         if case .string(let id)? = parts.removeValue(forKey: "tool_call_id"), speaker == .tool { turn.callID = id }
-        for (name, value) in parts where !["type", "annotations"].contains(name) && !["", "[]"].contains(value.anything) {
+        for (name, value) in parts where !["type", "annotations", "weight"].contains(name) && !["", "[]"].contains(value.anything) {
             remarks.insert(.unread("\(field).\(name)"))
         }
         return turn
@@ -202,6 +242,13 @@ extension RowConversation {
 
 extension JSONNode {
     fileprivate var isList: Bool { if case .array = self { true } else { false } }
+
+    /// The two turns of a pair of a question and its answer; nil for any other value.
+    fileprivate var exchange: [ConversationTurn]? {
+        guard case .array(let pair) = self, pair.count == 2, case .string(let question) = pair[0], case .string(let answer) = pair[1]
+        else { return nil }
+        return [ConversationTurn(.user, question), ConversationTurn(.assistant, answer)]
+    }
 
     /// Whether it is an object with a speaker.
     var isMessage: Bool { self[["role"]] != nil || self[["from"]] != nil }

@@ -2,11 +2,12 @@ import Autodidact
 
 /// Text to which a chat template was applied already, read back as messages so that the run's own format can write them.
 ///
-/// It knows ChatML, Llama 2 and 3, Mistral, Gemma, and the role tags of Phi, Zephyr and OLMo.
+/// It knows ChatML, Llama 2 and 3, Mistral, Gemma, DeepSeek, and the role tags of Phi, Zephyr and OLMo.
 enum TemplatedText {
     private static let beginnings = ["<s>", "<bos>", "<|begin_of_text|>", "<|startoftext|>", "<|endoftext|>"]
     private static let ends = [
         "<|im_end|>", "<|eot_id|>", "<|eom_id|>", "<end_of_turn>", "<|end|>", "<|endoftext|>", "<|end_of_text|>", "<eos>",
+        "<｜end▁of▁sentence｜>",
     ]
     /// Ends a turn in templated text; elsewhere it may be HTML.
     private static let shortEnd = "</s>"
@@ -30,6 +31,11 @@ enum TemplatedText {
                 body.replacing(/<\|(system|user|assistant)\|>\n?/) { "\u{0}\($0.1)\n" }, at: "\u{0}", separator: "\n", trims: true)
         } else if body.hasPrefix("[INST]") {
             turns = instructions(in: body)
+        } else if let system = body.prefixMatch(of: /(?s)\[SYSTEM_PROMPT\](.*?)\[\/SYSTEM_PROMPT\]\s*(?=\[INST\])/) {
+            turns = instructions(in: body[system.range.upperBound...]).map { [ConversationTurn(.system, String(system.1))] + $0 }
+        } else if body.hasPrefix("<｜begin▁of▁sentence｜>") || body.hasPrefix("<｜User｜>") {
+            let marked = body.replacing("<｜begin▁of▁sentence｜>", with: "").replacing(/<｜(User|Assistant)｜>/) { "\u{0}\($0.1)\n" }
+            turns = split("system\n" + marked, at: "\u{0}", separator: "\n")
         }
         if turns?.last?.speaker == .assistant, turns?.last?.text.withoutOuterSpace.isEmpty == true { turns?.removeLast() }
         return turns
@@ -47,7 +53,9 @@ enum TemplatedText {
 
     /// Whether a text holds something that looks like a special token, such as `<|im_start|>`.
     static func spellsMark(_ text: String) -> Bool {
-        text.utf8.contains(UInt8(ascii: "<")) && (text.contains("<|") && text.contains(/<\|\w+\|>/) || text.contains("_of_turn>"))
+        if text.utf8.contains(UInt8(ascii: "[")) && text.contains("[/INST]") { return true }
+        guard text.utf8.contains(UInt8(ascii: "<")) else { return false }
+        return text.contains("<|") && text.contains(/<\|\w+\|>/) || text.contains("_of_turn>") || text.contains("<｜")
     }
 
     private static func split(_ text: Substring, at start: String, separator: String, trims: Bool = false) -> [ConversationTurn]? {

@@ -15,6 +15,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var system: String?
     /// True if prompts are read as `run` reads a task file: as they are, and without `system` if their column is named.
     package var isTaskFile: Bool?
+    /// True for a run of a release before conversations, whose model saw no history or tools, and templated text as it stood.
+    package var isFlat: Bool?
 
     /// Columns with this prompt, and no others known.
     package init(prompt: [String] = []) { self.prompt = prompt }
@@ -48,8 +50,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     private static let resultNames = ["result", "results", "rows", "answer"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
     private static let metadataNames = [
-        "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt", "history",
-        "tools", "functions", "chat_template_kwargs",
+        "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt",
+        "system_message", "chat_template_kwargs",
     ]
 
     /// The form in which column names are compared.
@@ -114,8 +116,15 @@ extension JobColumns {
             if tidy.isEmpty { return nil }
             if isTaskFile != true { stated.value = .string(tidy) }
         }
+        // A column that is the prompt or the answer is nothing else.
+        var beside = row.members
+        for column in prompt + [answer, solution].compactMap(\.self) { beside[row.name(of: column) ?? column] = nil }
+        if isFlat == true {
+            beside = beside.filter { $0.key == "system" }
+            if case .string = stated.value { stated.value = .array([.object(["role": .string("user"), "content": stated.value])]) }
+        }
         var conversation = try RowConversation(
-            stated.value, field: stated.field, in: row.members, readsSystem: isTaskFile != true || prompt.isEmpty)
+            stated.value, field: stated.field, in: beside, readsSystem: isTaskFile != true || prompt.isEmpty)
         if let system { conversation.drop(system: system) }
         return (conversation, stated.field)
     }
@@ -287,7 +296,15 @@ extension JobColumns {
         }
 
         func others(besides taken: [String]) -> [String] {
-            names.filter { !(taken.map(key) + metadataNames).contains(key($0)) && !key($0).hasSuffix("_id") && has($0) }
+            names.filter {
+                !(taken.map(key) + metadataNames).contains(key($0)) && !key($0).hasSuffix("_id") && has($0) && !isOfConversation($0)
+            }
+        }
+
+        /// Whether a column holds earlier turns or tools, and is not just named so.
+        private func isOfConversation(_ column: String) -> Bool {
+            ["history", "tools", "functions"].contains(column)
+                && rows.lazy.compactMap { $0[column] }.prefix(200).allSatisfy { RowConversation.reads($0, in: column) }
         }
 
         /// The mean length of a column's values, in bytes.

@@ -143,6 +143,9 @@ package struct JobReader {
             }
             notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
         }
+        if job.header.kind == .toolCalls, let caveat = ToolCallVerifier.caveat(references: rows.compactMap(\.reference)) {
+            notes.append("\(name): \(caveat)")
+        }
         return rows
     }
 

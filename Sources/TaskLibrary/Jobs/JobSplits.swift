@@ -39,7 +39,7 @@ struct JobSplits {
             }
         }
         // A row that another one continues has its answer shown there, so it never measures.
-        let openings = Set(all.flatMap { $0.conversation?.openings ?? [] })
+        let openings = AskedConversation.continued(among: all.map { ($0.prompt, $0.conversation) })
         let answered = ordered.indices.filter {
             ordered[$0].contains { $0.reference != nil } && !ordered[$0].contains { openings.contains($0.prompt) }
         }

@@ -55,6 +55,14 @@ public struct ToolCallVerifier: Verifier, RowVerifier {
         JudgedResponse(response).map { Self.canonicalCalls(in: $0.text) ?? "words" }
     }
 
+    /// The caveat of a task that this verifier judges alone, if some of its references are words.
+    static func caveat(references: [String]) -> String? {
+        let words = references.count { !$0.contains(ToolCall.opening) }
+        guard words > 0 else { return nil }
+        return "The answers of \(words) of \(counted(references.count, "problem")) are words, and for these any words without a tool "
+            + "call count as right"
+    }
+
     /// The calls of a text in a form in which equal calls are equal texts; nil if it makes none.
     static func canonicalCalls(in text: String) -> String? {
         guard text.contains(ToolCall.opening), case let calls = ToolCall.split(text).calls, !calls.isEmpty else { return nil }

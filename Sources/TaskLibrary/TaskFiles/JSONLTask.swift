@@ -109,7 +109,7 @@ public struct JSONLTask: TaskFamily {
         readNumbers = content.rows.compactMap { line, row in
             row.textOfNumber.map { ReadNumber(line: line, text: $0.shownStart, number: row.answer) }
         }
-        let openings = Set(content.rows.flatMap { $0.row.conversation?.openings ?? [] })
+        let openings = AskedConversation.continued(among: content.rows.map { ($0.row.prompt, $0.row.conversation) })
         problems = content.rows.map { ($0.line, Self.problem($0.row, task: slug, isOpening: openings.contains($0.row.prompt))) }
         var found = RowRemarks()
         for (line, row) in content.rows { found.add(row.remarks, line: line) }

@@ -22,7 +22,7 @@ public struct PreferenceFile: Sendable {
     /// What the rows state, each once, in the order of the file.
     public private(set) var preferences: [GivenPreference] = []
     /// The row of each of `preferences`.
-    private(set) var lines: [Int] = []
+    package private(set) var lines: [Int] = []
     /// Rows that state again what an earlier one does; they are left out.
     public private(set) var repetitions: [(line: Int, earlier: Int)]
     /// Rows that cannot be used, and why; they are left out.

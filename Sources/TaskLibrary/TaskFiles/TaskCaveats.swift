@@ -75,41 +75,76 @@ extension JSONLTask {
 }
 
 extension JSONLTask {
-    /// That some problems which measure have a twin in training, if that is so.
+    /// That some problems which measure have a twin in training, or accept any words, if that is so.
     public var caveats: [String] {
+        let words = rowVerifier is ToolCallVerifier ? ToolCallVerifier.caveat(references: problems.map(\.problem.reference)) : nil
+        return [twins, words].compactMap(\.self)
+    }
+
+    private var twins: String? {
         let splits = Dictionary(problems.map { ($0.line, $0.problem.split) }) { first, _ in first }
         let groups = Dictionary(grouping: likenesses, by: \.earlier).map { [$0.key] + $0.value.map(\.line) }
         let leaking = groups.filter { $0.contains { splits[$0] == .train } }.joined().filter { splits[$0] != .train }
-        guard let first = leaking.min() else { return [] }
+        guard let first = leaking.min() else { return nil }
         let sealed = leaking.count { splits[$0] == .sealed }
-        return [
-            "Twins across splits: \(sealed) of \(count(.sealed)) sealed and \(leaking.count - sealed) of \(count(.heldOut)) held-out "
-                + "problems are in training too, but for case, punctuation or the system message (first \(unit) \(first)), so the "
-                + "figures can look better than they are"
-        ]
+        return "Twins across splits: \(sealed) of \(count(.sealed)) sealed and \(leaking.count - sealed) of \(count(.heldOut)) held-out "
+            + "problems are in training too, but for case, punctuation or the system message (first \(unit) \(first)), so the "
+            + "figures can look better than they are"
     }
 
     /// That a model which always gave the most frequent answer would be right as often, if that is so.
     public func caveats(on result: EvaluationResult) -> [String] {
-        let measured = Set(result.outcomes.map(\.problem)), right = result.meanAtK()
-        let answered = problems.map(\.problem).filter { measured.contains($0.id) }
         // Only answers that are compared can be given always.
-        guard right.value > 0, let any = answered.first, blank(for: any) == nil,
+        guard let any = problems.first?.problem, blank(for: any) == nil else { return [] }
+        return result.constantAnswerCaveats(among: problems.map(\.problem), shownAs: solution(to:))
+    }
+}
+
+extension JobTask {
+    /// That some problems accept any words, if that is so.
+    public var caveats: [String] {
+        job.header.kind == .toolCalls ? [ToolCallVerifier.caveat(references: problems.map(\.reference))].compactMap(\.self) : []
+    }
+
+    /// That a model which always gave the most frequent answer would be right as often, if that is so.
+    public func caveats(on result: EvaluationResult) -> [String] {
+        [.programs, .preferences].contains(job.header.kind)
+            ? [] : result.constantAnswerCaveats(among: problems) { row(of: $0)?.response }
+    }
+}
+
+extension EvaluationResult {
+    /// A sentence if the most frequent reference of the measured problems is right as often as the lower end of the result's interval.
+    fileprivate func constantAnswerCaveats(among problems: [Problem], shownAs response: (Problem) -> String?) -> [String] {
+        let measured = Set(outcomes.map(\.problem)), right = meanAtK(), answered = problems.filter { measured.contains($0.id) }
+        guard right.value > 0,
             let most = Dictionary(grouping: answered, by: \.reference).max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }),
             most.value.count > 1, case let share = Double(most.value.count) / Double(answered.count), right.low <= share
         else { return [] }
-        let answer = (solution(to: most.value[0]) ?? most.key).shownStart.shown
+        let answer = (response(most.value[0]) ?? most.key).shownStart.shown
         return [
-            "Always saying '\(answer)' would be right for \((share * 1000).rounded() / 10) % of the \(result.split.rawValue) problems, "
+            "Always saying '\(answer)' would be right for \((share * 1000).rounded() / 10) % of the \(split.rawValue) problems, "
                 + "and this model is not shown to do better"
         ]
     }
 }
 
 extension AskedConversation {
-    /// The transcripts of its beginnings that an assistant's turn answers.
-    var openings: [String] {
-        turns.indices.filter { turns[$0].speaker == .assistant }.map { AskedConversation(Array(turns[..<$0]), tools: tools).transcript }
+    /// The prompts of the rows whose answer another row shows, because it continues them.
+    static func continued(among rows: [(prompt: String, conversation: AskedConversation?)]) -> Set<String> {
+        let longer = rows.compactMap(\.conversation).filter { $0.turns.contains { $0.speaker == .assistant } }
+        guard !longer.isEmpty else { return [] }
+        // A beginning is written out only if some row ends as it does.
+        let (prompts, endings) = (Set(rows.map(\.prompt)), Set(rows.map { $0.conversation?.turns.last?.text ?? $0.prompt }))
+        var found: Set<String> = []
+        for asked in longer {
+            for end in asked.turns.indices.dropFirst() where asked.turns[end].speaker == .assistant {
+                guard endings.contains(asked.turns[end - 1].text) else { continue }
+                let beginning = AskedConversation(Array(asked.turns[..<end]), tools: asked.tools).transcript
+                if prompts.contains(beginning) { found.insert(beginning) }
+            }
+        }
+        return found
     }
 
     /// Its transcript without system messages and tools.

@@ -142,15 +142,18 @@ struct RowReading: Sendable {
         } else {
             // What cannot be read is told when its turn comes.
             let rows = file.rows.lazy.compactMap { row in (try? Self.members(of: row)).map { Self.said(in: $0, names: names) } }
-            let offersTools = rows.prefix(100).contains { row in
+            let callsTools = rows.prefix(100).contains { row in
                 guard let (field, value) = try? TaskRow.prompt(in: row, fields: fields),
-                    let conversation = try? RowConversation(value, field: field, in: row)
+                    let conversation = try? RowConversation(value, field: field, in: row),
+                    let answer = try? TaskRow.answer(in: row, fields: fields, reply: conversation.reply.map { (field, $0) })
                 else { return false }
-                return conversation.asked.tools != nil || conversation.reply?.contains(ToolCall.opening) == true
+                let offersTools = conversation.asked.tools != nil
+                return (offersTools || conversation.reply != nil)
+                    && ToolCall.response(stated: answer.value, offersTools: offersTools) != nil
             }
             let rule: AnswerRule?
-            (rule, requiresChoices) = offersTools ? (nil, false) : try AnswerRule.implied(by: rows, fields: fields)
-            if offersTools {
+            (rule, requiresChoices) = callsTools ? (nil, false) : try AnswerRule.implied(by: rows, fields: fields)
+            if callsTools {
                 self.verifier = ToolCallVerifier()
             } else if let rule {
                 self.verifier = AnswerVerifier(rule)

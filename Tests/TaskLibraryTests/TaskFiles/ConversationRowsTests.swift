@@ -1,5 +1,6 @@
 import Autodidact
 import Testing
+import Texts
 
 @testable import TaskLibrary
 
@@ -30,6 +31,57 @@ struct ConversationRowsTests {
         #expect(new.conversation?.turns == [ConversationTurn(.system, "Rule "), ConversationTurn(.user, "Q")])
         let withTools = messages(("user", "Q"), ("assistant", "y"), more: Self.tools + ",")
         #expect(try task([withTools], isFlat: true).problems[0].problem.prompt == "Q")
+    }
+
+    @Test(
+        "a field that the model does not get is named",
+        arguments: [
+            ("history", #""earlier words""#), ("history", #"[["a","b"]]"#), ("instructions", #""Be kind""#), ("input", #""A table""#),
+            ("tool_choice", #""required""#), ("response_format", #"{"type":"json_object"}"#), ("system", "[1]"),
+        ])
+    func unread(field: String, value: String) throws {
+        let row = messages(("user", "Q"), ("assistant", "y"), more: #""\#(field)":\#(value),"#)
+        #expect(try task([row]).remarks.map { $0.contains("'\(field)'") } == [true])
+    }
+
+    @Test(
+        "a system message is read in every spelling",
+        arguments: [
+            #""system":[{"type":"text","text":"S"}],"prompt":"Q""#, #""system_message":"S","prompt":"Q""#,
+            #""prompt":"<s>[SYSTEM_PROMPT]S[/SYSTEM_PROMPT][INST]Q[/INST]""#, #""prompt":"<｜begin▁of▁sentence｜>S<｜User｜>Q<｜Assistant｜>""#,
+        ])
+    func systems(members: String) throws {
+        let problem = try task([#"{\#(members),"answer":"y"}"#]).problems[0].problem
+        #expect(problem.conversation?.turns == [ConversationTurn(.system, "S"), ConversationTurn(.user, "Q")])
+    }
+
+    @Test("an answer with the weight 0 is not learned")
+    func weights() throws {
+        let turns = #"{"role":"user","content":"Q"},{"role":"assistant","content":"y","weight":1},{"role":"user","content":"R"}"#
+        let task = try task([#"{"messages":[\#(turns),{"role":"assistant","content":"n","weight":0}]}"#])
+        #expect(task.problems.map { [$0.problem.prompt, $0.problem.reference] } == [["Q", "y"]])
+        #expect(task.remarks.map { $0.contains("weight 0") } == [true])
+    }
+
+    @Test("rows that offer tools accept any words only beside calls, and then with a caveat")
+    func words() async throws {
+        let words = messages(("user", "Q"), ("assistant", "Depot"), more: Self.tools + ",")
+        let calls = #"{\#(Self.tools),"messages":[{"role":"user","content":"R"},{"role":"assistant","tool_calls":[{"name":"f"}]}]}"#
+        let alone = try JSONLTask(Array(words.utf8), file: "rows.jsonl", fields: RowFields(), verifier: nil)
+        #expect(await !alone.verifier.verdict(on: "Harbour", for: alone.problems[0].problem).isCorrect && alone.caveats.isEmpty)
+        let mixed = try JSONLTask(Array((words + "\n" + calls).utf8), file: "rows.jsonl", fields: RowFields(), verifier: nil)
+        #expect(mixed.caveats.map { $0.hasPrefix("The answers of 1 of 2 problems are words") } == [true])
+    }
+
+    @Test("a column that is only named history is an ordinary one")
+    func historyColumn() throws {
+        func columns(_ history: JSONNode, other: String) throws -> JobColumns {
+            let row = JobFields(["history": history, other: .string("a long cough"), "label": .string("flu")])
+            return try JobColumns(of: [row], in: "rows.csv", fields: RowFields(), hasDatabase: false)
+        }
+        #expect(try columns(.string("smoker"), other: "id").prompt == ["history"])
+        #expect(throws: JobError.self) { try columns(.string("smoker"), other: "symptoms") }
+        #expect(try columns(.array([.array([.string("a"), .string("b")])]), other: "symptoms").prompt == ["symptoms"])
     }
 
     @Test("calls are compared by name and value, in any order, and a call is no answer in words")
