@@ -50,7 +50,11 @@ package struct OpenedPreferences: Sendable {
 
     /// The content of a file of preferences.
     package static func bytes(of path: String) throws -> [UInt8] {
-        Array(try InputFile(path, kind: "file of preferences").read(most: RowFile.mostBytes))
+        let file = try InputFile(path, kind: "file of preferences")
+        if let size = file.size, size <= RowFile.mostBytes, FileManager.default.isReadableFile(atPath: path) {
+            try LimitCheck.run(path: path, asTask: nil)
+        }
+        return Array(try file.read(most: RowFile.mostBytes))
     }
 
     /// Refuses a file that has nothing to teach a recipe that needs preferences of a form.

@@ -31,7 +31,7 @@ extension OpenedTask {
             self.init(family: family, file: nil)
             return
         }
-        let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name)
+        let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name, asTask: options.fields)
         if Job.isFile(bytes) {
             try self.init(jobFile: bytes, path: name, programs: programs)
             guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
@@ -84,11 +84,12 @@ extension OpenedTask {
     }
 
     /// The content of a file of problems.
-    package static func bytes(of path: String) throws -> [UInt8] {
+    ///
+    /// - Parameter fields: The fields by which it will be read as a task, so that the limits on a task's rows apply before it is loaded.
+    package static func bytes(of path: String, asTask fields: RowFields? = nil) throws -> [UInt8] {
         let file = try InputFile(path, kind: "task file")
-        if let size = file.size, size > JSONLTask.mostBytes {
-            throw TaskFileError(file: path, fault: .tooManyBytes(size, limit: JSONLTask.mostBytes))
-        }
+        // If the file cannot be opened, reading it says why.
+        if FileManager.default.isReadableFile(atPath: path) { try LimitCheck.run(path: path, asTask: fields) }
         return Array(try file.read())
     }
 

@@ -129,7 +129,7 @@ struct CheckCommand: AsyncParsableCommand {
         } perform: {
             try await ProgramHost.with(confinement, in: environment) { programs in
                 let verifier = try own.request().rowVerifier(programs: programs)
-                let rows = try RowFile(try OpenedTask.bytes(of: path), named: path, fields: own.fields)
+                let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: own.fields), named: path, fields: own.fields)
                 let (task, faults) = try JSONLTask.examine(rows, fields: own.fields, verifier: verifier, runner: programs.needed)
                 try task.checkRubric()
                 try await programs.prepare(backend: backend)

@@ -3,6 +3,10 @@ struct TableFault: Error, Hashable, Sendable {
     let reason: String
     /// Whether the file is past a limit, and not damaged.
     var isTooLarge = false
+    /// Whether one row is past the limit that was given for a row.
+    var isRowTooLong = false
+    /// The number of rows that a Parquet file states, if that is past the limit.
+    var statedRows: Int?
 }
 
 /// Files compressed by gzip (RFC 1952).
@@ -39,6 +43,24 @@ enum Gzip {
             return false
         } catch {
             return error == .tooLarge
+        }
+    }
+
+    /// Passes the content to `take` in chunks, until that returns false; checksums are not compared.
+    ///
+    /// - Returns: Whether the end was reached. A damaged file gives false: unpacking it reports the damage.
+    static func stream(_ bytes: [UInt8], to take: @escaping (ArraySlice<UInt8>) -> Bool) -> Bool {
+        var (input, output) = (ByteReader(bytes), UnpackedBytes(drainingTo: take))
+        do {
+            repeat {
+                try skipHeader(&input)
+                try Inflate.unpack(&input, into: &output)
+                _ = try input.take(8)
+            } while input.slice.contains { $0 != 0 }
+            try output.drain()
+            return true
+        } catch {
+            return false
         }
     }
 

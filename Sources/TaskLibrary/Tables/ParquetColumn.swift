@@ -48,12 +48,16 @@ struct ParquetColumn {
     }
 
     /// Writes the value of the entry under way as JSON, and goes on to the next one.
-    mutating func write(to line: inout [UInt8]) throws(ReadingFault) {
+    ///
+    /// - Returns: False, without writing, if it is a text of more than `most` bytes.
+    mutating func write(to line: inout [UInt8], atMost most: Int) throws(ReadingFault) -> Bool {
         let (value, start) = (try values.next(), line.count)
+        if case .bytes(let bytes) = value, bytes.count > most, leaf.meaning == .text { return false }
         try line.appendJSON(value, as: leaf.meaning)
         // Rows are measured by others, but not what they do not show.
         if case .bytes(let bytes) = value, line.count - start < bytes.count { try allowance.spend(bytes.count) }
         try advance()
+        return true
     }
 
     // MARK: Pages

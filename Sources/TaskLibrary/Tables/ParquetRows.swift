@@ -37,8 +37,10 @@ struct ParquetRows {
     }
 
     private func checkSize() throws(TableFault) {
-        if line.count > most { throw TableFault(reason: "is a Parquet file whose rows have more bytes than are taken") }
+        if line.count > most { throw Self.tooLong }
     }
+
+    private static let tooLong = TableFault(reason: "is a Parquet file whose rows have more bytes than are taken", isRowTooLong: true)
 
     /// Writes an object, whose entries go on with the list that `repetition` says.
     private mutating func write(_ fields: [ParquetField], at repetition: Int) throws(TableFault) {
@@ -64,7 +66,9 @@ struct ParquetRows {
         }
         switch field.content {
         case .value:
-            do { try columns[first].write(to: &line) } catch { throw TableFault(error, column: columns[first].leaf) }
+            let fits: Bool
+            do { fits = try columns[first].write(to: &line, atMost: most) } catch { throw TableFault(error, column: columns[first].leaf) }
+            if !fits { throw Self.tooLong }
         case .object(let fields): try write(fields, at: repetition)
         case .list(let item, let entry):
             line.append(UInt8(ascii: "["))
@@ -149,6 +153,13 @@ extension TableFault {
             case .foreign(let what): what
             }
         reason = "is a Parquet file " + (column.map { "whose column '\($0.path.shown)' " } ?? "that ") + what
+        isTooLarge = fault == .tooLarge
+    }
+
+    /// The limit that a Parquet file exceeds, if its rows may have so many bytes; nil if the fault is another.
+    func limitOfParquet(bytes: Int) -> TaskFileFault? {
+        statedRows.map { .tooManyStoredRows($0, limit: ParquetTable.mostRows) }
+            ?? (isTooLarge ? .unpacksTooLarge(.parquet, limit: bytes) : nil)
     }
 }
 
@@ -160,7 +171,7 @@ enum ParquetTable {
     fileprivate static let markOfEncrypted = Array("PARE".utf8)
 
     /// The most rows of a file, so that short ones cannot fill memory.
-    private static let mostRows = 1 << 22
+    static let mostRows = 1 << 22
 
     /// Whether a file begins as Parquet does; no JSON begins so.
     static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: mark) || bytes.starts(with: markOfEncrypted) }
@@ -169,21 +180,34 @@ enum ParquetTable {
     ///
     /// - Parameter most: The most bytes that all rows together may have.
     static func rows(of bytes: [UInt8], atMost most: Int) throws(TableFault) -> [[UInt8]] {
-        var groups = try ParquetGroups(bytes, allowance: allowance(for: bytes, atMost: most))
-        var (rows, rest) = ([[UInt8]](), most)
-        while var group = try groups.next() {
-            while let row = try group.next(atMost: rest) {
-                guard rows.count < mostRows else { throw TableFault(reason: "is a Parquet file of more than \(mostRows) rows") }
-                rest -= row.count
-                rows.append(row)
-            }
+        var rows: [[UInt8]] = []
+        try read(bytes, fileSize: bytes.count, atMost: most, longestRow: .max) {
+            rows.append($0)
+            return true
         }
         return rows
     }
 
-    /// Enough for whatever rows of so many bytes can stand for, and for bytes that no row shows, as those of pictures.
-    private static func allowance(for bytes: [UInt8], atMost most: Int) -> ReadingAllowance {
-        ReadingAllowance(4 * min(max(most, 0), 1 << 40) + 2 * bytes.count + 1 << 20)
+    /// Passes the rows to `take` until that returns false; a file whose footer states too much is refused first.
+    ///
+    /// - Parameter fileSize: The size of the file, of which `bytes` may be the start and the footer.
+    static func read(_ bytes: [UInt8], fileSize: Int, atMost most: Int, longestRow: Int, take: ([UInt8]) -> Bool) throws(TableFault) {
+        // Enough for whatever rows of so many bytes can stand for, and for bytes that no row shows, as those of pictures.
+        let allowance = 4 * min(max(most, 0), 1 << 40) + 2 * fileSize + 1 << 20
+        var (groups, rest) = (try ParquetGroups(bytes, allowance: ReadingAllowance(allowance)), most)
+        let stated = try groups.totals()
+        if stated.rows > mostRows { throw TableFault(reason: "is a Parquet file of more than \(mostRows) rows", statedRows: stated.rows) }
+        if stated.bytes > allowance { throw TableFault(.tooLarge) }
+        while var group = try groups.next() {
+            do {
+                while let row = try group.next(atMost: min(rest, longestRow)) {
+                    rest -= row.count
+                    guard take(row) else { return }
+                }
+            } catch {
+                throw error.isRowTooLong && rest < longestRow ? TableFault(reason: error.reason, isTooLarge: true) : error
+            }
+        }
     }
 }
 
@@ -229,6 +253,24 @@ private struct ParquetGroups {
         } catch {
             throw TableFault(error)
         }
+    }
+
+    /// The number of rows and of uncompressed bytes that the remaining groups state.
+    func totals() throws(TableFault) -> (rows: Int, bytes: Int) {
+        var (reader, rows, bytes) = (reader, 0, 0)
+        do throws(ReadingFault) {
+            for _ in 0..<rest {
+                try reader.fields { id, kind, reader throws(ReadingFault) in
+                    guard id == 2 || id == 3 else { return try reader.skip(kind) }
+                    // Clamped so that no sum overflows.
+                    let number = min(max(try reader.integer(kind), 0), 1 << 60)
+                    if id == 2 { bytes = min(bytes + number, 1 << 60) } else { rows = min(rows + number, 1 << 60) }
+                }
+            }
+        } catch {
+            throw TableFault(error)
+        }
+        return (rows, bytes)
     }
 
     /// The next group; nil behind the last.

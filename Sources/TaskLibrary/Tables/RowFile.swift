@@ -112,7 +112,10 @@ public struct RowFile: Sendable {
 
     /// The rows of a Parquet file.
     static func parquetRows(of bytes: [UInt8]) throws(RowFileFault) -> [Row] {
-        let rows = try table(.parquet) { () throws(TableFault) in try ParquetTable.rows(of: bytes, atMost: mostBytes) }
+        let rows: [[UInt8]]
+        do { rows = try ParquetTable.rows(of: bytes, atMost: mostBytes) } catch {
+            throw RowFileFault(error.limitOfParquet(bytes: mostBytes) ?? .damaged(.parquet, reason: error.reason))
+        }
         return rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element[...]) }
     }
 

@@ -242,7 +242,7 @@ struct TaskRows: Sendable {
     static let mostBytesOfLine = 1 << 20
     /// The most rows whose prompts differ, and the most bytes of these.
     static let mostRows = 1_000_000
-    private static let mostBytesOfRows = 256 << 20
+    static let mostBytesOfRows = 256 << 20
     /// Of how many rows one may be left out.
     private static let rowsOfOmission = 50
 
@@ -255,6 +255,14 @@ struct TaskRows: Sendable {
     init(
         _ file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
     ) throws(TaskFileFault) {
+        // Hashes find an exceeded limit in far less memory than problems do.
+        if file.rows.count > Self.mostRows || file.rows.reduce(0, { $0 + $1.json.count }) > Self.mostBytesOfRows {
+            var tally = RowTally(fields: fields, limits: RowLimits())
+            for row in file.rows {
+                tally.add(row.json, needsPrompt: true)
+                if let fault = tally.fault { throw fault }
+            }
+        }
         let reading = try RowReading(of: file, fields: fields, verifier: verifier, runner: runner)
         (self.verifier, doubtfulPlace) = (reading.verifier, reading.census.doubtfulNumber)
         (faults, repetitions) = (file.faults, file.repetitions)

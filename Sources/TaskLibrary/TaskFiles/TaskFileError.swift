@@ -87,6 +87,10 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLarge(limit: Int)
     /// The file has more rows that differ than are read.
     case tooManyRows(limit: Int)
+    /// A Parquet file has more rows than are read, repetitions included.
+    case tooManyStoredRows(Int, limit: Int)
+    /// A row of a large file has more bytes than are read; its end was not looked for.
+    case rowTooLong(limit: Int)
     /// A line has more bytes than are read.
     case lineTooLong(bytes: Int, limit: Int)
     /// A byte of the line, counted from 1, is not UTF-8.
@@ -176,7 +180,15 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .tooLarge(let limit): "has more than \(limit) bytes of different rows, and no more are read; take a part of it"
         case .unpacksTooLarge(let kind, let limit):
             "holds more than \(limit >> 20) MiB when unpacked, which is the limit; "
-                + (kind == .workbook ? "save the sheet as CSV" : "unpack only a part of it, such as its first 100,000 rows")
+                + (kind == .workbook
+                    ? "save the sheet as CSV"
+                    : kind == .parquet
+                        ? "write a file with fewer rows, or only the columns that you need"
+                        : "unpack only a part of it, such as its first 100,000 rows")
+        case .tooManyStoredRows(let rows, let limit):
+            "has \(rows) rows, and the limit for Parquet is \(limit); write a file with a part of them, such as the first 100,000"
+        case .rowTooLong(let limit):
+            "the row has more than \(limit) bytes, which is the limit; shorten or remove it, or add a missing line break or closing quote"
         case .wholeJSON: "is one JSON value, and JSONL has one object a line"
         case .parquet: "is a Parquet file"
         case .tooManyRows(let limit): "has more than the \(limit) different rows that are read; take a part of it"

@@ -342,8 +342,9 @@ extension TaskRow {
         if case .string = value, ["", "?", "Level ?"].contains(written) || fields.level == nil && !written.contains(where: \.isNumber) {
             return 1
         }
-        let digits = written.wholeMatch(of: /(?:Level )?([0-9]+)(?:\.0+)?/)?.1
-        guard let level = digits.flatMap({ Int($0) }), 1...highestLevel ~= level else {
+        let number = written.hasPrefix("Level ") ? String(written.dropFirst("Level ".count)) : written
+        let digits = number.hasSuffix(".") ? number : number.withoutZeros
+        guard digits.first != "+", let level = Int(digits), 1...highestLevel ~= level else {
             throw .wrongType(field: field, found: value.name, expected: "a whole number from 1 to \(highestLevel); else rename the field")
         }
         return level
