@@ -221,7 +221,7 @@ private final class TextScan {
             // In some code pages a character may end in the byte of a backslash.
             let (characters, others) = TextEncoding.counts(in: content.dropLast(3))
             if others > characters + 3 { return false }
-            layout = Self.layout(ofJSON: content)
+            layout = Self.layout(ofJSON: content.prefix(limits.rowBytes))
         } else {
             var (header, reader) = DelimitedHeader.read(text, columns: names)
             // Without a valid header every record counts as a faulty row.
