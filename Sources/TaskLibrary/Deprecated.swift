@@ -5,7 +5,7 @@ public import Autodidact
 /// The earlier name of `TaskFileFault`.
 @available(*, deprecated, renamed: "TaskFileFault") public typealias OwnTaskFault = TaskFileFault
 
-/// What no file is refused for any more, since JSON of any layout is read.
+/// The layout of a JSON file that is not JSON lines; such files were once refused and are now read.
 ///
 /// Only the case that holds it is deprecated: otherwise the declaration of that case would cause a warning.
 public enum WholeJSON: Hashable, Sendable {
@@ -55,6 +55,9 @@ public enum OwnVerifier: Sendable, Hashable, LosslessStringConvertible {
         case .judge(let model): Self.judgeMark + model
         }
     }
+
+    /// Matches a verifier's name, so that a pattern such as `.unread(_, .sql)` fits the string in `TaskFileFault.unread`.
+    public static func ~= (pattern: OwnVerifier, name: String) -> Bool { pattern.description == name }
 
     /// What it goes by where that is no row's answer.
     public var insteadOfAnswers: String? { VerifierName(description)?.kind.insteadOfAnswers(in: description) }

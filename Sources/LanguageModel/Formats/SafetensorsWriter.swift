@@ -50,16 +50,18 @@ public enum SafetensorsWriter {
     /// - Throws: `SafetensorsError.unwritable`, or `.cancelled` where the task is cancelled before the end; the old file stays then.
     public static func write(
         _ tensors: [Entry], dtype: Format = .float32, metadata: [String: String] = [:], to url: URL,
-        floats: @escaping (_ index: Int, _ range: Range<Int>) -> [Float]
+        floats: (_ index: Int, _ range: Range<Int>) -> [Float]
     ) throws(SafetensorsError) {
         let total = tensors.reduce(0) { $0 + $1.shape.reduce(1, *) }, work = LongWork("writing weights", of: 1 + total / pieceSize)
         defer { work.end() }
         do {
-            try AtomicWriting.write(to: url) { file in
-                for piece in pieces(tensors, dtype: dtype, metadata: metadata, floats: floats) {
-                    try Task.checkCancellation()
-                    try file.write(contentsOf: piece)
-                    work.advance()
+            try withoutActuallyEscaping(floats) { floats in
+                try AtomicWriting.write(to: url) { file in
+                    for piece in pieces(tensors, dtype: dtype, metadata: metadata, floats: floats) {
+                        try Task.checkCancellation()
+                        try file.write(contentsOf: piece)
+                        work.advance()
+                    }
                 }
             }
         } catch is CancellationError {

@@ -39,5 +39,25 @@ private struct EarlierProgram: Program {
         #expect(judge.name == .judge(model: "m") && judge.rubric?.text == "Short." && judge.verifier is AnswerVerifier)
         #expect(throws: OwnTaskError(file: "f", fault: .noRows)) { try JSONLTask([], file: "f", judge: OwnJudge(.exact)) }
         #expect(OwnTaskFault.unread(field: "choices", verifier: .sql) == .unread(field: "choices", verifier: "sql"))
+        let faults: [OwnTaskFault] = [
+            .parquet, .wholeJSON(.array), .wholeJSON(.brokenObjects), .unread(field: "a", verifier: .sql),
+            .unread(field: "a", verifier: .rule(.number)), .unread(field: "a", verifier: "regex"),
+            .unread(field: "a", verifier: .jsonSchema),
+        ]
+        #expect(faults.map(branch) == [1, 2, 3, 4, 5, 6, nil])
+    }
+
+    /// The number of the pattern that a fault matches.
+    @available(*, deprecated)
+    private func branch(of fault: OwnTaskFault) -> Int? {
+        switch fault {
+        case .parquet: 1
+        case .wholeJSON(.array): 2
+        case .wholeJSON: 3
+        case .unread(_, .sql): 4
+        case .unread(field: "a", verifier: .rule(.number)): 5
+        case .unread(_, "regex"): 6
+        default: nil
+        }
     }
 }
