@@ -41,7 +41,7 @@ enum Refusal {
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
             is ComparisonError, is CommandAnswerError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,
-            is TableFault:
+            is TableFault, is TinkerError:
             true
         default: false
         }

@@ -105,7 +105,7 @@ private func policy(
 }
 
 /// Says one thing to everything.
-private struct Answering: Transport {
+struct Answering: Transport {
     let reply: Reply
 
     func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply { reply }
