@@ -51,13 +51,13 @@ private struct EarlierProgram: Program {
     @available(*, deprecated)
     private func branch(of fault: OwnTaskFault) -> Int? {
         switch fault {
-        case .parquet: 1
-        case .wholeJSON(.array): 2
-        case .wholeJSON: 3
-        case .unread(_, .sql): 4
-        case .unread(field: "a", verifier: .rule(.number)): 5
-        case .unread(_, "regex"): 6
-        default: nil
+        case .parquet: return 1
+        case .wholeJSON(.array): return 2
+        case .wholeJSON: return 3
+        case .unread(_, .sql): return 4
+        case .unread(field: "a", verifier: .rule(.number)): return 5
+        case .unread(_, "regex"): return 6
+        default: return nil
         }
     }
 }
