@@ -202,6 +202,49 @@ enum Lexicon {
     /// Words between the ends of a range.
     static let ranges: Set<String> = ["to", "bis", "à", "до", "إلى", "到", "至", "~"]
 
+    /// Common sets of labels with a word that also has a role.
+    static let labelSets: [[String]] = [
+        "yes no maybe", "true false", "right wrong", "correct incorrect", "valid invalid", "possible impossible", "likely unlikely",
+        "left right", "north south east west", "old new", "before after", "always sometimes never", "ja nein", "wahr richtig falsch",
+        "oui non", "vrai faux", "sí no", "verdadero falso", "sim não", "да нет", "верно неверно", "نعم لا", "हाँ नहीं", "正确 错误",
+    ].map { $0.split(separator: " ").map(String.init) }
+
+    /// Labels that may belong to any set.
+    static let emptyLabels = ["none", "neither"]
+
+    /// Words without a role that continue a sentence after the letter of a choice: `C given its size`.
+    static let connectives = words("based given according due considering assuming using judging meaning namely again too overall")
+
+    /// Operators in words, which stand between two numbers.
+    static let operators = words(
+        """
+        times plus minus divided multiplied over mod modulo power raised point x mal geteilt hoch fois moins divisé más menos dividido \
+        плюс минус умножить разделить 乘 除 加 减
+        """)
+
+    /// Words between an operator and its second operand: `divided by`, `to the power of`.
+    static let operatorLinks = words("by to the of a durch par por на 以 上 去")
+
+    /// Words that change the value of the number before them.
+    static let postfixOperators = words("squared cubed factorial pi sqrt root dozen hundred halves thirds fourths fifths tenths hundredths")
+
+    /// Words that change the value of the number after them, also with `of` in between.
+    static let prefixOperators = words("sqrt cbrt root log ln exp sin cos tan factorial reciprocal half twice wurzel racine raíz")
+
+    /// Fractions that may be added to a number: `42 and a half`.
+    static let fractions = words(
+        "half third thirds quarter quarters fourth fourths fifth fifths einhalb demi demie medio mezzo meio половиной 半")
+
+    /// TeX commands that leave a number next to them as it is: units, spacing, type styles and connectives.
+    static let neutralCommands = words(
+        """
+        circ degree textdegree celsius mu micro ohm omega ell aa angstrom percent euro texteuro pounds textsterling yen dollar textdollar \
+        cent textcent qquad space hspace newline n end item bf rm it large textsf texttt mathsf mathtt fbox approx sim to rightarrow \
+        longrightarrow implies therefore checkmark square blacksquare qed
+        """)
+
+    private static func words(_ list: String) -> Set<String> { Set(list.split(separator: " ").map(String.init)) }
+
     /// Words of a question that a bound may answer, as `at most 7` answers `How many can she buy?`.
     static let extremes = Set(
         "can need needs needed must most least maximum minimum kann braucht muss peut faut puede necesita".split(separator: " ").map(

@@ -65,7 +65,8 @@ struct Passage: Sendable {
     /// Whether a candidate is withdrawn, or negated with only function words in between: `not B`, `42 is wrong`, `42 नहीं है`.
     func denies(_ candidate: Range<Int>) -> Bool {
         if tokens[candidate.lowerBound].standing == .withdrawn { return true }
-        if before(candidate).prefix(while: { !$0.isContent }).contains(where: { $0.has([.negation, .wrong]) }) { return true }
+        let lead = before(candidate).prefix { !$0.isContent || $0.has(.minus) }
+        if lead.contains(where: { $0.has([.negation, .wrong]) }) { return true }
         // A number may have its unit after it.
         let rest = after(candidate).dropFirst(
             tokens[candidate.lowerBound].kind == .number && self[candidate.upperBound]?.isContent == true ? 1 : 0)

@@ -6,10 +6,13 @@ enum StatedChoice {
     static func find(in text: String, to question: String = "") -> (value: Character, layer: AnswerLayer)? {
         let choices = ShownChoices(in: question)
         if let label = bare(text, among: choices) { return (label, .marked) }
-        func labels(in content: String) -> Set<Character>? {
-            bare(content, among: choices).map { [$0] } ?? ChoiceProse(content, among: choices).leadingLabels
-        }
         for mark in MarkedAnswer.all(in: text) {
+            // In other languages the lexicon has too few words to tell a term from the rest of a sentence.
+            let excludesTerms = mark.form != .announcement || text.lowercased().contains("answer")
+            func labels(in content: String) -> Set<Character>? {
+                bare(content, among: choices).map { [$0] }
+                    ?? ChoiceProse(content, among: choices).leadingLabels(excludingTerms: excludesTerms)
+            }
             guard let named = labels(in: mark.content) else {
                 if mark.form == .announcement && !mark.content.isEmpty { continue }
                 return nil
@@ -31,7 +34,9 @@ enum StatedChoice {
     /// The only letter or digit of a text that otherwise has only punctuation and white space.
     private static func bare(_ text: String, among choices: ShownChoices) -> Character? {
         let inner = Array(text.unicodeScalars.lazy.filter { !$0.properties.isWhitespace && !marks.contains($0) }.prefix(2))
-        return inner.count == 1 ? choices.label(Character(inner[0].halfWidth).uppercased()) : nil
+        // `C#` is a term.
+        guard inner.count == 1, text.unicodeScalars.drop(while: { $0 != inner[0] }).dropFirst().first != "#" else { return nil }
+        return choices.label(Character(inner[0].halfWidth).uppercased())
     }
 }
 
@@ -79,9 +84,13 @@ private struct ChoiceProse {
     }
 
     /// The choices that marked text names first: empty if it negates them, nil if it names none.
-    var leadingLabels: Set<Character>? {
+    ///
+    /// - Parameter excludingTerms: Whether a letter that begins a term, as in `C major`, counts as negated.
+    func leadingLabels(excludingTerms: Bool) -> Set<Character>? {
         let named = mentions.contains(where: \.isLetter) ? mentions.filter(\.isLetter) : mentions
-        guard let first = named.first(where: { isAsserted($0, isMarked: true) }) else { return named.isEmpty ? nil : [] }
+        guard let first = named.first(where: { isAsserted($0, isMarked: true) && !(excludingTerms && beginsTerm($0)) }) else {
+            return named.isEmpty ? nil : []
+        }
         // `(B) if it rains, or (C)` and `(E) for the first part and (J) for the second` name two.
         let others = named.filter { other in
             other.range.lowerBound > first.range.lowerBound && !isDenied(other)
@@ -145,6 +154,18 @@ private struct ChoiceProse {
     private func tick(of mention: Mention) -> Token? {
         let line = sentence(of: mention).tokens, last = response.tokens[line.upperBound - 1]
         return last.kind == .sign && response.words(in: line.lowerBound..<mention.range.lowerBound).isEmpty ? last : nil
+    }
+
+    /// Whether an operator follows a letter, or a word that is not in the text of its choice: `C + 1`, `C major`.
+    private func beginsTerm(_ mention: Mention) -> Bool {
+        guard mention.isLetter, mention.range.count == 1, response[mention.range.lowerBound - 1]?.has(.option) != true,
+            let next = response[mention.range.upperBound]
+        else { return false }
+        if next.isSign("+×÷^") { return true }
+        guard next.isContent, next.isCased, !Lexicon.connectives.contains(next.text) else { return false }
+        // If the prompt shows no choices, a name may be the text of this one.
+        guard let own = choices.labels.firstIndex(where: mention.labels.contains) else { return !next.isCapital }
+        return !texts[own].contains(Self.key(next))
     }
 
     private func beginsClause(_ mention: Mention) -> Bool {

@@ -11,6 +11,10 @@ enum StatedNumber {
                 if mark.form == .announcement && !mark.content.isEmpty { continue }
                 return (.none, .marked)
             }
+            // In a box, `42!` is a factorial.
+            if mark.form == .box, mark.content.hasSuffix("!"), mark.content.dropLast().last?.isNumber == true {
+                return (.unclear(mark.content), .marked)
+            }
             if let rival = mark.rival.flatMap({ marked($0, to: question) }), rival != number { return (.none, .marked) }
             return (number.counted(in: question), .marked)
         }
@@ -158,7 +162,9 @@ extension ProseAnswer {
             last = more
         }
         let end = (last == index ? next : tokens[(last + 1)...].first { $0.kind == .number })?.range.lowerBound ?? response.scalars.count
-        return LastNumber(in: String(response.scalars[..<min(end, tokens[last].range.upperBound + 48)].suffix(300)))
+        let number = LastNumber(in: String(response.scalars[..<min(end, tokens[last].range.upperBound + 48)].suffix(300)))
+        guard case .number = number, isOperand(index..<(last + 1)) else { return number }
+        return .unclear(tokens[last].text)
     }
 
     /// Whether a number is only a bound, `at least 5`, and the prompt does not ask for one.

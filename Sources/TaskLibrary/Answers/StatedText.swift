@@ -80,7 +80,8 @@ private struct TextProse {
     private let prose: ProseAnswer
     /// Each place at which the response has a reference.
     private let mentions: [Range<Int>]
-    private let longerLabels: [Range<Int>]
+    /// Each place at which it has another label: the answer of another row, or a common counterpart such as `false` for `true`.
+    private let otherLabels: [Range<Int>]
     /// The stems of the prompt that a response may repeat without saying anything.
     private let known: Set<String>
     /// The stems of the options that the prompt lists, if the reference is one of them.
@@ -93,7 +94,9 @@ private struct TextProse {
         self.prose = prose
         let mentions = Self.places(of: references, in: prose.response)
         self.mentions = mentions
-        longerLabels = mentions.isEmpty ? [] : Self.places(of: labels, in: prose.response).filter { !mentions.contains($0) }
+        let counterparts = Lexicon.labelSets.filter { set in references.contains { set.contains($0.lowercased()) } }.joined()
+        let others = labels + counterparts + Lexicon.emptyLabels
+        otherLabels = mentions.isEmpty ? [] : Self.places(of: others, in: prose.response).filter { !mentions.contains($0) }
         isGerman = !prose.response.isEnglish && prose.response.tokens.contains { Lexicon.germanMarkers.contains($0.text) }
         let given = Self.places(of: references, in: prompt)
         func isItem(_ range: Range<Int>) -> Bool {
@@ -129,6 +132,7 @@ private struct TextProse {
         return [stating.first, best].contains { sentence in
             guard let sentence, let mention = usable.first(where: { sentence.tokens.contains($0.lowerBound) }) else { return false }
             return isAsserted(mention) && isWhole(mention) && isFirst(mention, in: sentence) && isOnly(mention, in: sentence)
+                && !hasAlternative(mention, step: 1) && !hasAlternative(mention, step: -1) && !statesOtherLabel(besides: mention)
                 && !stating.contains { $0.tokens != sentence.tokens && isRival($0, of: mention) }
         }
     }
@@ -214,7 +218,7 @@ private struct TextProse {
 
     /// Whether a mention is a whole label, and not a part of a longer one such as `very positive` or `refund with receipt`.
     private func isWhole(_ mention: Range<Int>) -> Bool {
-        if longerLabels.contains(where: { $0.overlaps(mention) && $0.count > mention.count }) { return false }
+        if otherLabels.contains(where: { $0.overlaps(mention) && $0.count > mention.count }) { return false }
         let (start, end) = (mention.lowerBound, mention.upperBound), first = response.tokens[start]
         let (before, after) = (response.before(mention), response.after(mention))
         // Joined to more by a sign: `true-ish`, `10:45`, `Marlowe's`.
@@ -250,7 +254,12 @@ private struct TextProse {
         }
         // A name may have first names or a title before it, or one more word after it.
         let extra = tail.prefix { isNew($0) && (response.tokens[$0].isCapital || !first.isCased && first.kind == .word) }
-        if first.isCased { return extra.count <= 1 && head.prefix { response.tokens[$0].isCapital }.count <= (extra.isEmpty ? 3 : 0) }
+        if first.isCased {
+            let titles = head.prefix { response.tokens[$0].isCapital }, name = (start - titles.count)..<(end + extra.count)
+            // `London Paris` is no name if both are labels.
+            let joinsLabels = otherLabels.contains { $0.clamped(to: name) == $0 && !$0.overlaps(mention) }
+            return extra.count <= 1 && titles.count <= (extra.isEmpty ? 3 : 0) && !joinsLabels
+        }
         return extra.count <= (first.isUnspacedScript ? 1 : 0) || tail.dropFirst(extra.count).contains { response.tokens[$0].kind != .sign }
     }
 
@@ -335,6 +344,54 @@ private struct TextProse {
         let isPlace = response.before(mention).first { !$0.has(.article) }?.has(.function) == true && first.isCapital && options.isEmpty
         return isPlace && !link.contains { $0.has(.and) } && !rest.contains { tokens[$0].has(.and) && $0 == next + item.count }
             || first.isUnspacedScript && item.count > 4
+    }
+
+    /// Whether a list joins a mention to an item that need not be new: a word with a role, or a word of the prompt.
+    ///
+    /// - Parameter step: 1 to look at the item after the mention, -1 for the one before it.
+    private func hasAlternative(_ mention: Range<Int>, step: Int) -> Bool {
+        let sentence = response.sentences[response.tokens[mention.lowerBound].sentence].tokens
+        var (index, link) = (step > 0 ? mention.upperBound : mention.lowerBound - 1, [Token]())
+        while sentence.contains(index), link.count < 8, case let token = response.tokens[index],
+            token.has([.or, .and, .article, .doubt]) && !token.isContent || token.isSign(",;/|(\"'")
+        {
+            link.append(token)
+            index += step
+        }
+        let offers = link.contains { $0.has(.or) || $0.isSign("/|") }, adds = link.contains { $0.has(.and) }
+        // In `positive or both` the last item is a conjunction itself.
+        guard sentence.contains(index), response.tokens[index].kind != .sign else {
+            return link.count { $0.has([.or, .and, .doubt]) && !$0.continuesEntry } > 1 && (step > 0 || offers)
+        }
+        if mentions.contains(where: { $0.contains(index) }) { return false }
+        let item = response.tokens[index]
+        if otherLabels.contains(where: { $0.contains(index) }) {
+            // A place may be followed by its region, and a word with a role may begin a clause.
+            if offers || item.isContent && (adds || item.isCased && !item.isCapital) { return true }
+        }
+        let beyond = sentence.contains(index + step) ? response.tokens[index + step] : nil
+        // In `Oslo, and it's cold` a clause follows.
+        if step > 0 && !offers && beyond?.isSign("'-") == true { return false }
+        let isWholeItem = beyond.map { $0.kind == .sign || $0.has(step > 0 ? [.or, .and, .reason] : [.or, .and, .copula]) } ?? true
+        return isWholeItem && (offers || adds && !item.isContent)
+    }
+
+    /// Whether the response also states a label that has a role, such as `true` or `none`, in the same sentence or by itself.
+    private func statesOtherLabel(besides mention: Range<Int>) -> Bool {
+        otherLabels.contains { label in
+            let first = response.tokens[label.lowerBound]
+            guard label.lowerBound >= response.correction ?? 0, first.standing == .asserted,
+                !response.tokens[label].contains(where: \.isContent), !mentions.contains(where: label.overlaps),
+                response[label.lowerBound - 1]?.has(.negation) != true || mention.contains(label.lowerBound - 1)
+            else { return false }
+            // In `no legs` and `true that` the word has its role.
+            let endsPhrase = response[label.upperBound].map {
+                $0.kind == .sign || $0.has([.or, .and]) || $0.isSpaced && mention.lowerBound == label.upperBound
+            }
+            return endsPhrase != false
+                && (first.sentence == response.tokens[mention.lowerBound].sentence
+                    || !response.tokens[response.sentences[first.sentence].tokens].contains(where: \.isContent))
+        }
     }
 
     /// Whether another sentence gives a different answer: it adds one candidate to the question and nothing else.

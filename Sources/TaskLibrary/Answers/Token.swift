@@ -36,8 +36,8 @@ struct Token: Sendable {
 
     /// Whether it is a word or number without a role in the lexicon.
     ///
-    /// A capital letter other than `I` may name a choice, so it is content.
-    var isContent: Bool { kind != .sign && (role.isEmpty || isCapital && text.utf8.count == 1 && text != "i") }
+    /// A capital letter other than `I` may name a choice, so it is content. So is `negative`, which is more often a label than a sign.
+    var isContent: Bool { kind != .sign && (role.isSubset(of: .minus) || isCapital && text.utf8.count == 1 && text != "i") }
 
     /// Whether it is a character of a script that does not separate words.
     var isUnspacedScript: Bool { kind == .word && text.unicodeScalars.first?.isUnspacedScript == true }

@@ -20,7 +20,7 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     case choice
     /// The number that the response states is the answer, compared exactly.
     ///
-    /// One that is marked or announced, else the last: `StatedNumber` says which, `PlainNumbers` how it may be written. Nothing is rounded.
+    /// The marked one, else the one it concludes with: `StatedNumber` says which, `PlainNumbers` how it may be written. Nothing is rounded.
     case number
     /// The final answer of the response is proven to be equal.
     ///
@@ -34,9 +34,9 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     public var summary: String {
         switch self {
         case .exact: "the whole response is the answer, but for white space"
-        case .stated: "what follows 'The answer is' or 'The capital of France is' is the answer, word for word"
+        case .stated: "the response gives the answer word for word, marked or in a sentence"
         case .choice: "the choice that the response settles on is the answer"
-        case .number: "the last number of the response equals the answer exactly"
+        case .number: "the number that the response marks or concludes with equals the answer exactly"
         case .math: "the final answer, in LaTeX or plain text, has the answer's value"
         }
     }

@@ -43,6 +43,19 @@ struct AnswerLayerTests {
         }
     }
 
+    @Test(
+        "the answer of another row is a second candidate, also if the lexicon knows it",
+        arguments: [
+            (["statement", "question"], "It is a statement.", "question, statement"),
+            (["Paris", "London"], "It is Paris.", "London Paris"),
+            (["rule", "example"], "It is a rule.", "rule\nexample"), (["true", "false"], "It is true.", "false, true"),
+        ])
+    func listedLabels(answers: [String], right: String, wrong: String) async throws {
+        let task = try task(answers.map(JSONNode.string), verifier: AnswerVerifier(.stated)), problem = task.problems[0].problem
+        #expect(await task.verifier.verdict(on: right, for: problem).isCorrect)
+        #expect(await !task.verifier.verdict(on: wrong, for: problem).isCorrect)
+    }
+
     @Test("objects and labels are compared by value")
     func values() async throws {
         let verifiers: [String: any RowVerifier] = [
