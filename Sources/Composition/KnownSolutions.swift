@@ -42,17 +42,25 @@ package struct KnownSolutions: Sendable {
     package init(of task: JSONLTask) async {
         let known = Self.trials(of: task)
         let judge = task.rowVerifier.card.judge, isJudge = judge == .model
-        let together = isJudge ? Self.askedOfJudge : Self.together
+        // Rules judge a response in less time than a task takes to start.
+        let each = judge == .rules && !(task.rowVerifier is PythonTestsVerifier) ? 256 : 1
+        let (together, verifier) = (each * (isJudge ? Self.askedOfJudge : Self.together), task.verifier)
         let work = LongWork("trying the file's answers", of: known.count, "answers")
         defer { work.end() }
         for start in stride(from: 0, to: known.count, by: together) {
             if Task.isCancelled { return }
             let part = Array(known[start..<min(start + together, known.count)])
-            let verdicts = await withTaskGroup(of: (Int, Verdict).self) { group in
-                for (place, row) in part.enumerated() {
-                    group.addTask { (place, await task.verifier.verdict(on: row.response, for: row.problem)) }
+            let verdicts = await withTaskGroup(of: [Int: Verdict].self) { group in
+                for first in stride(from: 0, to: part.count, by: each) {
+                    group.addTask {
+                        var found: [Int: Verdict] = [:]
+                        for place in first..<min(first + each, part.count) where !Task.isCancelled {
+                            found[place] = await verifier.verdict(on: part[place].response, for: part[place].problem)
+                        }
+                        return found
+                    }
                 }
-                return await group.reduce(into: [Int: Verdict]()) { $0[$1.0] = $1.1 }
+                return await group.reduce(into: [Int: Verdict]()) { $0.merge($1) { first, _ in first } }
             }
             work.advance(by: part.count)
             for (place, row) in part.enumerated() {

@@ -39,7 +39,7 @@ struct ImprovementTests {
         #expect(result.headline.hasPrefix("Better") && result.after.accuracy.value > 0.9 && result.after.n == 40, "\(result.text())")
         #expect(result.seconds.total <= 1.15 * 40 && result.seconds.evaluate <= 0.2 * 40)
         #expect(result.baselines.map(\.name) == ["commonest answer", "linear model on words"] && result.parts.count == 2)
-        #expect(result.suspects.contains { $0.prompt == "5 * 1\n" }, "\(result.suspects)")
+        #expect(result.suspects.contains { $0.prompt == "5 * 1" }, "\(result.suspects)")
         let page = try String(contentsOfFile: result.report, encoding: .utf8)
         #expect(page.contains("&lt;b&gt;") && !page.contains("<b>"))
 
@@ -71,7 +71,7 @@ struct ImprovementTests {
         var request = ImprovementRequest(file: try scratch.write("sums.csv", ["question,answer"] + rows), seconds: 40, model: "seedling")
         request.kind = .numbers
         let result = try await request.run(in: try scratch.store(), environment: environment())
-        #expect(result.stages.first?.recipe == "sft" && result.notes.contains { $0.contains("ends with a line break") })
+        #expect(result.stages.first?.recipe == "sft" && result.stages.first?.command.contains("conversation=lines") == true)
     }
 
     @Test("confidence keeps the model's order if every held-out answer was right, and falls below the probabilities that were seen")

@@ -26,10 +26,11 @@ enum StatedNumber {
 
     /// The number of a row's answer that is written in words or as a whole response; nil if it is ambiguous.
     static func reference(_ text: String, to question: String) -> ExactNumber? {
+        var (stated, layer) = find(in: text, to: question)
+        if layer == .marked, case .number(let number, _) = stated { return number }
         let line = inDigits(text).split(whereSeparator: \.isNewline).last { $0.contains(where: \.isNumber) } ?? ""
         let numbers = line.split { !$0.isNumber && !".,/".contains($0) }.count { $0.contains(where: \.isNumber) }
         let isSum = !line.contains(", ") && (line.contains("=") || line.contains(" is "))
-        var (stated, layer) = find(in: text, to: question)
         // A row that says `at least 5` means the number, whatever a response would mean by it.
         if stated == .none && numbers == 1 && text.contains(where: \.isNumber) { stated = LastNumber(in: text).counted(in: question) }
         guard numbers == 1 || isSum || layer == .marked, case .number(let number, _) = stated else { return nil }
@@ -38,6 +39,9 @@ enum StatedNumber {
 
     /// The number in marked text; nil if it has no digit.
     private static func marked(_ content: String, to question: String) -> LastNumber? {
+        if 1...15 ~= content.utf8.count, content.utf8.allSatisfy(\.isDecimalDigit), let number = ExactNumber(content) {
+            return .number(number, power: 0)
+        }
         let prose = ProseAnswer(inDigits(content), to: inDigits(question)), all = prose.response.tokens.indices
         guard prose.response.tokens.contains(where: { $0.kind == .number }) else { return nil }
         return prose.number(in: all, isMarked: true) ?? LastNumber.none

@@ -1,4 +1,5 @@
 import Autodidact
+import Synchronization
 import Texts
 
 /// The conversation of a row, in any common form: a text, OpenAI's messages, ShareGPT's turns, Alpaca's history, or templated text.
@@ -144,6 +145,16 @@ struct RowConversation: Sendable, Hashable {
 
     /// The definitions of tools as chat templates get them; nil if the value is no list of functions.
     private static func tools(_ value: JSONNode) -> String? {
+        if let last = lastTools.withLock({ $0 }), last.value == value { return last.definitions }
+        let definitions = definitions(of: value)
+        lastTools.withLock { $0 = (value, definitions) }
+        return definitions
+    }
+
+    /// The tools that were read last: most files repeat the same in every row.
+    private static let lastTools = Mutex<(value: JSONNode, definitions: String?)?>(nil)
+
+    private static func definitions(of value: JSONNode) -> String? {
         let written = if case .string(let text) = value, (try? JSONNode.read(text)) != nil { text } else { value.spelled.text }
         guard let parts = JSONNode.parts(of: written.withoutOuterSpace) else { return nil }
         var definitions: [String] = []
@@ -266,6 +277,16 @@ extension JSONNode {
         return "{" + members.joined(separator: ", ") + "}"
     }
 
+    /// Whether an object called `arguments` is somewhere within.
+    private var hasObjectArguments: Bool {
+        switch self {
+        case .array(let elements): elements.contains(where: \.hasObjectArguments)
+        case .object(let members):
+            if case .object? = members["arguments"] { true } else { members.values.contains(where: \.hasObjectArguments) }
+        default: false
+        }
+    }
+
     /// The value of a JSON text in which each object called `arguments` stays text, and so keeps its order; nil if it is no JSON.
     static func keepingArguments(in json: String) -> JSONNode? {
         guard let value = try? read(json, keepsNumbers: true) else { return nil }
@@ -281,13 +302,12 @@ extension JSONNode {
     static func keepingOrder(_ members: [String: JSONNode], written row: String) -> [String: JSONNode] {
         func firstElement(_ value: JSONNode?) -> JSONNode? { if case .array(let elements)? = value { elements.first } else { nil } }
         let hasTools = ["tools", "functions"].contains { firstElement(members[$0]).map { $0[["function"]] ?? $0[["name"]] } != nil }
-        guard hasTools || members.values.contains(where: { firstElement($0)?.isMessage == true }) && row.contains("\"arguments\"") else {
-            return members
-        }
+        func hasArguments(_ value: JSONNode?) -> Bool { firstElement(value)?.isMessage == true && value?.hasObjectArguments == true }
+        guard hasTools || members.values.contains(where: hasArguments) else { return members }
         var members = members
         for case (let name?, let text) in parts(of: row.withoutOuterSpace) ?? [] {
             guard let first = firstElement(members[name]) else { continue }
-            if first.isMessage {
+            if hasArguments(members[name]) {
                 members[name] = keepingArguments(in: text)
             } else if ["tools", "functions"].contains(name), first[["function"]] ?? first[["name"]] != nil {
                 members[name] = .string(text)

@@ -267,18 +267,17 @@ struct TaskRows: Sendable {
         (self.verifier, doubtfulPlace) = (reading.verifier, reading.census.doubtfulNumber)
         (faults, repetitions) = (file.faults, file.repetitions)
         var (known, size) = ([String: Int](), 0)
-        for found in file.rows {
-            do {
-                let row = try reading.read(try RowReading.members(of: found)) { members throws(TaskFileFault) in
-                    try TaskRow(members, as: reading)
+        // In blocks, so that repeated rows do not fill the memory.
+        for start in stride(from: 0, to: file.rows.count, by: 8_192) {
+            let block = file.rows[start...].prefix(8_192)
+            for (found, read) in zip(block, block.concurrentMap(reading.row)) {
+                do { try add(try read.get(), at: found, unit: file.unit, known: &known) } catch {
+                    faults.append(error.placed(in: found, unit: file.unit))
                 }
-                try add(row, at: found, unit: file.unit, known: &known)
-            } catch {
-                faults.append(error.placed(in: found, unit: file.unit))
+                if rows.count > Self.mostRows { throw .tooManyRows(limit: Self.mostRows) }
+                if places.last == found.place { size += found.json.count }
+                if size > Self.mostBytesOfRows { throw .tooLarge(limit: Self.mostBytesOfRows) }
             }
-            if rows.count > Self.mostRows { throw .tooManyRows(limit: Self.mostRows) }
-            if places.last == found.place { size += found.json.count }
-            if size > Self.mostBytesOfRows { throw .tooLarge(limit: Self.mostBytesOfRows) }
         }
         if !file.faults.isEmpty { faults.sort { $0.line < $1.line } }
         omitFew()

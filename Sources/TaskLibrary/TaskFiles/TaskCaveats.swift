@@ -49,10 +49,14 @@ extension JSONLTask {
     public var likenesses: [Likeness] {
         var first: [String: (line: Int, split: Split)] = [:]
         let hasConversations = problems.contains { $0.problem.conversation != nil }
-        return problems.compactMap { line, problem in
+        let allKeys = problems[...].concurrentMap { _, problem in
             var keys = [Self.folded(problem.prompt)]
             // Under another system message, a question with another answer is another problem.
             if hasConversations { keys.append(Self.folded(problem.conversation?.dialogue ?? problem.prompt) + "\u{0}" + problem.reference) }
+            return keys
+        }
+        return zip(problems, allKeys).compactMap { row, keys in
+            let (line, problem) = row
             let known = keys.lazy.compactMap { first[$0] }.first
             for key in keys where first[key] == nil { first[key] = known ?? (line, problem.split) }
             return known.map { Likeness(line: line, earlier: $0.line, split: problem.split, earlierSplit: $0.split) }
@@ -63,6 +67,7 @@ extension JSONLTask {
 
     /// A prompt without what may differ; the prompt itself where nothing else is in it.
     static func folded(_ prompt: String) -> String {
+        if prompt.utf8.allSatisfy({ $0 < 0x80 }) { return foldedASCII(prompt) }
         let scalars = Array(prompt.lowercased().unicodeScalars)
         func isDigit(_ index: Int) -> Bool { scalars.indices.contains(index) && "0"..."9" ~= scalars[index] }
         let kept = scalars.indices.filter { index in
@@ -71,6 +76,24 @@ extension JSONLTask {
             return !punctuation.contains(scalars[index]) || isDigit(index - 1) && isDigit(index + 1)
         }
         return kept.isEmpty ? prompt : String(decoding: kept.map { scalars[$0].value }, as: UTF32.self)
+    }
+
+    /// The same for ASCII text, several times as fast.
+    private static func foldedASCII(_ prompt: String) -> String {
+        let bytes = Array(prompt.utf8)
+        var kept: [UInt8] = []
+        kept.reserveCapacity(bytes.count)
+        for (index, byte) in bytes.enumerated() {
+            switch Unicode.Scalar(byte) {
+            case "A"..."Z": kept.append(byte | 0x20)
+            case " ", "\t"..."\r": continue
+            case ".", ",", ";", ":", "!", "?", "\"", "'", "`":
+                let isInner = index > 0 && index + 1 < bytes.count
+                if isInner && bytes[index - 1].isDecimalDigit && bytes[index + 1].isDecimalDigit { kept.append(byte) }
+            default: kept.append(byte)
+            }
+        }
+        return kept.isEmpty ? prompt : String(decoding: kept, as: UTF8.self)
     }
 }
 

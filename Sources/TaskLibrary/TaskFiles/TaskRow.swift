@@ -225,6 +225,15 @@ struct RowReading: Sendable {
         return said
     }
 
+    /// A row of the file as a task's, or its fault.
+    func row(_ found: RowFile.Row) -> Result<TaskRow, TaskFileFault> {
+        do {
+            return .success(try read(try Self.members(of: found)) { members throws(TaskFileFault) in try TaskRow(members, as: self) })
+        } catch {
+            return .failure(error)
+        }
+    }
+
     /// What `make` makes of a row's members; where a field is missing that is null, that is said.
     func read<Result>(
         _ members: [String: JSONNode], _ make: ([String: JSONNode]) throws(TaskFileFault) -> Result

@@ -81,8 +81,9 @@ struct ChoiceReaderTests {
         for choice in [#"{"text":"Y","finish_reason":"content_filter"}"#, #"{"message":null,"finish_reason":"content_filter"}"#] {
             #expect(try read(choice, counted: 1).missing?.contains("content_filter") == true)
         }
-        let called = #"{"message":{"content":null,"tool_calls":[{"id":"a"}]},"finish_reason":"tool_calls"}"#
-        #expect(try read(called, counted: 9).tokens == [TokenPieces.end])
+        let call = #"{"id":"a","type":"function","function":{"name":"f","arguments":""}}"#
+        let called = try read(#"{"message":{"content":null,"tool_calls":[\#(call)]},"finish_reason":"tool_calls"}"#, counted: 9)
+        #expect(called.stopReason == .endOfText && called.tokens.last == TokenPieces.end && called.tokens.count > 1)
         let error = #expect(throws: OpenAIError.self) { try read(#"{"text":"Y","finish_reason":"error"}"#) }
         #expect(error?.description.contains("'error'") == true)
     }

@@ -73,7 +73,7 @@ struct BackendSettingsTests {
     func offer() async throws {
         let world = FakeWorld()
         let offer = try await ServiceOffer(of: FakeWorld.address, over: world.transport, pacing: world.pacing)
-        #expect(offer.contextLength != 0 && world.faults.log == [ServerCapabilities.path] && !world.transport.isOpen)
+        #expect(offer.contextLength != 0 && world.faults.log == ["client/config", ServerCapabilities.path] && !world.transport.isOpen)
         let other = FakeWorld()
         let address = ServiceAddress(url: FakeWorld.address.url, baseModel: "other")
         await #expect(throws: TinkerError.self) { try await ServiceOffer(of: address, over: other.transport, pacing: other.pacing) }
