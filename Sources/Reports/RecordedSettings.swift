@@ -22,7 +22,7 @@ extension RunSummary {
     func selectionWarning(isGated: Bool) -> String? {
         guard after.split == .heldOut else { return nil }
         return isGated
-            ? "The gate chose on these held-out problems, so the figures can look better than they are; no final test was made"
-            : "These are held-out problems, read in every generation; no final test was made"
+            ? "The gate chose on these held-out problems, so the figures can look better than they are; this run made no final test"
+            : "These are held-out problems, read in every generation; this run made no final test"
     }
 }

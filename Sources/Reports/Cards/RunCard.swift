@@ -46,9 +46,10 @@ public struct RunCard {
     private var head: String {
         let manifest = dossier.manifest
         let what = kind == .model ? "A model" : "An adapter"
+        let how = dossier.generations.contains { $0.episodes > 0 } ? "teaching itself" : "training on"
         var lines = [
             "# \(Markdown.text(title))", "",
-            "\(what) that \(Markdown.code(base)) became by teaching itself a task that can be checked, written by Autodidact from run "
+            "\(what) that \(Markdown.code(base)) became by \(how) a task that can be checked, written by Autodidact from run "
                 + "\(Markdown.code(manifest.runID)).",
         ]
         if let parent = manifest.parentRun.map(Markdown.code) {
@@ -95,7 +96,7 @@ public struct RunCard {
         return """
             ## Limits
 
-            - Shown is what the table shows, \(extent), at the temperature of the table. Nothing else was measured\
+            - Shown is what the table shows, \(extent), at the temperature of the table. This run measured nothing else\
             \(retained.isEmpty ? "" : " but what the gate had to retain: " + retained.map(Markdown.code).joined(separator: ", ")); other \
             abilities of the base may have been lost.
             - Right means what the verifier accepts. Its errors, where it has any, were learned too.
@@ -197,14 +198,19 @@ extension RunCard {
     var data: String {
         let manifest = dossier.manifest
         var source = "Problems of the task \(Markdown.code(task))"
-        if let file = manifest.taskFile { source += ", a file with SHA-256 \(Markdown.code(file.contentHash))" }
+        if let file = manifest.taskFile {
+            let form = file.path.hasSuffix(".job") ? "prepared as a job file" : "a file"
+            source += ", \(form) with SHA-256 \(Markdown.code(file.contentHash))"
+        }
         let used = dossier.lineage?.steps.filter(\.isAncestor).flatMap(\.data).map(\.generation) ?? []
         let records = dossier.generations.filter { used.contains($0.number) }
         let (episodes, correct) = records.reduce((0, 0)) { ($0.0 + $1.episodes, $0.1 + $1.correct) }
         let unscorable = records.reduce(0) { $0 + $1.unscorable }
-        let given = manifest.preferences.map {
+        let preferred = manifest.preferences.map {
             "These weights were learned from preferences that a user gave, a file with SHA-256 \(Markdown.code($0.contentHash))."
         }
+        let isSupervised = episodes == 0 && manifest.recipe == "sft"
+        let given = preferred ?? (isSupervised ? "These weights were learned from the answers that the task gives." : nil)
         let learned =
             records.isEmpty
             ? (manifest.parentRun == nil ? "No episode was learned from." : "This run added nothing to what its parent run had learned.")

@@ -104,7 +104,9 @@ struct MarkedAnswer: Sendable {
     /// The rest of the line after the last `####`; nil if there is none, or if it is a Markdown heading.
     static func hashed(in text: ArraySlice<UInt8>) -> String? {
         guard let mark = text.endOfLast("####") else { return nil }
-        let line = text[mark...].line, passage = Passage(line.text), words = passage.words(in: passage.tokens.indices)
+        let line = text[mark...].line
+        if line.allSatisfy({ $0.isDecimalDigit || $0.isBlank }) { return line.text }
+        let passage = Passage(line.text), words = passage.words(in: passage.tokens.indices)
         if let announced = announcements(in: passage).first { return announced.content }
         let isStep = words.count > 1 && words[0].kind == .number && passage[1]?.isSign(".):") == true && passage[2]?.isSpaced == true
         let isTitle = words.first.map { $0.kind == .word && $0.text.utf8.count > 1 } == true && !line.contains { "\\$".utf8.contains($0) }

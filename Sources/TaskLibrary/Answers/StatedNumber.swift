@@ -1,3 +1,5 @@
+import Autodidact
+
 /// The number that a response states as its answer.
 enum StatedNumber {
     /// The number of a text without thoughts, and the layer that found it.
@@ -39,7 +41,8 @@ enum StatedNumber {
 
     /// The number in marked text; nil if it has no digit.
     private static func marked(_ content: String, to question: String) -> LastNumber? {
-        if 1...15 ~= content.utf8.count, content.utf8.allSatisfy(\.isDecimalDigit), let number = ExactNumber(content) {
+        let bare = content.withoutOuterSpace
+        if 1...15 ~= bare.utf8.count, bare.utf8.allSatisfy(\.isDecimalDigit), let number = ExactNumber(bare) {
             return .number(number, power: 0)
         }
         let prose = ProseAnswer(inDigits(content), to: inDigits(question)), all = prose.response.tokens.indices

@@ -156,8 +156,9 @@ extension AnswerVerifier {
             }
             return try choices.letter(ofAnswer: stated.value, field: stated.field, census: reading.census)
         }
-        if rule == .math, let said = conclusion(of: written, in: stated.field) { return said }
-        guard let reference = rule.reference(written, to: question) ?? conclusion(of: written, in: stated.field) else {
+        let whole = rule.reference(written, to: question)
+        if let whole, rule != .math { return whole }
+        guard let reference = conclusion(of: written, in: stated.field, readAs: whole) ?? whole else {
             throw .notAnAnswer(field: stated.field, value: String(written.prefix(40)), rule: rule)
         }
         return reference
@@ -170,7 +171,8 @@ extension AnswerVerifier {
     ///
     /// Whole responses are read as those of a model are. Of an answer, that is what follows its last `####`, or the one number in it: of
     /// several none is known to be meant.
-    private func conclusion(of written: String, in field: String) -> String? {
+    /// `whole` is the rule's reference of the whole text.
+    private func conclusion(of written: String, in field: String, readAs whole: String?) -> String? {
         let bytes = Array(written.utf8)[...], end = bytes.endOfLast("####").map { bytes[$0...].text }
         if let end, let reference = rule.reference(end) { return reference }
         let isResponse = Self.responses.contains(field.split(separator: ".").last.map(String.init) ?? field)
@@ -179,7 +181,7 @@ extension AnswerVerifier {
         case .math:
             // What is marked as the answer is found by the rule, and a formula is one as it stands.
             guard isResponse else { return nil }
-            let isRead = rule.reference(written).flatMap { MathAnswer(reference: $0) }?.isReadable == true
+            let isRead = whole.flatMap { MathAnswer(reference: $0) }?.isReadable == true
             return isRead ? nil : rule.answer(in: written)
         case .choice:
             if isResponse { return rule.answer(in: end ?? written) }

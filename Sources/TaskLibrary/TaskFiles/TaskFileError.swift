@@ -245,7 +245,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
             "field '\(field.shown)' holds '\(value.shown)', which may be \(meanings.joined(separator: " or ")), and no cell tells whether "
                 + "a point or a comma stands before decimals; for \(meanings.last ?? "") write ',' for '.'"
         case .noRule:
-            "say with --verifier how responses are judged, such as number, or vote:number without answers; "
+            "say with --verifier how responses are judged, such as answer or number, or vote:number without answers; "
                 + "'autodidact check --help' has all"
         case .needsVerifier(let verifier): "its rows are for verifier \(verifier.shown); name it"
         case .contradiction(let line, let what): "the prompt is that of line \(line), with another \(what); correct one or leave one out"

@@ -67,7 +67,8 @@ struct ConversationRowsTests {
     func words() async throws {
         let words = messages(("user", "Q"), ("assistant", "Depot"), more: Self.tools + ",")
         let calls = #"{\#(Self.tools),"messages":[{"role":"user","content":"R"},{"role":"assistant","tool_calls":[{"name":"f"}]}]}"#
-        let alone = try JSONLTask(Array(words.utf8), file: "rows.jsonl", fields: RowFields(), verifier: nil)
+        #expect(throws: TaskFileError.self) { try JSONLTask(Array(words.utf8), file: "rows.jsonl", verifier: nil) }
+        let alone = try task([words])
         #expect(await !alone.verifier.verdict(on: "Harbour", for: alone.problems[0].problem).isCorrect && alone.caveats.isEmpty)
         let mixed = try JSONLTask(Array((words + "\n" + calls).utf8), file: "rows.jsonl", fields: RowFields(), verifier: nil)
         #expect(mixed.caveats.map { $0.hasPrefix("The answers of 1 of 2 problems are words") } == [true])
