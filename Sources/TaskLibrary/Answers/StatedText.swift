@@ -7,6 +7,17 @@ enum StatedText {
 
     /// The answer without regard to a reference, for votes: the marked text, else the side of `X is Y` that the question lacks, else all.
     static func find(in text: String, to question: String = "") -> (value: String, layer: AnswerLayer)? {
+        guard let first = outermost(in: text, to: question) else { return nil }
+        // The answer may hold a mark itself, and must read back as it is.
+        var (read, value) = (text, first.value)
+        while value.utf8.count < read.utf8.count {
+            guard let inner = outermost(in: value, to: "") else { return nil }
+            (read, value) = (value, inner.value)
+        }
+        return (value, first.layer)
+    }
+
+    private static func outermost(in text: String, to question: String) -> (value: String, layer: AnswerLayer)? {
         if text.utf8.allSatisfy({ $0.isDecimalDigit || 0x61...0x7A ~= $0 | 0x20 }) { return text.isEmpty ? nil : (text, .marked) }
         if let mark = MarkedAnswer.all(in: text).first { return plain(mark.content).map { ($0, .marked) } }
         if question.isEmpty { return plain(text).map { ($0, .marked) } }
