@@ -66,8 +66,8 @@ extension ConversationEncoder {
 extension RunManifest {
     /// Whether the run trained on system messages within the user's turn, as releases before conversations did.
     ///
-    /// Those runs did not record it, so their task file tells; if that is gone, system messages are system turns, as those
-    /// releases served them.
+    /// Such runs did not record this, so it is read from the task file. If the file is gone or unreadable, the result is false: earlier
+    /// releases served system messages as system turns.
     fileprivate var foldedSystemMessages: Bool {
         guard rows == nil, let file = taskFile, let bytes = try? OpenedTask.bytes(of: file.path) else { return false }
         let fields = RowFields(prompt: file.promptField)

@@ -25,7 +25,7 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
     /// Judged responses that had not ended at their limit of tokens, greedy ones included; nil in evaluations that were recorded before
     /// they were counted.
     public let cutOff: Int?
-    /// Those of them that the model's context ended, before the limit of tokens; nil if there were none.
+    /// The number of responses that filled the model's context before they reached the token limit; nil if there were none.
     public internal(set) var cutByContext: Int?
     /// How the responses look; nil in evaluations that were recorded before it was measured.
     public let conduct: ResponseStatistics?

@@ -4,7 +4,7 @@ import Texts
 public struct AskedConversation: Sendable, Hashable, Codable {
     /// The messages so far.
     public var turns: [ConversationTurn]
-    /// What the model may call: a JSON list of definitions as OpenAI's interface has them; nil for nothing.
+    /// The tools that the model may call, as a JSON list of definitions in OpenAI's format; nil if there are none.
     ///
     /// The order of members counts: templates write them in it.
     public var tools: String?
@@ -22,13 +22,13 @@ public struct ConversationTurn: Sendable, Hashable, Codable {
     /// Who speaks.
     public enum Speaker: String, Sendable, Hashable, Codable, CaseIterable {
         case system, user, assistant
-        /// What a tool answered.
+        /// The result of a tool call.
         case tool
     }
 
     /// Who speaks.
     public let speaker: Speaker
-    /// What is said: plain text, even where it spells a mark.
+    /// The content: plain text, even if it spells a special token.
     public var text: String
     /// The name of who speaks, among several of one kind; for templates that write it.
     public var name: String?

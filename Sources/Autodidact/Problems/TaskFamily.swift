@@ -175,7 +175,7 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
     public let id: String
     /// The slug of the task family.
     public let task: String
-    /// What the policy sees; of a conversation, its transcript.
+    /// The text that the policy sees; for a conversation, its transcript.
     public let prompt: String
     /// The messages and tools that the policy gets; nil if `prompt` is the user's only message.
     public let conversation: AskedConversation?
@@ -235,7 +235,7 @@ public struct Question: Sendable, Hashable, Codable, Identifiable {
     public let id: String
     /// The slug of the task.
     public let task: String
-    /// What the policy sees; of a conversation, its transcript.
+    /// The text that the policy sees; for a conversation, its transcript.
     public let prompt: String
     /// The messages and tools that the policy gets; nil if `prompt` is the user's only message.
     public internal(set) var conversation: AskedConversation?

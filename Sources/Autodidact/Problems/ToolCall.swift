@@ -2,7 +2,7 @@ import Texts
 
 /// A call of a tool by a model.
 public struct ToolCall: Sendable, Hashable, Codable {
-    /// What the tool's answer names it by.
+    /// The identifier by which the tool's result refers to this call.
     public let id: String
     /// The tool.
     public let name: String

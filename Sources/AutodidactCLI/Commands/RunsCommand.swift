@@ -153,7 +153,7 @@ private struct ComparedRuns: Encodable {
     let won: Int
     let lost: Int
     let mcNemar: Double
-    /// Those of both runs, each after its run's id; nil if there are none.
+    /// The caveats of both runs, each prefixed with its run's id; nil if there are none.
     let caveats: [String]?
 
     init(_ runs: (RunOverview, RunOverview), sides: (EvaluationResult, EvaluationResult), comparison: PairedComparison) {

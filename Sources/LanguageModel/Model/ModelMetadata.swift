@@ -106,7 +106,7 @@ package struct ModelMetadata: Sendable {
         } catch {
             throw .weights(.unwritable(file: folder.path, reason: error.localizedDescription))
         }
-        // What is written is what a reader is told, else transformers would round fp32 weights to the format they once had.
+        // The configuration must name the dtype that is written, or transformers would round fp32 weights to their original dtype.
         var configuration = configuration
         configuration.dtype = format.dtype
         do { try configuration.save(to: folder.appendingPathComponent("config.json")) } catch { throw .configuration(error) }

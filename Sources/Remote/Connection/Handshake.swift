@@ -10,7 +10,7 @@ enum Dialect: Sendable, Hashable {
     case legacy
 }
 
-/// What a connection has agreed on with its service.
+/// The terms that a connection has negotiated with its service.
 final class Agreement: Sendable {
     struct Terms {
         var dialect = Dialect.legacy

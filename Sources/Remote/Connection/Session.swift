@@ -183,7 +183,7 @@ final class Heartbeat: Sendable {
         state.withLock { $0.task = task }
     }
 
-    /// One beat; false where the session is lost and no further one has a purpose.
+    /// Sends one heartbeat; returns false if the session is lost, so that heartbeats can stop.
     func beat() async -> Bool {
         do {
             _ = try await connection.ask(SessionHeartbeat(sessionID: sessionID))
