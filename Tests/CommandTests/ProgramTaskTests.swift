@@ -18,7 +18,10 @@ enum ProgramsFile {
         return name
     }
 
-    static let runsSandboxes = FileManager.default.isExecutableFile(atPath: "/usr/bin/bwrap")
+    /// Whether the tests that need a sandbox run. With `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
+    static let runsSandboxes =
+        ProcessInfo.processInfo.environment["AUTODIDACT_FAIL_ON_SKIP"] == "1"
+        || FileManager.default.isExecutableFile(atPath: "/usr/bin/bwrap")
 }
 
 extension CommandLineTests {

@@ -27,8 +27,9 @@ struct Host {
         tests: "# hidden test\nassert add(2, 3) == 5\nassert add(-4, 1) == -3\nassert candidate(10 ** 9, 7) == 1000000007")
     private static let secret = "canary that no program may read"
 
-    /// Whether the suite can run; the reason why not is printed once, loudly.
+    /// Whether the tests that need a sandbox run. With `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
     static let runsSandboxes: Bool = {
+        if ProcessInfo.processInfo.environment["AUTODIDACT_FAIL_ON_SKIP"] == "1" { return true }
         do {
             if SandboxTools.tool("bwrap") == nil { throw SandboxError.bubblewrapMissing }
             return true
