@@ -39,6 +39,7 @@ struct Given {
 MODIFIERS = r"(?:@\w+(?:\(.*\))? +|(?:public|private|fileprivate|final|indirect) +)*"
 IMPORT = re.compile(MODIFIERS + r"import ")
 TYPE = re.compile(MODIFIERS + r"(?:struct|class|enum|actor|protocol|extension|typealias) ")
+NOT_LOCAL = re.compile(r"(?:@\S+ +)*(?:public|private|protocol|extension) ")
 MEMBER = re.compile(r"@[A-Z]\w*\(|(?:public|private|static|mutating) |init\(")
 # Code in a block of another language, or of none, that is surely Swift.
 SURELY_SWIFT = re.compile(r" *(?:import [A-Z]\w+$|(?:public|extension) \w|let \w+ = |.*\btry await |\.package\()")
@@ -56,9 +57,8 @@ def swift_blocks(path: Path) -> list[Block]:
     """The Swift blocks of a page, or of the comments of a source file."""
     lines = path.read_text(encoding="utf-8").splitlines()
     if path.suffix == ".swift":
-        comments = (re.fullmatch(r"( *///? ?)(.*)", line) for line in lines)
-        # Spaces replace the comment marker, so that errors name the right column.
-        lines = [" " * len(comment[1]) + comment[2] if comment else "" for comment in comments]
+        comments = (re.fullmatch(r" *///? ?(.*)", line) for line in lines)
+        lines = [comment[1] if comment else "" for comment in comments]
     blocks = split(path, lines)[1]
     for block in blocks:
         if block.language != "swift" and any(SURELY_SWIFT.match(line) for line in block.lines):
@@ -87,7 +87,7 @@ def manifest(path: Path, block: Block) -> str | None:
     for pattern, before, after in MANIFEST_PARTS:
         if code and re.match(pattern, code[0]):
             lines = ["" if IMPORT.match(line) else line for line in block.lines]
-            return f"{before}\n{located(path, block.line + 1, lines)}{after}\n"
+            return located(path, block.line, [before, *lines, after])
     return None
 
 
@@ -102,7 +102,7 @@ def source(path: Path, blocks: list[Block], name: str) -> tuple[str, bool]:
         for first, code in items(path, block):
             if IMPORT.match(first):
                 imports += code
-            elif TYPE.match(first):
+            elif TYPE.match(first) and (is_page or NOT_LOCAL.match(first)):
                 types += code
             elif MEMBER.match(first):
                 members += code
