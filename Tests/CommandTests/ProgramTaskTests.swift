@@ -18,7 +18,7 @@ enum ProgramsFile {
         return name
     }
 
-    /// Whether the tests that need a sandbox run. With `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
+    /// Whether the tests that need a sandbox run; with `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
     static let runsSandboxes =
         ProcessInfo.processInfo.environment["AUTODIDACT_FAIL_ON_SKIP"] == "1"
         || FileManager.default.isExecutableFile(atPath: "/usr/bin/bwrap")

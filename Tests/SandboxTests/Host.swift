@@ -27,7 +27,7 @@ struct Host {
         tests: "# hidden test\nassert add(2, 3) == 5\nassert add(-4, 1) == -3\nassert candidate(10 ** 9, 7) == 1000000007")
     private static let secret = "canary that no program may read"
 
-    /// Whether the tests that need a sandbox run. With `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
+    /// Whether the tests that need a sandbox run; with `AUTODIDACT_FAIL_ON_SKIP=1` they always do, and fail if there is none.
     static let runsSandboxes: Bool = {
         if ProcessInfo.processInfo.environment["AUTODIDACT_FAIL_ON_SKIP"] == "1" { return true }
         do {
