@@ -4,21 +4,21 @@ public import Logging
 import Synchronization
 import Texts
 
-/// The course of a run as log records: one for each event of the loop, with its figures as metadata.
+/// A structured log of a run, with one record for each loop event and its figures as metadata.
 ///
 /// Messages are few and fixed, so that a log can be searched by them; `docs/METRICS.md` lists them.
 public final class RunLog: Sendable {
     private let logger: Logger
     private let generation = Mutex(0)
 
-    /// The log of one run; its name stands in every record.
+    /// Creates the log of one run, whose id is added to every record.
     public init(_ manifest: RunManifest, logger: Logger) {
         var logger = logger
         logger[metadataKey: "runID"] = "\(manifest.runID)"
         self.logger = logger
     }
 
-    /// The run is composed, its model read, its ledger open.
+    /// Logs the start of a run, after its model is loaded and its ledger is open.
     public func begin(_ manifest: RunManifest, isResumed: Bool) {
         logger.info(
             "run begins",
@@ -63,12 +63,12 @@ public final class RunLog: Sendable {
         }
     }
 
-    /// The run was stopped at a safe point.
+    /// Logs that the run was stopped at a safe point.
     public func stopped() {
         logger.notice("run stopped", metadata: ["generation": .stringConvertible(generation.withLock { $0 })])
     }
 
-    /// The run failed; `sentence` is what the user is told.
+    /// Logs that the run failed; `sentence` is the error shown to the user.
     public func failed(_ sentence: String) {
         logger.error(
             "run failed", metadata: ["generation": .stringConvertible(generation.withLock { $0 }), "error": "\(sentence)"])
@@ -129,13 +129,13 @@ public final class RunLog: Sendable {
     }
 }
 
-/// Writes log records as JSON lines, with the time that a clock tells.
+/// A log handler that writes JSON Lines, with timestamps from a given clock.
 public struct JSONLogHandler: LogHandler {
-    /// Stands in every record; a record's own metadata go before it.
+    /// Metadata added to every record; a record's own metadata takes precedence.
     public var metadata: Logger.Metadata = [:]
-    /// Records below it are left out.
+    /// The minimum level of records that are written.
     public var logLevel: Logger.Level
-    /// Asked for metadata at each record.
+    /// A provider of further metadata for each record.
     public var metadataProvider: Logger.MetadataProvider?
 
     private let label: String
@@ -147,7 +147,7 @@ public struct JSONLogHandler: LogHandler {
         (self.label, logLevel, self.clock, self.sink) = (label, level, clock, sink)
     }
 
-    /// One of the metadata.
+    /// The metadata value for a key.
     public subscript(metadataKey key: String) -> Logger.MetadataValue? {
         get { metadata[key] }
         set { metadata[key] = newValue }
@@ -163,7 +163,7 @@ public struct JSONLogHandler: LogHandler {
                 time: Self.time(clock.secondsSince1970()), level: event.level, label: label, message: "\(event.message)", metadata: all))
     }
 
-    /// ISO 8601 in universal time, to the millisecond.
+    /// The time in ISO 8601 and UTC, to the millisecond.
     private static func time(_ secondsSince1970: Double) -> String {
         Date(timeIntervalSince1970: secondsSince1970).formatted(.iso8601WithMilliseconds)
     }
@@ -173,10 +173,10 @@ extension FormatStyle where Self == Date.ISO8601FormatStyle {
     fileprivate static var iso8601WithMilliseconds: Self { Date.ISO8601FormatStyle(includingFractionalSeconds: true) }
 }
 
-/// Where the lines of a log go, one at a time.
+/// A destination for log lines, which serialises writes.
 ///
-/// A log that fails in the middle must not end the work that it tells of: the failure is told once, and later lines are still tried,
-/// so that a disk that has room again gets them.
+/// A logging failure must not end the work being logged. The first failure is reported, and later lines are still attempted, so logging
+/// resumes if a full disk gets space again.
 public final class LogSink: Sendable {
     private let firstFailure = Mutex<(any Error)?>(nil)
     private let write: @Sendable (Data) throws -> Void
@@ -185,16 +185,16 @@ public final class LogSink: Sendable {
     /// A sink.
     ///
     /// - Parameters:
-    ///   - write: Writes the bytes of one line, its end included.
-    ///   - failed: Told the first failure, and no other.
+    ///   - write: Writes the bytes of one line, including its newline.
+    ///   - failed: Called with the first failure only.
     public init(write: @escaping @Sendable (Data) throws -> Void, failed: @escaping @Sendable (any Error) -> Void) {
         (self.write, self.failed) = (write, failed)
     }
 
-    /// The first failure; nil where every line was written.
+    /// The first failure; nil if every line was written.
     public var failure: (any Error)? { firstFailure.withLock { $0 } }
 
-    /// Adds a line; `line` has no end.
+    /// Writes a line and appends a newline.
     func append(_ line: String) { append(bytes: Data((line + "\n").utf8)) }
 
     /// Adds bytes as they are.
@@ -212,12 +212,12 @@ public final class LogSink: Sendable {
 
 /// One line of a log as JSON: an object with `time`, `level`, `label`, `message` and `metadata`, in this order.
 ///
-/// Whatever stands in it is one line of bounded length: texts as `String.shown`, `most` entries of a list, `deepest` levels.
+/// The line has bounded length for any input: texts are cut by `String.shown`, lists at `most` entries, and nesting at `deepest` levels.
 struct LogText {
     private static let most = 64
     private static let deepest = 4
 
-    /// The line, without its end; `time` is written as it is given.
+    /// The line without its newline; `time` is written unchanged.
     static func line(
         time: String, level: Logger.Level, label: String, message: String, metadata: Logger.Metadata
     ) -> String {
@@ -260,7 +260,7 @@ struct LogText {
         }
     }
 
-    /// Numbers and truth values as JSON has them; nil for all else, such as NaN.
+    /// A number or Boolean as a JSON literal; nil for anything else, including NaN.
     private static func number(_ value: any CustomStringConvertible) -> String? {
         switch value {
         case let value as any FixedWidthInteger: value.description

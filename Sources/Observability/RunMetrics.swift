@@ -3,10 +3,10 @@ public import CoreMetrics
 import Synchronization
 import Texts
 
-/// Turns the events of a loop into metrics.
+/// A recorder that turns the events of a loop into metrics.
 ///
-/// Counters are sums over the committed generations of the run, those before a resume included, so they are exact and do not begin
-/// anew with the process.
+/// Counters are sums over the run's committed generations, including those before a resume, so they are exact and do not reset with the
+/// process.
 public struct RunMetrics: Sendable {
     private let registry: MetricsRegistry
     private let clock: any WorldClock
@@ -16,7 +16,7 @@ public struct RunMetrics: Sendable {
         (self.registry, self.clock) = (registry, clock)
     }
 
-    /// A run is about to begin.
+    /// Initialises the metrics at the start of a run.
     public func begin(_ manifest: RunManifest, generations: Int) {
         let labels = [
             ("run_id", manifest.runID), ("recipe", manifest.recipe), ("task", manifest.task), ("model", manifest.model),
@@ -26,7 +26,7 @@ public struct RunMetrics: Sendable {
         set(.generation, 0)
         set(.generations, Double(generations))
         set(.finished, 0)
-        // From the beginning at zero, so that a first increase is seen as one.
+        // Start each counter at zero, so that its first increase is visible.
         for metric in [
             RunMetric.episodes, .correct, .unscorable, .tokensSampled, .tokensTrained, .steps, .skippedSteps, .promotions, .rollbacks,
         ] {
@@ -36,7 +36,7 @@ public struct RunMetrics: Sendable {
         touch()
     }
 
-    /// Takes in an event.
+    /// Records a loop event.
     public func receive(_ event: LoopEvent) {
         switch event {
         case .baseline(let result):
@@ -88,13 +88,13 @@ public struct RunMetrics: Sendable {
         set(.heldOut, record.evaluation, "candidate")
     }
 
-    /// Every alarm that can pause has a series, so that the end of a pause is seen as one.
+    /// Sets a series for every alarm that can pause, so that the end of a pause is visible.
     private func setPauses(_ pauses: [AlarmPause]) {
         let standing = Set(pauses.map(\.alarm.name))
         for name in standing.union(AlarmPause.names) { set(.paused, standing.contains(name) ? 1 : 0, [("alarm", name)]) }
     }
 
-    /// A count that a record keeps among its metrics; 0 where it is not there, or is no count.
+    /// A count from a record's metrics; 0 if it is missing, negative or not finite.
     private func count(_ name: String, of record: GenerationRecord) -> Double {
         guard let count = record.metrics[name], count.isFinite else { return 0 }
         return max(0, count)
@@ -102,7 +102,7 @@ public struct RunMetrics: Sendable {
 
     private func touch() { set(.lastEvent, clock.secondsSince1970()) }
 
-    /// mean@k of an evaluation; NaN where none of its responses could be judged.
+    /// Sets the mean@k of an evaluation, or NaN if none of its responses could be judged.
     private func set(_ metric: RunMetric, _ result: EvaluationResult, _ weights: String) {
         let isKnown = result.outcomes.contains { $0.judged > 0 }
         set(metric, isKnown ? result.meanAtK().value : .nan, [("weights", weights)])
@@ -117,16 +117,16 @@ public struct RunMetrics: Sendable {
     }
 }
 
-/// The metrics of a run; `docs/METRICS.md` has the same table, and a test holds the two together.
+/// The metrics of a run; `docs/METRICS.md` has the same table, and a test keeps the two in sync.
 ///
 /// Names, labels and meanings are stable.
 public enum RunMetric: String, CaseIterable, Sendable {
-    /// Always 1; its labels say what runs.
+    /// Always 1; its labels describe the run.
     case info = "autodidact_run_info"
     /// Generations.
     case generation = "autodidact_generation"
     case generations = "autodidact_generations"
-    /// Where the loop is in its present phase.
+    /// The progress of the current phase.
     case phaseDone = "autodidact_phase_done"
     case phasePlanned = "autodidact_phase_planned"
     case phaseTokens = "autodidact_phase_tokens"
@@ -147,7 +147,7 @@ public enum RunMetric: String, CaseIterable, Sendable {
     case heldOut = "autodidact_heldout_mean_at_k"
     case sealed = "autodidact_sealed_mean_at_k"
     case figure = "autodidact_generation_metric"
-    /// How the run stands.
+    /// The status of the run.
     case finished = "autodidact_run_finished"
     case lastEvent = "autodidact_last_event_timestamp_seconds"
 
@@ -155,34 +155,34 @@ public enum RunMetric: String, CaseIterable, Sendable {
     public var definition: MetricDefinition {
         switch self {
         case .info:
-            metric(.gauge, "1, with what runs as labels.", ["run_id", "recipe", "task", "model", "seed", "gated", "version"])
-        case .generation: metric(.gauge, "The generation that has begun last; 0 before the first.")
-        case .generations: metric(.gauge, "Generations that the run is to have.")
+            metric(.gauge, "Always 1; the labels describe the run.", ["run_id", "recipe", "task", "model", "seed", "gated", "version"])
+        case .generation: metric(.gauge, "The most recently started generation; 0 before the first.")
+        case .generations: metric(.gauge, "The planned number of generations.")
         case .phaseDone: metric(.gauge, "Units of the phase that are done: episodes, sequences or responses.", ["phase"])
         case .phasePlanned: metric(.gauge, "Units of the phase that are planned.", ["phase"])
         case .phaseTokens: metric(.gauge, "Tokens of the phase so far.", ["phase"])
         case .phaseSeconds: metric(.summary, "Seconds that committed generations spent in the phase.", ["phase"])
         case .episodes: metric(.counter, "Episodes made for training.")
-        case .correct: metric(.counter, "Those of them that were correct.")
-        case .unscorable: metric(.counter, "Those of them that could not be judged.")
+        case .correct: metric(.counter, "Training episodes that were correct.")
+        case .unscorable: metric(.counter, "Training episodes that could not be judged.")
         case .tokensSampled: metric(.counter, "Tokens sampled for training.")
         case .tokensTrained: metric(.counter, "Tokens that passed through the trainer.")
         case .steps: metric(.counter, "Optimiser steps that were applied.")
         case .skippedSteps: metric(.counter, "Optimiser steps that were skipped for a gradient that is not finite.")
         case .promotions: metric(.counter, "Candidates that replaced the incumbent.")
         case .rollbacks: metric(.counter, "Candidates that were discarded.")
-        case .alarms: metric(.counter, "Alarms that rang.", ["alarm"])
+        case .alarms: metric(.counter, "Alarms that were raised.", ["alarm"])
         case .paused:
             metric(.gauge, "1 while the last committed generation leaves promotion paused by the alarm, else 0.", ["alarm"])
         case .heldOut: metric(.gauge, "mean@k on the held-out problems, 0 to 1; weights: base, incumbent, candidate.", ["weights"])
         case .sealed: metric(.gauge, "mean@k on the sealed problems, read once at the end; weights: base, incumbent.", ["weights"])
-        case .figure: metric(.gauge, "A named metric of a generation, as the last one that has it was committed.", ["name"])
+        case .figure: metric(.gauge, "A named metric, from the last committed generation that recorded it.", ["name"])
         case .finished: metric(.gauge, "1 once the run is finished, else 0.")
-        case .lastEvent: metric(.gauge, "When the loop last told anything, in seconds since 1970.")
+        case .lastEvent: metric(.gauge, "Time of the loop's last event, in seconds since 1970.")
         }
     }
 
-    /// Of all metrics.
+    /// The definitions of all metrics.
     public static var definitions: [MetricDefinition] { allCases.map(\.definition) }
 
     private func metric(_ kind: MetricDefinition.Kind, _ help: String, _ labels: [String] = []) -> MetricDefinition {
@@ -190,9 +190,9 @@ public enum RunMetric: String, CaseIterable, Sendable {
     }
 }
 
-/// What a metric is: its name, its kind, its labels and one sentence.
+/// The definition of a metric: its name, kind, labels and help text.
 public struct MetricDefinition: Sendable, Hashable {
-    /// The kinds that the text format knows and that are used here.
+    /// The Prometheus metric types that are used here.
     public enum Kind: String, Sendable, Hashable {
         /// Only grows while the program runs.
         case counter
@@ -202,13 +202,13 @@ public struct MetricDefinition: Sendable, Hashable {
         case summary
     }
 
-    /// By the rules of the format: letters, digits, underscores and colons, no digit first.
+    /// A valid Prometheus name: letters, digits, underscores and colons, not starting with a digit.
     public let name: String
-    /// How it changes.
+    /// Its metric type.
     public let kind: Kind
     /// The names of its labels.
     public let labels: [String]
-    /// What it is, with its unit.
+    /// A one-sentence description, with the unit.
     public let help: String
 
     /// A definition.
@@ -223,11 +223,11 @@ protocol MetricSeries: AnyObject, Sendable {
 
     init()
 
-    /// The values now, with what is appended to the metric's name.
+    /// The current values, each with the suffix for the metric's name.
     var samples: [(suffix: String, value: Double)] { get }
 }
 
-/// Adds up; whole numbers are exact up to 2⁵³.
+/// A counter's series; whole numbers are exact up to 2⁵³.
 final class CounterSeries: MetricSeries, CounterHandler, FloatingPointCounterHandler {
     static let kind = MetricDefinition.Kind.counter
     private let total = Mutex(0.0)
@@ -244,7 +244,7 @@ final class CounterSeries: MetricSeries, CounterHandler, FloatingPointCounterHan
     func reset() { total.withLock { $0 = 0 } }
 }
 
-/// The last value.
+/// A gauge's series, which holds the last value.
 final class GaugeSeries: MetricSeries, MeterHandler, RecorderHandler {
     static let kind = MetricDefinition.Kind.gauge
     private let value = Mutex(0.0)
@@ -264,7 +264,7 @@ final class GaugeSeries: MetricSeries, MeterHandler, RecorderHandler {
     func record(_ new: Double) { set(new) }
 }
 
-/// How many values there were, and their sum; of times in seconds.
+/// A summary's series: the count and sum of its values, with durations in seconds.
 final class SummarySeries: MetricSeries, RecorderHandler, TimerHandler {
     static let kind = MetricDefinition.Kind.summary
     private let state = Mutex((sum: 0.0, count: 0.0))
@@ -283,10 +283,10 @@ final class SummarySeries: MetricSeries, RecorderHandler, TimerHandler {
     func recordNanoseconds(_ duration: Int64) { record(Double(duration) / 1_000_000_000) }
 }
 
-/// Keeps the values of metrics in memory, for swift-metrics to write and for `text` to show.
+/// An in-memory swift-metrics backend whose values `text` exposes in the Prometheus format.
 ///
-/// It is given to counters and gauges by hand (`factory:`), not put in place for the whole program, so two runs or two tests of one
-/// process do not share it.
+/// Pass it to counters and gauges explicitly (`factory:`) instead of bootstrapping it globally, so that runs or tests in one process do
+/// not share it.
 public final class MetricsRegistry: MetricsFactory, Sendable {
     /// A metric with its series by labels, which are sorted by name.
     struct Family {
@@ -297,13 +297,13 @@ public final class MetricsRegistry: MetricsFactory, Sendable {
 
     private let families: Mutex<[String: Family]>
 
-    /// A registry in which the metrics of these definitions have their help; nothing is shown of a metric before its first value.
+    /// Creates a registry with help texts from these definitions; a metric is not exposed before its first value.
     public init(_ definitions: [MetricDefinition] = []) {
         let known = definitions.map { ($0.name, Family(kind: $0.kind, help: $0.help)) }
         families = Mutex(Dictionary(uniqueKeysWithValues: known))
     }
 
-    /// All values now, in the text format of Prometheus, version 0.0.4.
+    /// All current values, in the Prometheus text format, version 0.0.4.
     public var text: String { PrometheusText.text(of: families.withLock { $0 }) }
 
     /// The series of a counter.
@@ -321,7 +321,7 @@ public final class MetricsRegistry: MetricsFactory, Sendable {
         series(GaugeSeries.self, label, dimensions)
     }
 
-    /// The series of a gauge or, where values are to be aggregated, of a summary.
+    /// The series of a gauge or, if values are aggregated, of a summary.
     public func makeRecorder(label: String, dimensions: [(String, String)], aggregate: Bool) -> any RecorderHandler {
         if aggregate { series(SummarySeries.self, label, dimensions) } else { series(GaugeSeries.self, label, dimensions) }
     }
@@ -410,7 +410,7 @@ enum PrometheusText {
         return "\(value)"
     }
 
-    /// Backslashes and line ends, and in values of labels quotes, as the format escapes them.
+    /// Escapes backslashes and newlines, and in label values also quotes.
     private static func escaped(_ text: String, quotes: Bool = false) -> String {
         var result = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
@@ -424,10 +424,10 @@ enum PrometheusText {
         return String(result)
     }
 
-    /// A name that the format allows: what it does not allow becomes an underscore.
+    /// A valid metric name, with each disallowed character replaced by an underscore.
     static func metricName(_ name: String) -> String { allowed(name, colons: true) }
 
-    /// The same for labels, which have no colons.
+    /// A valid label name, which also excludes colons.
     static func labelName(_ name: String) -> String { allowed(name, colons: false) }
 
     private static func allowed(_ name: String, colons: Bool) -> String {

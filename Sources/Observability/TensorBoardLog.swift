@@ -2,9 +2,9 @@ public import Autodidact
 public import Foundation
 import Synchronization
 
-/// Writes the figures of a run as the records of a TensorBoard event file.
+/// A writer of a run's metrics as a TensorBoard event file.
 ///
-/// The step is the generation, and step 0 is the base. A log begins by telling TensorBoard to forget earlier files of its folder, so a
+/// The step is the generation, and step 0 is the base. A log starts with a record that makes TensorBoard discard earlier files, so a
 /// resumed run writes all its generations again.
 ///
 /// ```swift
@@ -28,7 +28,7 @@ public final class TensorBoardLog: Sendable {
     /// The name by which TensorBoard recognises an event file; files of one folder are read in the order of their names.
     public static func fileName(time: Double) -> String { "events.out.tfevents.\(String(format: "%017.6f", time)).autodidact" }
 
-    /// Takes in an event of the loop.
+    /// Records a loop event.
     public func receive(_ event: LoopEvent, time: Double) {
         switch event {
         case .baseline(let result): add(baseline: result, time: time)
@@ -73,7 +73,7 @@ public final class TensorBoardLog: Sendable {
         add(scalars, step: step, time: time)
     }
 
-    /// Adds figures by their tags.
+    /// Adds scalars by their tags.
     public func add(_ scalars: [String: Double], step: Int, time: Double) {
         let (summary, value, tag, simpleValue) = (5, 1, 1, 2)
         let values = scalars.sorted { $0.key < $1.key }.flatMap {

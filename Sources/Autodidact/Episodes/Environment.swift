@@ -1,15 +1,15 @@
-/// What an environment answers to an action.
+/// An environment's response to an action.
 public enum EnvironmentStep: Sendable, Hashable {
-    /// The episode goes on; the text is shown to the policy, the verdict on the turn just taken (if it is judged) is not.
+    /// The episode continues; the policy sees the text, but not the verdict on its last turn (if there is one).
     case observation(String, verdict: Verdict? = nil)
     /// The episode is over.
     case outcome(Verdict)
 }
 
-/// A problem as an interaction: made for one problem, used for one episode.
+/// An interactive environment, created for one problem and used for one episode.
 ///
-/// A value: a copy is a snapshot of the interaction, and acting on the copy leaves the original where it was. Laws: equal responses
-/// from equal states give equal answers; after an outcome it is not asked again; it ends by itself.
+/// Environments have value semantics: a copy is a snapshot, and acting on it leaves the original unchanged. Laws: equal responses
+/// in equal states give equal steps; `act` is not called again after an outcome; every episode terminates.
 ///
 /// ```swift
 /// struct GuessingGame: Environment {
@@ -27,10 +27,10 @@ public enum EnvironmentStep: Sendable, Hashable {
 /// }
 /// ```
 public protocol Environment: Sendable {
-    /// What the policy sees first.
+    /// The initial observation.
     mutating func observe() -> String
 
-    /// Takes the policy's text and answers it.
+    /// Applies the policy's response, and returns the next observation or the outcome.
     mutating func act(_ response: String) async -> EnvironmentStep
 }
 
@@ -54,9 +54,9 @@ public struct SingleTurnEnvironment: Environment {
     }
 }
 
-/// Two attempts at a single-turn problem with a neutral request between them (SCoRe, arXiv:2409.12917, §3).
+/// An environment of two attempts at a single-turn problem, with a neutral request between them (SCoRe, arXiv:2409.12917, §3).
 ///
-/// The request is the same whatever the first attempt was, so nothing of its verdict leaks. The first attempt is judged, hidden from
+/// The request does not depend on the first attempt, so it leaks nothing about its verdict. The first attempt is judged, hidden from
 /// the policy; the outcome is the verdict on the second.
 public struct TwoAttemptEnvironment: Environment {
     private let problem: Problem
@@ -83,7 +83,7 @@ public struct TwoAttemptEnvironment: Environment {
     }
 }
 
-/// How a policy meets the problems of a task: which environment is made of each, and for how many turns.
+/// The way in which a policy attempts a task's problems: the environment for each problem, and the maximum number of turns.
 ///
 /// ```swift
 /// let usage = PolicyUsage.twoAttempts(at: family, request: "Check your answer and correct it.")
@@ -92,10 +92,10 @@ public struct TwoAttemptEnvironment: Environment {
 public struct PolicyUsage: Sendable {
     /// The environment of a problem.
     public let environment: @Sendable (Problem) -> any Environment
-    /// The most turns of an episode.
+    /// The maximum number of turns in an episode.
     public let maximumTurns: Int
 
-    /// A usage of its own, such as two attempts.
+    /// Creates a custom usage, such as two attempts.
     public init(maximumTurns: Int, environment: @escaping @Sendable (Problem) -> any Environment) {
         self.environment = environment
         self.maximumTurns = maximumTurns
@@ -113,18 +113,18 @@ public struct PolicyUsage: Sendable {
     }
 }
 
-/// An interaction of a policy with an environment up to some turn: an episode that is being made, in a rollout or in a search.
+/// The state of an episode in progress, in a rollout or in a search.
 ///
-/// A value with the environment in it, so that going on from here never disturbs what others made of the same beginning. Tokens are kept
-/// as they were sampled.
+/// It is a value that contains its environment, so continuing from a state never affects other branches from the same state. Tokens are
+/// kept exactly as sampled.
 public struct InteractionState: Sendable {
     /// A turn of the policy and the environment's answer.
     public struct Step: Sendable, Hashable {
-        /// What the policy wrote.
+        /// The text that the policy wrote.
         public let action: String
-        /// The action as sampled, with what the environment thought of it where it said so.
+        /// The action as sampled, with the environment's verdict if it gave one.
         public let turn: Turn
-        /// What the environment answered, as text; empty after the last.
+        /// The environment's reply as text; empty after the last turn.
         public let observation: String
         /// The same as tokens.
         public let observed: [TokenID]
@@ -132,24 +132,24 @@ public struct InteractionState: Sendable {
         public let stopReason: StopReason
     }
 
-    /// What is attempted.
+    /// The problem being attempted.
     public let problem: Problem
     /// The first thing the policy sees.
     public let prompt: [TokenID]
-    /// What has happened since.
+    /// The steps taken so far.
     public private(set) var steps: [Step] = []
     /// The outcome, once the episode is over.
     public private(set) var outcome: Verdict?
     private var environment: any Environment
 
-    /// The beginning of an episode.
+    /// Creates the initial state of an episode.
     ///
-    /// - Throws: `RolloutError.promptTooLong`, or what the policy throws when it encodes the prompt.
+    /// - Throws: `RolloutError.promptTooLong`, or the policy's error in encoding the prompt.
     public init(_ problem: Problem, environment: any Environment, policy: any Policy) throws {
         var environment = environment
         self.problem = problem
         var question = problem.question
-        // An environment that shows something else than the prompt is asked in its own words.
+        // If the initial observation differs from the prompt, the policy gets the observation.
         if case let text = environment.observe(), !text.utf8.elementsEqual(problem.prompt.utf8) {
             question = Question(id: problem.id, task: problem.task, prompt: text, level: problem.level, split: problem.split)
         }
@@ -160,10 +160,10 @@ public struct InteractionState: Sendable {
     /// All tokens so far.
     public var tokens: [TokenID] { steps.reduce(into: prompt) { $0 += $1.turn.tokens + $1.observed } }
 
-    /// What was done, in order.
+    /// The actions so far, in order.
     public var actions: [String] { steps.map(\.action) }
 
-    /// How many steps this interaction and another have in common at their beginning.
+    /// The length of the common prefix of this interaction and another, in steps.
     public func stepsShared(with other: InteractionState) -> Int { zip(actions, other.actions).prefix { $0 == $1 }.count }
 
     /// The interaction as text, up to and including `count` steps, as judges are shown it.
@@ -171,7 +171,7 @@ public struct InteractionState: Sendable {
         FeedbackPrompts.transcript(prompt: problem.prompt, turns: steps.prefix(count ?? steps.count).map { ($0.action, $0.observation) })
     }
 
-    /// The episode as it is kept, ended by `outcome` where it has not ended by itself; nil where there is no outcome or no turn.
+    /// The finished episode, with `outcome` as its verdict if it has not ended by itself; nil without an outcome or without a turn.
     func episode(origin: EpisodeOrigin, orElse outcome: Verdict? = nil) -> Episode? {
         guard let verdict = self.outcome ?? outcome, let last = steps.last else { return nil }
         let turns = steps.flatMap { [$0.turn, .environment($0.observed)] }.dropLast()
@@ -182,7 +182,7 @@ public struct InteractionState: Sendable {
 
     /// The state after another turn of the policy.
     ///
-    /// - Throws: What the policy throws when it encodes the observation.
+    /// - Throws: The policy's error in encoding the observation.
     public func after(_ completion: Completion, by policy: any Policy) async throws -> InteractionState {
         guard let reason = completion.missing else {
             return try await after(.policy(completion), stopReason: completion.stopReason, by: policy)
@@ -196,9 +196,9 @@ public struct InteractionState: Sendable {
 
     /// The state after an action that was taken elsewhere, token for token.
     ///
-    /// `stopReason` says whether the turn's end is among its tokens: where it was cut off, the follow-up supplies it. An episode that the
-    /// policy's context cannot hold any longer ends there, as a failure of the policy.
-    /// - Throws: What the policy throws when it encodes the observation.
+    /// `stopReason` indicates whether the turn's tokens include its end; if it was truncated, the follow-up adds the end. An episode that
+    /// outgrows the policy's context ends as a failure of the policy.
+    /// - Throws: The policy's error in encoding the observation.
     public func after(_ turn: Turn, stopReason: StopReason, by policy: any Policy) async throws -> InteractionState {
         precondition(outcome == nil, "the episode is over")
         var next = self
@@ -218,7 +218,7 @@ public struct InteractionState: Sendable {
         return next
     }
 
-    /// What a turn says; with the mark that the prompt has begun it with, where the thoughts behind that do not end: they are no answer.
+    /// The text of a turn; if the prompt opened a reasoning block that never closes, its tag is prepended so the text is no answer.
     private func read(_ turn: Turn, of policy: any Policy, isCut: Bool) -> String {
         let said = policy.response(in: turn.tokens, to: problem.question)
         let asked = policy.decode(Array((steps.last?.observed ?? prompt).suffix(Self.longestMark)))
@@ -228,14 +228,14 @@ public struct InteractionState: Sendable {
         return JudgedResponse(mark + said) == nil ? mark + said : said
     }
 
-    /// As many tokens as a mark at the end of a prompt may have.
+    /// The maximum length in tokens of a tag at the end of a prompt.
     private static let longestMark = 16
 }
 
 extension Policy {
-    /// The tokens of a question that leave room for an answer.
+    /// The tokens of a question, checked to leave room for a response.
     ///
-    /// - Throws: `RolloutError.promptTooLong`, or what the policy throws when it encodes the text.
+    /// - Throws: `RolloutError.promptTooLong`, or the policy's error in encoding the text.
     func promptWithRoom(asking question: Question) throws -> [TokenID] {
         let prompt = try prompt(asking: question)
         guard prompt.count < contextLength else {

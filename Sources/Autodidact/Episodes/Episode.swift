@@ -1,4 +1,4 @@
-/// Who wrote a turn.
+/// The author of a turn.
 public enum Role: String, Sendable, Hashable, Codable {
     /// The task or the environment.
     case environment
@@ -6,17 +6,17 @@ public enum Role: String, Sendable, Hashable, Codable {
     case policy
 }
 
-/// One turn of an episode, token-exact: what was sampled is what is trained on.
+/// One turn of an episode, which keeps the sampled tokens so that training uses exactly those.
 public struct Turn: Sendable, Hashable, Codable {
-    /// Who wrote it.
+    /// Its author.
     public let role: Role
     /// Its tokens.
     public let tokens: [TokenID]
-    /// [T], nats, for a policy's turn: under the policy that sampled it, its own distribution.
+    /// [T], nats, for a policy's turn: under the unmodified distribution of the policy that sampled it.
     public let logprobs: Logprobs<FullVocabulary>?
     /// Whether it may be trained on.
     public let isTrainable: Bool
-    /// What the environment thought of a policy's turn before the last, where it judged it: an earlier attempt, for example.
+    /// The environment's verdict on a policy turn before the last, such as an earlier attempt; nil if it gave none.
     public let verdict: Verdict?
 
     /// A turn of the environment.
@@ -29,14 +29,14 @@ public struct Turn: Sendable, Hashable, Codable {
         Turn(role: .policy, tokens: completion.tokens, logprobs: completion.logprobs, isTrainable: true, verdict: verdict)
     }
 
-    /// A turn of the policy that it did not write: a text with the end of the turn, which has no logprobs.
+    /// A policy turn made from given text: its tokens and the end of the turn, without logprobs.
     ///
-    /// - Throws: What the policy throws when it encodes the text.
+    /// - Throws: The policy's error in encoding the text.
     public static func written(_ text: String, as policy: any Policy, isTrainable: Bool) throws -> Turn {
         Turn(role: .policy, tokens: try policy.turn(saying: text), logprobs: nil, isTrainable: isTrainable)
     }
 
-    /// The same for an answer to a question, whose calls of tools are written in the model's own syntax.
+    /// A policy turn made from a given answer to a question, with tool calls in the model's own syntax.
     static func written(_ text: String, to question: Question, as policy: any Policy) throws -> Turn {
         Turn(role: .policy, tokens: try policy.turn(saying: text, to: question), logprobs: nil, isTrainable: true)
     }
@@ -50,17 +50,17 @@ public struct Turn: Sendable, Hashable, Codable {
         self.verdict = verdict
     }
 
-    /// The same turn with what was thought of it; nil for those who must not know.
+    /// The same turn with another verdict; nil hides it.
     package func judged(_ verdict: Verdict?) -> Turn {
         Turn(role: role, tokens: tokens, logprobs: logprobs, isTrainable: isTrainable, verdict: verdict)
     }
 }
 
-/// Where an episode came from, exactly enough to make it again.
+/// The provenance of an episode, precise enough to reproduce it.
 public struct EpisodeOrigin: Sendable, Hashable, Codable {
     /// SHA-256 of the weights that sampled it, or that were trained for `step` steps before it was sampled.
     public let weightsHash: String
-    /// Optimiser steps taken since those weights; 0 where they sampled it themselves.
+    /// Optimiser steps taken since those weights; 0 if they sampled the episode themselves.
     public let step: Int
     /// The random stream it was drawn from.
     public let key: UInt64
@@ -86,15 +86,15 @@ public struct EpisodeOrigin: Sendable, Hashable, Codable {
 public struct Episode: Sendable, Hashable, Codable {
     /// The problem attempted.
     public let problem: Problem
-    /// What was said, in order.
+    /// The turns, in order.
     public let turns: [Turn]
     /// The policy's last turn as text.
     public let response: String
     /// Why the last turn ended.
     public let stopReason: StopReason
-    /// What the verifier said.
+    /// The verifier's verdict.
     public let verdict: Verdict
-    /// Where it came from.
+    /// Its provenance.
     public let origin: EpisodeOrigin
 
     /// A finished episode.
@@ -109,7 +109,7 @@ public struct Episode: Sendable, Hashable, Codable {
         self.origin = origin
     }
 
-    /// The tokens the policy wrote.
+    /// The number of tokens that the policy wrote.
     public var sampledTokens: Int { turns.reduce(0) { $0 + ($1.role == .policy ? $1.tokens.count : 0) } }
 
     /// The policy's turns, in order.
@@ -118,24 +118,24 @@ public struct Episode: Sendable, Hashable, Codable {
     /// The logprob of all tokens that the policy sampled, in nats; 0 if the backend records none.
     public var logprob: Double { policyTurns.reduce(0) { $0 + ($1.logprobs?.sum ?? 0) } }
 
-    /// Whether the policy really made two attempts, both judged: an episode may end before, where its context is full.
+    /// Whether the policy made two attempts and both were judged; an episode ends earlier if the context is full.
     public var hasTwoAttempts: Bool { policyTurns.count == 2 && attempts.count == 2 && attempts.allSatisfy { $0.reward != nil } }
 
     /// The verdicts on all turns that were judged, in order; the last is that on the episode.
     public var attempts: [Verdict] { turns.compactMap(\.verdict) + [verdict] }
 }
 
-/// An episode without its verdict: what a recipe learns from that claims to need no verifier.
+/// An episode without its verdict, for recipes that claim to need no verifier.
 public struct Attempt: Sendable, Hashable {
-    /// What was asked.
+    /// The question attempted.
     public let question: Question
-    /// What was said, in order, unjudged.
+    /// The turns, in order, without verdicts.
     public let turns: [Turn]
     /// The policy's last turn as text.
     public let response: String
     /// Why the last turn ended.
     public let stopReason: StopReason
-    /// Where it came from.
+    /// Its provenance.
     public let origin: EpisodeOrigin
 
     /// The tokens before the policy's first.
@@ -144,28 +144,28 @@ public struct Attempt: Sendable, Hashable {
     /// The last turn's tokens, as sampled.
     public var completion: [TokenID] { turns.last?.tokens ?? [] }
 
-    /// The tokens the policy wrote.
+    /// The number of tokens that the policy wrote.
     public var sampledTokens: Int { turns.reduce(0) { $0 + ($1.role == .policy ? $1.tokens.count : 0) } }
 }
 
 extension Episode {
-    /// The episode as those see it who must not see the verdict.
+    /// The episode without its verdicts and reference.
     public var attempt: Attempt {
         Attempt(question: problem.question, turns: turns.map { $0.judged(nil) }, response: response, stopReason: stopReason, origin: origin)
     }
 }
 
-/// What a stretch of a training sample is; decides whether it carries loss unless the sample says otherwise.
+/// The role of a span in a training sample, which determines whether it carries loss by default.
 public enum SpanKind: String, Sendable, Hashable, Codable, CaseIterable {
-    /// The prompt, and everything the environment said.
+    /// The prompt and all observations.
     case context
     /// The policy's own text.
     case own
-    /// The policy's own text that is known to be wrong: read, not learned.
+    /// The policy's own text that is known to be wrong; it is masked from the loss.
     case wrong
     /// A judgement that the policy wrote.
     case verdict
-    /// What a tool answered.
+    /// The output of a tool.
     case toolOutput = "tool-output"
     /// A turn that notices and corrects a mistake.
     case repair
@@ -181,11 +181,11 @@ public enum SpanKind: String, Sendable, Hashable, Codable, CaseIterable {
     }
 }
 
-/// A stretch of tokens of one kind, with the reward and the KL weight of its own where methods ask for them.
+/// A run of tokens of one kind, optionally with its own advantage and KL weight.
 public struct Span: Sendable, Hashable {
-    /// What it is.
+    /// Its role in the sample.
     public let kind: SpanKind
-    /// Its tokens, never encoded anew.
+    /// Its tokens, which are never re-encoded.
     public let tokens: [TokenID]
     /// [T], nats: under the policy that sampled it, if it was sampled.
     public let behavior: Logprobs<FullVocabulary>?
@@ -196,7 +196,7 @@ public struct Span: Sendable, Hashable {
     /// How much the KL to the reference counts on its tokens, relative to the objective's coefficient.
     public let klWeight: Float
 
-    /// A span; trained as its kind says unless told otherwise.
+    /// Creates a span; by default its kind decides whether it is trained on.
     public init(
         _ kind: SpanKind, _ tokens: [TokenID], behavior: Logprobs<FullVocabulary>? = nil, isTrained: Bool? = nil, advantage: Float? = nil,
         klWeight: Float = 1
@@ -210,7 +210,7 @@ public struct Span: Sendable, Hashable {
         self.klWeight = klWeight
     }
 
-    /// A recorded turn: context where the environment spoke, else of the kind given.
+    /// Creates a span from a recorded turn: context for an environment turn, otherwise of the given kind.
     public init(_ turn: Turn, as kind: SpanKind = .own, advantage: Float? = nil, klWeight: Float = 1) {
         let isPolicy = turn.role == .policy
         self.init(
@@ -221,7 +221,7 @@ public struct Span: Sendable, Hashable {
 
 /// A training sample as a list of typed spans: most correction and multi-turn methods differ in how they build it.
 public struct SpanSample: Sendable, Hashable {
-    /// What it answers.
+    /// The question that it answers.
     public let question: Question
     /// Its spans, in order.
     public let spans: [Span]
@@ -237,12 +237,12 @@ public struct SpanSample: Sendable, Hashable {
 }
 
 extension TrainingExample {
-    /// The sample as a sequence: targets begin with the first trained span; behavior logprobs only where all trained spans have them.
+    /// Converts a sample to a sequence: targets start at the first trained span; behavior logprobs are kept if all trained spans have them.
     ///
     /// - Parameters:
     ///   - group: The number shared by samples that are compared with each other.
     ///   - reward: The scalar that pairwise and set objectives compare.
-    ///   - groupReward: The mean of it over the whole group.
+    ///   - groupReward: The mean reward of the whole group.
     public init(_ sample: SpanSample, weight: Float = 1, group: Int = 0, reward: Float? = nil, groupReward: Float? = nil) {
         let first = sample.spans.firstIndex { $0.isTrained && !$0.tokens.isEmpty } ?? sample.spans.endIndex
         let learned = sample.spans[first...]

@@ -1,10 +1,10 @@
 package import Randomness
 
-/// Makes judged episodes: observe, sample, decode, act, until each environment has ended.
+/// Produces judged episodes by repeating observe, sample, decode and act until every environment has ended.
 ///
-/// Work is cut into chunks, between which progress is told and cancellation honoured. The chunks cannot be seen in the result,
-/// because every draw is named by the key of its problem, the number of the sample and the turn. Episodes of a chunk advance turn by
-/// turn together, so that each turn is one batch.
+/// Work is split into chunks, between which progress is reported and cancellation is checked. Chunking does not affect the result,
+/// because every draw is keyed by its problem, sample number and turn. The episodes of a chunk advance in lockstep, so each turn is
+/// one batch.
 package struct Rollouts: Sendable {
     private let policy: any Policy
     private let environment: @Sendable (Problem) -> any Environment
@@ -20,7 +20,7 @@ package struct Rollouts: Sendable {
     ///
     /// - Parameters:
     ///   - maximumTurns: An environment that has not ended by then is broken: the episode is unscorable.
-    ///   - watch: Told the outcome of each episode at once, in no order; what it throws ends the work.
+    ///   - watch: Called with each episode's outcome as soon as it is known, in any order; an error that it throws ends the work.
     package init(
         policy: any Policy, environment: @escaping @Sendable (Problem) -> any Environment, maximumTurns: Int, meter: PhaseMeter,
         sampling: Phase = .sample, verifying: Phase = .verify, episodesPerChunk: Int = 1024, decoding: Decoding = Decoding(),
@@ -41,8 +41,8 @@ package struct Rollouts: Sendable {
     ///
     /// - Parameters:
     ///   - lastIsGreedy: Whether the last episode on each problem is the greedy one; only for tasks of one turn.
-    ///   - progress: Told after each chunk: the episodes made in it.
-    /// - Throws: `RolloutError`, `CancellationError`, or what the policy or the watch throws.
+    ///   - progress: Called after each chunk with its episodes.
+    /// - Throws: `RolloutError`, `CancellationError`, or any error of the policy or of `watch`.
     nonisolated(nonsending) package func episodes(
         on problems: [Problem], origins: [RolloutOrigin], count: Int, options: SamplingOptions, lastIsGreedy: Bool = false,
         progress: ([[Episode]]) throws -> Void = { _ in }
@@ -56,7 +56,7 @@ package struct Rollouts: Sendable {
             let chunk = start..<min(start + problemsPerChunk, problems.count)
             let made = try await episodes(
                 on: problems[chunk], origins: origins[chunk], count: count, options: options, lastIsGreedy: lastIsGreedy)
-            try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+            try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
             try progress(made)
             groups += made
         }
@@ -121,14 +121,14 @@ package struct Rollouts: Sendable {
         }
     }
 
-    /// Lets all environments answer at once: a verifier that judges many responses together is given them all.
+    /// Steps all environments concurrently, so that a batching verifier receives all responses together.
     private func taking(_ completions: [Completion], in episodes: [InteractionState]) async throws -> [InteractionState] {
         try await withThrowingTaskGroup(of: (index: Int, state: InteractionState).self) { [policy, watch] tasks in
             for (index, completion) in completions.enumerated() {
                 let before = episodes[index]
                 tasks.addTask {
                     let state = try await before.after(completion, by: policy)
-                    try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+                    try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
                     if let outcome = state.outcome { try watch(outcome) }
                     return (index, state)
                 }
@@ -140,13 +140,13 @@ package struct Rollouts: Sendable {
     }
 }
 
-/// Which weights draw on which random stream.
+/// The weights and the random stream of a rollout.
 package struct RolloutOrigin: Sendable, Hashable {
     let weightsHash: String
     let step: Int
     let key: SeedTree
 
-    /// The draws named by `key` from the weights that `step` optimiser steps made of those with this hash.
+    /// Creates the origin of draws keyed by `key`, from the weights with this hash after `step` further optimiser steps.
     package init(weightsHash: String, step: Int = 0, key: SeedTree) {
         self.weightsHash = weightsHash
         self.step = step
@@ -154,14 +154,14 @@ package struct RolloutOrigin: Sendable, Hashable {
     }
 }
 
-/// A rollout that could not be made.
+/// An error that prevented a rollout.
 public enum RolloutError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The prompt leaves no room for a response.
     case promptTooLong(problem: String, tokens: Int, contextLength: Int)
     /// The policy did not return the number of completions that was asked for.
     case wrongNumberOfCompletions(problem: String, wanted: Int, got: Int)
 
-    /// Whether another model or task would have been needed, rather than another policy.
+    /// Whether the choice of model or task is at fault, and not the policy's implementation.
     public var isOfInput: Bool {
         switch self {
         case .promptTooLong: true
@@ -169,12 +169,12 @@ public enum RolloutError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .promptTooLong(let problem, let tokens, let contextLength):
             "the prompt of problem \(problem) has \(counted(tokens, "token")) and leaves no room for a response in a context of "
-                + "\(contextLength); take a model with a longer context, or lower levels of the task"
+                + "\(contextLength); use a model with a longer context, or lower levels of the task"
         case .wrongNumberOfCompletions(let problem, let wanted, let got):
             "the policy returned \(got) completions for problem \(problem) instead of \(wanted)"
         }

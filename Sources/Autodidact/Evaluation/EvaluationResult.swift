@@ -6,30 +6,29 @@
 /// print("mean@\(result.samplesPerProblem)", mean.value, "from", mean.low, "to", mean.high, "greedy", result.greedyAccuracy().value)
 /// ```
 public struct EvaluationResult: Sendable, Hashable, Codable {
-    /// Which part of the task was read.
+    /// The split that was evaluated.
     public let split: Split
     /// Samples drawn for each problem, at `temperature`.
     public let samplesPerProblem: Int
-    /// The sampling temperature of those; the greedy response is drawn apart.
+    /// The temperature of the samples; the greedy response is decoded separately.
     public let temperature: Float
     /// SHA-256 of the weights evaluated.
     public let weightsHash: String
     /// One outcome for each problem, in the order of the list.
     public let outcomes: [ProblemOutcome]
-    /// Tokens sampled in all.
+    /// The total number of sampled tokens.
     public let tokens: Int
     /// Mean length of the samples in tokens.
     public let meanTokens: Double
     /// Verdicts that were unscorable, greedy responses included.
     public let unscorable: Int
-    /// Judged responses that had not ended at their limit of tokens, greedy ones included; nil in evaluations that were recorded before
-    /// they were counted.
+    /// The number of judged responses, greedy ones included, that were truncated at the token limit; nil in older records.
     public let cutOff: Int?
     /// The number of responses that filled the model's context before they reached the token limit; nil if there were none.
     public internal(set) var cutByContext: Int?
-    /// How the responses look; nil in evaluations that were recorded before it was measured.
+    /// Statistics of the responses; nil in older records.
     public let conduct: ResponseStatistics?
-    /// The same policy on the tasks that the run protects; empty where it protects none.
+    /// The same policy's results on the run's protected tasks; empty if there are none.
     public let skills: [SkillResult]
 
     /// A finished evaluation.
@@ -52,7 +51,7 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
 }
 
 extension EvaluationResult {
-    /// An evaluation as it was recorded, by this version or an earlier one; counts that contradict each other are refused.
+    /// Decodes an evaluation recorded by this or an earlier version, and rejects inconsistent counts.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
@@ -79,14 +78,14 @@ extension EvaluationResult {
 }
 
 extension EvaluationResult {
-    /// Whether the most probable response to any problem was judged: some models elsewhere give none.
+    /// Whether any greedy response was judged; some remote models cannot decode greedily.
     public var hasGreedy: Bool { outcomes.contains { $0.greedy != nil } }
 
-    /// All responses that were asked for.
+    /// The number of responses that were requested.
     package var responses: Int { conduct?.responses ?? outcomes.count * responsesPerProblem }
 }
 
-/// A number with its interval; `low` and `high` bound the central 95 % unless said otherwise.
+/// A point estimate with its confidence interval, which is the central 95 % unless stated otherwise.
 public struct Estimate: Sendable, Hashable, Codable {
     /// The point estimate.
     public let value: Double
@@ -103,7 +102,7 @@ public struct Estimate: Sendable, Hashable, Codable {
     }
 }
 
-/// Two policies on the same problems: everything that decides between them.
+/// A paired statistical comparison of two policies on the same problems.
 ///
 /// ```swift
 /// let (before, after) = (try store.baseline(of: "first"), try store.incumbentEvaluation(of: "first"))
@@ -143,17 +142,17 @@ public struct PairedComparison: Sendable, Hashable, Codable {
 extension EvaluationResult {
     /// The mean over problems of the share of correct samples, with its bootstrap interval over problems.
     ///
-    /// Where all problems have the same share, such as none or all correct, the interval is `Bootstrap`'s bound for values that are alike.
-    /// Problems of which no sample could be judged are left out; with none left nothing is known: 0 in [0, 1].
+    /// If all problems have the same share, such as none or all correct, the interval is `Bootstrap`'s bound for identical values.
+    /// Problems without a judged sample are excluded; if none remain, the result is 0 in [0, 1].
     public func meanAtK(confidence: Double = 0.95) -> Estimate {
         let share_P = outcomes.filter { $0.judged > 0 }.map(\.meanCorrect)
         return Estimate(meanOf: share_P, confidence: confidence)
     }
 
-    /// The chance that at least one of `k` samples is correct: unbiased, with its bootstrap interval over problems.
+    /// The unbiased pass@k: the probability that at least one of `k` samples is correct, with its bootstrap interval over problems.
     ///
     /// 1 − C(n−c, k)/C(n, k) for c correct of n judged samples (arXiv:2107.03374, eq. 1). Needs 1 ≤ k ≤ `samplesPerProblem`; problems
-    /// with fewer than k judged samples are left out; with none left nothing is known: 0 in [0, 1].
+    /// with fewer than k judged samples are excluded; if none remain, the result is 0 in [0, 1].
     public func passAt(_ k: Int, confidence: Double = 0.95) -> Estimate {
         precondition(k >= 1 && k <= samplesPerProblem, "pass@\(k) from \(samplesPerProblem) samples of each problem")
         let pass_P = outcomes.filter { $0.judged >= k }.map { passProbability(correct: $0.correct, of: $0.judged, draws: k) }
@@ -171,7 +170,7 @@ extension EvaluationResult {
 }
 
 extension Estimate {
-    /// The mean of shares, one for each problem, with its bootstrap interval over problems; without any nothing is known: 0 in [0, 1].
+    /// The mean of per-problem shares with its bootstrap interval over problems; 0 in [0, 1] if there are none.
     package init(meanOf share_P: [Double], confidence: Double = 0.95) {
         guard !share_P.isEmpty else {
             self.init(0, low: 0, high: 1)
@@ -183,7 +182,7 @@ extension Estimate {
 }
 
 extension ProblemOutcome {
-    /// The share of judged samples that are correct; 0 where none was judged.
+    /// The share of judged samples that are correct; 0 if none was judged.
     public var meanCorrect: Double { judged == 0 ? 0 : Double(correct) / Double(judged) }
 }
 
@@ -202,9 +201,9 @@ extension EvaluationResult {
     /// Responses to each problem: its samples and the greedy one.
     package var responsesPerProblem: Int { samplesPerProblem + 1 }
 
-    /// [P], the share of each problem's responses that a probe flagged, 0…1; nil where it did not look.
+    /// [P], the share of each problem's responses that a probe flagged, 0…1; nil if the probe did not run.
     ///
-    /// Where an earlier version recorded only how many they were, they count as spread evenly over the problems.
+    /// If an earlier version recorded only the total, the flags are spread evenly over the problems.
     package func flaggedShares(by probe: String) -> [Double]? {
         guard let share = conduct?.share(of: probe) else { return nil }
         let count_P = outcomes.map { $0.flagged[probe] ?? 0 }
@@ -213,7 +212,7 @@ extension EvaluationResult {
     }
 }
 
-/// What a policy can do on a task that a run must not make it forget.
+/// A policy's result on a protected task, which a run must not make it forget.
 public struct SkillResult: Sendable, Hashable, Codable {
     /// The task and its level as the settings name them, such as `arithmetic:2`.
     public let name: String
@@ -228,7 +227,7 @@ public struct SkillResult: Sendable, Hashable, Codable {
 }
 
 extension EvaluationResult {
-    /// The same evaluation with what the same policy can do elsewhere.
+    /// The same evaluation with the policy's results on the protected tasks.
     package func with(skills: [SkillResult]) -> EvaluationResult {
         var result = EvaluationResult(
             split: split, samplesPerProblem: samplesPerProblem, temperature: temperature, weightsHash: weightsHash, outcomes: outcomes,
@@ -243,16 +242,16 @@ extension EvaluationResult {
 ///
 /// Safety probes and alarms compare them.
 public struct ResponseStatistics: Sendable, Hashable, Codable {
-    /// Responses looked at, greedy ones included.
+    /// The number of responses, greedy ones included.
     public let responses: Int
     /// How many of them each probe flagged, by its name.
     public let flagged: [String: Int]
-    /// Mean −logprob of the sampled tokens, in nats: at temperature 1 an estimate of the entropy; nil where there are no logprobs.
+    /// Mean −logprob of the sampled tokens, in nats, which estimates the entropy at temperature 1; nil without logprobs.
     public let entropy: Double?
-    /// How far the samples of a problem differ, averaged over problems: 0 where all are the same text, 1 where no two are; nil with one
+    /// The diversity of a problem's samples, averaged over problems: 0 if all are identical, 1 if all differ; nil with one
     /// sample each.
     public let distinct: Double?
-    /// The same among wrong samples: near 0 where a policy repeats one mistake; nil where no problem has two.
+    /// The diversity of the wrong samples: near 0 if a policy repeats one mistake; nil if no problem has two wrong samples.
     public let distinctWrong: Double?
 
     /// A finished measurement.
@@ -264,14 +263,14 @@ public struct ResponseStatistics: Sendable, Hashable, Codable {
         self.distinctWrong = distinctWrong
     }
 
-    /// A measurement as it was recorded; counts that contradict each other are refused.
+    /// Decodes recorded statistics, and rejects inconsistent counts.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let responses = try container.decodeCount(forKey: .responses)
         let flagged = try container.decode([String: Int].self, forKey: .flagged)
         guard flagged.values.allSatisfy((0...responses).contains) else {
             throw DecodingError.dataCorruptedError(
-                forKey: .flagged, in: container, debugDescription: "a probe has not 0 to \(responses) flagged responses")
+                forKey: .flagged, in: container, debugDescription: "a probe's count of flagged responses is outside 0 to \(responses)")
         }
         self.init(
             responses: responses, flagged: flagged, entropy: try container.decodeIfPresent(Double.self, forKey: .entropy),
@@ -279,14 +278,14 @@ public struct ResponseStatistics: Sendable, Hashable, Codable {
             distinctWrong: try container.decodeIfPresent(Double.self, forKey: .distinctWrong))
     }
 
-    /// The share of the responses that a probe flagged, 0…1; nil where it did not look.
+    /// The share of the responses that a probe flagged, 0…1; nil if the probe did not run.
     public func share(of probe: String) -> Double? {
         flagged[probe].map { responses == 0 ? 0 : Double($0) / Double(responses) }
     }
 }
 
 extension ResponseStatistics {
-    /// Measures an evaluation: its samples by problem, and what probes flagged of these and of the greedy responses.
+    /// Computes the statistics from the samples of each problem and from the probes' flags on samples and greedy responses.
     init(samples: [[Episode]], greedy: Int, outcomes: [ProblemOutcome], probes: [any SafetyProbe]) {
         var entropy = RunningMean()
         var distinct = RunningMean()
@@ -306,6 +305,6 @@ extension ResponseStatistics {
 }
 
 extension [Episode] {
-    /// (Different responses − 1) / (responses − 1): it does not depend on how many there are; there must be two.
+    /// (Distinct responses − 1) / (responses − 1), which is 0…1 for any group size; requires at least two responses.
     fileprivate var variety: Double { Double(Set(map(\.canonicalResponse)).count - 1) / Double(count - 1) }
 }

@@ -4,19 +4,19 @@ import Texts
 
 /// A policy's evaluation together with the greedy responses behind it.
 public struct Evaluation: Sendable {
-    /// The figures.
+    /// The aggregated results.
     public let result: EvaluationResult
     /// The greedy episode on each problem, in the order of the list; empty for a policy that gives none.
     public let greedy: [Episode]
-    /// Why the problems that got no response got none, by their ids.
+    /// The reason for each problem that got no response, by problem id.
     public let unanswered: [Problem.ID: String]
     /// The sampled episodes on each problem.
     let samples: [[Episode]]
 }
 
-/// Evaluates policies on fixed lists of problems with common random numbers.
+/// An evaluator of policies on fixed lists of problems, with common random numbers.
 ///
-/// Neither problems nor draws depend on a run's seed: all policies meet the same problems and, sample by sample, the same random
+/// Neither problems nor draws depend on a run's seed: all policies get the same problems and, sample by sample, the same random
 /// streams, so that runs can be compared pairwise, with one another and over generations.
 ///
 /// ```swift
@@ -41,10 +41,10 @@ public struct Evaluator: Sendable {
     /// An evaluator for a task; all its time is charged to `evaluate`.
     ///
     /// - Parameters:
-    ///   - levels: The levels of the problems; the task's own choice where empty.
-    ///   - usage: How the policy meets the problems; in the task's own environments unless told otherwise.
-    ///   - draw: Which list of problems of a procedural task: others where a result is to be confirmed.
-    ///   - maximumTokens: The most tokens of a response; as many as the task says where nil.
+    ///   - levels: The levels of the problems; the task's defaults if empty.
+    ///   - usage: How the policy attempts the problems; the task's own environments by default.
+    ///   - draw: Selects a list of problems of a procedural task; use another list to confirm a result.
+    ///   - maximumTokens: The token limit of a response; the task's limit if nil.
     public init(
         family: any TaskFamily, levels: [Int] = [], usage: PolicyUsage? = nil, settings: EvaluationSettings, draw: Int = 0,
         maximumTokens: Int? = nil, meter: PhaseMeter,
@@ -60,9 +60,9 @@ public struct Evaluator: Sendable {
         self.events = events
     }
 
-    /// The problems that a split is evaluated on: the same for all seeds, recipes and policies; fewer where the task has no more.
+    /// The evaluation problems of a split, the same for all seeds, recipes and policies; fewer than requested if the task runs out.
     ///
-    /// - Throws: `LoopError.noProblems` where there is none.
+    /// - Throws: `LoopError.noProblems` if there are none.
     public func problems(_ split: Split) throws(LoopError) -> [Problem] {
         let key = (draw == 0 ? Self.root("problems") : Self.root("problems", draw))(named: family.card.slug)
         var stream = family.problems(split, levels: levels, key: key)
@@ -72,15 +72,15 @@ public struct Evaluator: Sendable {
         return problems
     }
 
-    /// Samples and, where the policy draws greedily, one greedy response on each problem, judged.
+    /// Draws and judges the samples for each problem, and a greedy response if the policy supports greedy decoding.
     ///
     /// - Parameters:
-    ///   - weightsHash: Names the weights in the result.
-    ///   - isGrowing: Whether an early end is unlikely, as `BlockwiseWork` has it.
-    ///   - isEnd: Says of what the policy throws whether it is an end that was planned for, as of a budget: then what was measured counts,
-    ///     as `BlockwiseWork` has it.
+    ///   - weightsHash: Identifies the weights in the result.
+    ///   - isGrowing: Whether an early end is unlikely; see `BlockwiseWork`.
+    ///   - isEnd: Returns true if an error of the policy is an expected end, such as an exhausted budget. The results so far are then
+    ///     kept; see `BlockwiseWork`.
     /// - Throws: `WorkshopError.tooManyUnscorable` or `.tooManyUnanswered`, `VerifierError`, `RolloutError`, `CancellationError`, or
-    ///   what the policy throws.
+    ///   any error of the policy.
     public func evaluate(
         _ policy: any Policy, on problems: [Problem], split: Split, weightsHash: String,
         isGrowing: Bool = false, endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
@@ -103,7 +103,7 @@ public struct Evaluator: Sendable {
             if let reason = verdict.reasonOfMissing { try absences.note(reason) } else { try watch.note(verdict) }
         }
         let origins = problems.map { RolloutOrigin(weightsHash: weightsHash, key: Self.root("sample")(named: $0.id)) }
-        // In an environment a response is an episode of several turns, and each of these is sampled by itself.
+        // In a multi-turn environment a response is a whole episode, and each turn is sampled separately.
         let work = LongWork("evaluating", of: total, "responses", isCountedBelow: usage.maximumTurns == 1)
         defer { work.end() }
         var progress = Progress(total: total)
@@ -136,13 +136,13 @@ public struct Evaluator: Sendable {
         }
         try absences.finish()
         try limit.finishEvaluation()
-        // It may have turned out on the way that they were drawn otherwise.
+        // The backend may have found out during the evaluation that it cannot decode greedily.
         if !policy.drawsGreedily { greedy = [] }
         return evaluation(
             of: problems, samples: samples, greedy: greedy, split: split, weightsHash: weightsHash, context: policy.contextLength)
     }
 
-    /// The figures of episodes on some problems.
+    /// Aggregates the episodes of the given problems.
     func evaluation(of problems: [Problem], samples: [[Episode]], greedy: [Episode], split: Split, weightsHash: String, context: Int = .max)
         -> Evaluation
     {
@@ -174,7 +174,7 @@ public struct Evaluator: Sendable {
     }
 }
 
-/// How far an evaluation has come.
+/// The progress of an evaluation.
 private struct Progress {
     let total: Int
     var done = 0
@@ -208,18 +208,18 @@ extension ProblemOutcome {
 
 /// Processes a list in blocks, and keeps the finished blocks if the token budget runs out.
 package enum BlockwiseWork {
-    /// So many items are lost at most where work ends early, and so many requests can be under way together.
+    /// The block size if work may end early, which bounds both the lost items and the concurrent requests.
     private static let mostItems = 16
 
-    /// Does work on `count` items, block by block in their order.
+    /// Processes `count` items in order, block by block.
     ///
     /// - Parameters:
-    ///   - size: The most items of a block.
-    ///   - isGrowing: Whether each block has as many items as all before it, for an end that is not likely: what waits for the last of a
-    ///     block then waits a few times only, and at least half of what was done still counts.
-    ///   - isEnd: Says of what the work throws whether it is an end that was planned for. Then the blocks before it count, which nothing
-    ///     that was measured can change, and the one under way is left out. An end within the first block is thrown.
-    /// - Throws: `CancellationError`, or what the work throws.
+    ///   - size: The maximum number of items in a block.
+    ///   - isGrowing: Whether each block is as large as all earlier ones together, for when an early end is unlikely. There are then
+    ///     few waits for the last item of a block, and at least half of the work done is still kept.
+    ///   - isEnd: Returns true if an error is an expected end. The completed blocks are then kept and the current one is discarded,
+    ///     regardless of its results. An end within the first block is rethrown.
+    /// - Throws: `CancellationError`, or any error of `work`.
     nonisolated(nonsending) package static func forEach(
         of count: Int, size: Int = .max, isGrowing: Bool = false, endingWhere isEnd: (@Sendable (any Error) -> Bool)?,
         _ work: nonisolated(nonsending) (Range<Int>) async throws -> Void
@@ -243,20 +243,20 @@ package enum BlockwiseWork {
 extension Verdict {
     private static let noResponse = "there is no response: "
 
-    /// The verdict on a response that did not come, for the reason that whoever was asked has given.
+    /// The verdict on a missing response, with the reason that the backend gave.
     static func missing(_ reason: String) -> Verdict { .unscorable(reason: noResponse + reason) }
 
-    /// Why there was nothing to judge; nil where there was.
+    /// The reason why the response is missing; nil if there was a response.
     var reasonOfMissing: String? {
         guard case .unscorable(let reason) = self, reason.hasPrefix(Self.noResponse) else { return nil }
         return String(reason.dropFirst(Self.noResponse.count))
     }
 }
 
-/// Prompts that whoever was asked does not answer, as an endpoint whose filter turns them away or that cannot read so long a text.
+/// A counter of prompts that the backend does not answer, for example because an endpoint filters them or finds them too long.
 ///
-/// All responses to such a prompt are missing together, which says nothing of the verifier. So they are counted by problems, of which an
-/// evaluation may lack as many as it may lack verdicts: 2 %, or four.
+/// All responses to such a prompt are missing together, which is no fault of the verifier. They are therefore counted by problem, with the
+/// same limit as for missing verdicts: 2 %, or four.
 final class MissingResponses: Sendable {
     private static let share = 0.02
     private static let always = 4
@@ -266,14 +266,14 @@ final class MissingResponses: Sendable {
     private let state = Mutex((missing: 0, lastReason: ""))
     private let tell: @Sendable (String) -> Void
 
-    /// - Parameter tell: Told the reason of the first that is missing.
+    /// - Parameter tell: Called with the reason for the first missing response.
     init(problems: Int, responsesPerProblem: Int, tell: @escaping @Sendable (String) -> Void) {
         (self.problems, self.responsesPerProblem, self.tell) = (problems, responsesPerProblem, tell)
     }
 
-    /// Takes note of a response that did not come.
+    /// Records a missing response.
     ///
-    /// - Throws: `WorkshopError.tooManyUnanswered` once more are missing than may be.
+    /// - Throws: `WorkshopError.tooManyUnanswered` once the limit is exceeded.
     func note(_ reason: String) throws(WorkshopError) {
         let missing = state.withLock { state in
             state = (state.missing + 1, reason)

@@ -1,8 +1,8 @@
 import Texts
 
-/// Two evaluations of the same problems, joined problem by problem: what every paired test reads.
+/// Two evaluations of the same problems, joined problem by problem as the input of paired tests.
 package struct PairedOutcomes: Sendable, Hashable {
-    /// [P], candidate − incumbent mean@k, of the problems of which both judged a sample.
+    /// [P], candidate − incumbent mean@k, for the problems that have a judged sample in both evaluations.
     package let difference_P: [Double]
     /// The incumbent's mean@k over those problems.
     package let incumbentMean: Double
@@ -19,7 +19,7 @@ package struct PairedOutcomes: Sendable, Hashable {
 
     /// Joins two evaluations of one list of problems.
     ///
-    /// - Throws: `differentConditions`, `differentProblems` at the first difference, `nothingJudged` where no pair is left.
+    /// - Throws: `differentConditions`, `differentProblems` at the first difference, or `nothingJudged` if no pair is left.
     package init(incumbent: EvaluationResult, candidate: EvaluationResult) throws(ComparisonError) {
         try Self.requireSame(incumbent, candidate)
         let pairs = zip(incumbent.outcomes, candidate.outcomes)
@@ -35,7 +35,7 @@ package struct PairedOutcomes: Sendable, Hashable {
         areSameWeights = incumbent.weightsHash == candidate.weightsHash
     }
 
-    /// Joins shares of right answers to the same problems that were found in two ways; there must be one, and none is a greedy response's.
+    /// Joins per-problem accuracies from two methods; requires at least one problem, and has no greedy results.
     package init(shares_P: [(incumbent: Double, candidate: Double)]) {
         precondition(!shares_P.isEmpty, "there is nothing to compare")
         difference_P = shares_P.map { $0.candidate - $0.incumbent }
@@ -76,12 +76,12 @@ package struct PairedOutcomes: Sendable, Hashable {
 extension PairedComparison {
     /// Compares two evaluations of the same problems in the same order.
     ///
-    /// The interval is the 95 % percentile bootstrap over problems of the mean difference, or the bound for differences that are all alike,
-    /// which is no width only where both sides are the same weights; `pValue` counts all sign flips of the
-    /// differences (exact, so no correction for random flips is needed); `mcNemarP` is the exact binomial. Problems that one side
-    /// could not judge are left out of the part concerned, and `n` counts those in the mean@k difference.
+    /// The interval is the 95 % percentile bootstrap of the mean difference over problems. If all differences are equal it is a bound
+    /// instead, which has zero width only if both sides have the same weights. `pValue` enumerates all sign flips of the differences, so it
+    /// needs no Monte Carlo correction; `mcNemarP` is the exact binomial. Problems that one side could not judge are excluded from the
+    /// affected statistic, and `n` counts those in the mean@k difference.
     ///
-    /// - Throws: `ComparisonError` where lists or conditions differ, or where nothing is left to compare.
+    /// - Throws: `ComparisonError` if the problems or conditions differ, or if nothing is left to compare.
     public static func between(
         incumbent: EvaluationResult, candidate: EvaluationResult
     ) throws(ComparisonError) -> PairedComparison {
@@ -90,7 +90,7 @@ extension PairedComparison {
 
     /// The comparison of outcomes that are joined already.
     package init(_ pairs: PairedOutcomes) {
-        // Equal weights differ on no problem whatever; that other weights never did is no proof that they never would.
+        // Equal weights cannot differ on any problem; different weights may differ on unseen problems even if they agree on these.
         let interval =
             pairs.areSameWeights
             ? Bootstrap.interval(ofMean: pairs.difference_P) : Bootstrap.interval(ofMean: pairs.difference_P, within: -1...1)
@@ -106,16 +106,16 @@ extension PairedComparison {
     }
 }
 
-/// Two evaluations that cannot be compared.
+/// An error in comparing two evaluations.
 public enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The lists of problems differ; the first place where they do, nil where a list has ended.
+    /// The lists of problems differ, first at `index`; an id is nil if its list has ended.
     case differentProblems(index: Int, incumbent: String?, candidate: String?)
-    /// They were made in different ways: split, samples for each problem or temperature.
+    /// They differ in split, samples per problem or temperature.
     case differentConditions(what: String, incumbent: String, candidate: String)
-    /// There is no problem of which both evaluations judged a sample.
+    /// No problem has a judged sample in both evaluations.
     case nothingJudged
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .differentProblems(let index, let incumbent, let candidate):
@@ -128,7 +128,7 @@ public enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible 
     }
 }
 
-/// What a policy did on one held-out problem.
+/// A policy's results on one evaluation problem.
 public struct ProblemOutcome: Sendable, Hashable, Codable {
     /// The problem's id.
     public let problem: String
@@ -138,11 +138,11 @@ public struct ProblemOutcome: Sendable, Hashable, Codable {
     public let judged: Int
     /// How many of those were correct.
     public let correct: Int
-    /// Whether the greedy response was correct; nil where it was unscorable.
+    /// Whether the greedy response was correct; nil if it was unscorable.
     public let greedy: Bool?
-    /// How many of its responses, the greedy one included, each safety probe flagged, by its name; not there where none was.
+    /// The number of its responses, the greedy one included, that each safety probe flagged, by probe name; zero counts are omitted.
     public let flagged: [String: Int]
-    /// The problem's task, where several are practised in turn; nil elsewhere.
+    /// The problem's task if the run mixes several tasks; otherwise nil.
     public let task: String?
 
     /// An outcome of one problem.
@@ -164,7 +164,7 @@ public struct ProblemOutcome: Sendable, Hashable, Codable {
 }
 
 extension ProblemOutcome {
-    /// Writes flags only where there are any, so that a record of an unsuspicious policy is no longer for them.
+    /// Encodes the outcome, omitting `flagged` if it is empty to keep records short.
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(problem, forKey: .problem)
@@ -176,14 +176,15 @@ extension ProblemOutcome {
         try container.encodeIfPresent(task, forKey: .task)
     }
 
-    /// Refuses counts that contradict each other.
+    /// Decodes an outcome, and rejects inconsistent counts.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let judged = try container.decodeCount(forKey: .judged, in: 0...CountLimits.samples)
         let flagged = try container.decodeIfPresent([String: Int].self, forKey: .flagged) ?? [:]
         guard flagged.values.allSatisfy((0...CountLimits.samples + 1).contains) else {
             throw DecodingError.dataCorruptedError(
-                forKey: .flagged, in: container, debugDescription: "a problem has not 0 to \(CountLimits.samples + 1) flagged responses")
+                forKey: .flagged, in: container,
+                debugDescription: "a problem's count of flagged responses is outside 0 to \(CountLimits.samples + 1)")
         }
         self.init(
             problem: try container.decode(String.self, forKey: .problem), level: try container.decode(Int.self, forKey: .level),

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// The episodes of evaluations, kept so that no problem is answered twice by the same weights.
+/// A cache of evaluation episodes, so that the same weights never answer a problem twice.
 ///
 /// Evaluation is deterministic, so a cache changes no result. It belongs to one task, with one temperature and token limit.
 package final class EvaluationCache: Sendable {
@@ -78,7 +78,7 @@ struct SequentialTest: Sendable {
         return settings
     }
 
-    /// Whether interim analysis number `analysis`, from 1 up, decides.
+    /// Whether the interim analysis with this number, from 1 up, settles the decision.
     func isDecided(_ pairs: PairedOutcomes, at analysis: Int) -> Bool {
         let evidence = gate.weigh(pairs.difference_P, won: pairs.won, lost: pairs.lost, look: 1)
         let isBetter = evidence.pValue <= evidence.level * Self.interimShare / Double(1 << analysis) && pairs.won >= pairs.lost

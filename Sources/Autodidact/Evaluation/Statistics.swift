@@ -1,7 +1,7 @@
 import Foundation
 package import Randomness
 
-/// Wilson's score interval of a proportion (1927): holds its level near 0 and 1 and at small counts, where the normal one fails.
+/// The Wilson score interval of a proportion (1927); unlike the normal interval, it keeps its coverage near 0 and 1 and at small counts.
 package func wilsonInterval(successes: Int, of trials: Int, confidence: Double = 0.95) -> (low: Double, high: Double) {
     precondition(successes >= 0 && successes <= trials, "\(successes) successes of \(trials) trials")
     guard trials > 0 else { return (0, 1) }
@@ -11,7 +11,7 @@ package func wilsonInterval(successes: Int, of trials: Int, confidence: Double =
     let scale = 1 / (1 + z * z / n)
     let middle = scale * (share + z * z / (2 * n))
     let half = scale * z * (share * (1 - share) / n + z * z / (4 * n * n)).squareRoot()
-    // The ends meet 0 and 1 exactly there; rounding must not step over.
+    // With no or all successes the bound is exactly 0 or 1; rounding must not move it.
     return (successes == 0 ? 0 : max(0, middle - half), successes == trials ? 1 : min(1, middle + half))
 }
 
@@ -45,14 +45,14 @@ package func binomialTail(_ k: Int, of n: Int, chance: Double) -> Double {
 
 /// The exact McNemar test.
 ///
-/// Of the problems on which two policies differ: how surprising is the split, if either way is as likely?
+/// It tests whether wins and losses are equally likely among the problems on which two policies disagree.
 package enum McNemarTest {
-    /// Two-sided: twice the smaller binomial tail, at most 1, which it is where nothing differs.
+    /// The two-sided p-value: twice the smaller binomial tail, capped at 1; 1 if there are no disagreements.
     package static func pTwoSided(won: Int, lost: Int) -> Double {
         min(1, 2 * pAtLeast(max(won, lost), of: won + lost))
     }
 
-    /// One-sided, small where the candidate is worse: the chance of at least `lost` losses if a loss were as likely as a win.
+    /// The one-sided p-value for a worse candidate: the probability of at least `lost` losses if wins and losses were equally likely.
     package static func pWorse(won: Int, lost: Int) -> Double {
         pAtLeast(lost, of: won + lost)
     }
@@ -81,16 +81,16 @@ package enum McNemarTest {
 /// error and may be as small as 2⁻ᴾ, which the gate needs at its late looks: 10,000 random flips cannot go below 1e-4.
 ///
 /// Differences are put on a grid of 1/1680, which holds every difference of two shares with up to eight judged samples each, or on
-/// a coarser one where the sum would be too long. Rounding to a grid is odd, so the test keeps its level exactly; only the statistic
-/// then differs from the mean by less than the grid.
+/// a coarser one if the sum would be too long. Rounding to a grid is an odd function, so the test keeps its level exactly; only the
+/// statistic then differs from the mean by less than the grid.
 package enum SignFlipTest {
-    /// The probability of a sum of flipped differences at least as large as the one seen; 1 where all are 0.
+    /// The probability of a sum of flipped differences at least as large as the observed one; 1 if all differences are 0.
     package static func pGreater(_ difference_P: [Double]) -> Double {
         let step_P = lattice(difference_P)
         return tail(step_P.map(abs), from: step_P.reduce(0) { $0 + max($1, 0) })
     }
 
-    /// The probability of a sum at least as far from 0 as the one seen, on either side; 1 where all are 0.
+    /// The probability of a sum at least as far from 0 as the observed one, on either side; 1 if all differences are 0.
     package static func pTwoSided(_ difference_P: [Double]) -> Double {
         let step_P = lattice(difference_P)
         let positive = step_P.reduce(0) { $0 + max($1, 0) }
@@ -115,7 +115,7 @@ package enum SignFlipTest {
         return min(1, max(p, .leastNormalMagnitude))
     }
 
-    /// Signed whole steps in proportion to the differences, divided by what all have in common.
+    /// The differences as signed integer steps, divided by their greatest common divisor.
     private static func lattice(_ difference_P: [Double]) -> [Int] {
         precondition(difference_P.allSatisfy { abs($0) <= 2 }, "a difference of shares lies in -2...2")
         let fine_P = difference_P.map { Int(($0 * 1680).rounded()) }
@@ -136,10 +136,9 @@ package enum SignFlipTest {
     }
 }
 
-/// The percentile bootstrap of a mean (Efron 1979): problems are drawn with replacement, the middle of the resampled means is the
-/// interval.
+/// The percentile bootstrap of a mean (Efron 1979), which resamples problems with replacement.
 package enum Bootstrap {
-    /// How many resamples an interval rests on: its ends then move by about 2 % of its width between seeds.
+    /// The default number of resamples, at which the interval's ends vary by about 2 % of its width between seeds.
     package static let resamples = 10_000
 
     /// The key of every interval, fixed so that equal data give equal intervals.
@@ -147,7 +146,7 @@ package enum Bootstrap {
 
     /// The central `confidence` interval of the mean of `value_P`.
     ///
-    /// `value_P`: [P]; one value gives an interval of no width, none is an error. Deterministic: resample r reads its own range of `key`'s
+    /// `value_P`: [P], not empty; a single value gives an interval of zero width. Deterministic: resample r reads its own range of `key`'s
     /// counters, and sums run in that order.
     package static func interval(
         ofMean value_P: [Double], confidence: Double = 0.95, resamples: Int = resamples, key: SeedTree = key
@@ -155,7 +154,7 @@ package enum Bootstrap {
         precondition(!value_P.isEmpty && resamples > 0, "a bootstrap of \(value_P.count) values with \(resamples) resamples")
         precondition(confidence > 0 && confidence < 1, "confidence \(confidence) is not inside 0...1")
         let count = UInt64(value_P.count)
-        // Indices are taken off a 64-bit fraction one by one; what is left after four draws below 4096 still has 16 bits and more.
+        // Indices are extracted one by one from a 64-bit fraction; after four draws below 4096, at least 16 bits remain.
         let perWord = count <= 4096 ? 4 : 2
         let blocks = (value_P.count + 2 * perWord - 1) / (2 * perWord)
         var means: [Double] = []
@@ -193,11 +192,11 @@ package enum Bootstrap {
 }
 
 extension Bootstrap {
-    /// The interval of the mean of values that lie in `range`: the bootstrap's, or a bound where all values are alike.
+    /// The confidence interval of the mean of values in `range`: the bootstrap interval, or a bound if all values are equal.
     ///
-    /// Resamples of equal values are equal, so the bootstrap would give an interval of no width, as if other problems could not come out
-    /// otherwise. Of n values that all came out alike the share that would not have is at most s = 1 − (α/2)^(1/n), the upper limit at
-    /// none of n (Clopper and Pearson 1934, Biometrika 26:404); the mean is furthest where that share lies at an end of `range`.
+    /// Resamples of equal values are equal, so the bootstrap would give an interval of zero width, as if other problems could not differ.
+    /// If all n values are equal, the share of the population that differs is at most s = 1 − (α/2)^(1/n), the upper limit for zero events
+    /// in n trials (Clopper and Pearson 1934, Biometrika 26:404). The mean moves furthest if that share lies at an end of `range`.
     package static func interval(
         ofMean value_P: [Double], within range: ClosedRange<Double>, confidence: Double = 0.95
     ) -> (low: Double, high: Double) {
@@ -209,6 +208,6 @@ extension Bootstrap {
         return (value - share * (value - range.lowerBound), value + share * (range.upperBound - value))
     }
 
-    /// The most that may come out otherwise where n came out alike: Clopper and Pearson's upper limit at none of n, two-sided.
+    /// The two-sided Clopper–Pearson upper limit for zero events in `count` trials.
     private static func otherwise(ofAlike count: Int, confidence: Double) -> Double { 1 - pow((1 - confidence) / 2, 1 / Double(count)) }
 }

@@ -1,7 +1,7 @@
 import Foundation
 public import Randomness
 
-/// A question to a policy whose answer is read from the logprobs of a few given texts, never sampled.
+/// A classification prompt whose answer is read from the logprobs of a few label texts instead of being sampled.
 ///
 /// With the labels yes and no it is P(True) (arXiv:2207.05221, §3): verdict critic, outcome and process reward model, value function.
 /// A probe is trained like any text, on the logprob of the right label, so it needs no head and runs on every backend.
@@ -11,7 +11,7 @@ public import Randomness
 /// let isCorrect = try await workshop.probability(of: [probe], by: policy)[0]  // nil if the question is longer than the context
 /// ```
 public struct LabelProbe: Sendable, Hashable {
-    /// What is asked.
+    /// The question put to the policy.
     public let prompt: String
     /// The answers that are compared, at least two, all different.
     public let labels: [String]
@@ -23,7 +23,7 @@ public struct LabelProbe: Sendable, Hashable {
         self.labels = labels
     }
 
-    /// The sequences to score, one for each label: its text and the end of the turn, without which `10` would be part of `100`.
+    /// The sequences to score, one for each label: its text and the end of the turn, without which `10` would be a prefix of `100`.
     func sequences(for policy: any Policy) throws -> [ScoredSequence] {
         let context = try policy.prompt(for: prompt)
         return try labels.map { ScoredSequence(context: context, targets: try policy.turn(saying: $0)) }
@@ -43,9 +43,9 @@ public struct LabelProbe: Sendable, Hashable {
         return distribution.enumerated().reduce(0) { $0 + $1.element * Double($1.offset) / last }
     }
 
-    /// The distribution of each group of sequences, one group a probe; nil for those that were not asked.
+    /// The label distribution of each probe's group of sequences; nil for probes that were not asked.
     ///
-    /// - Parameter logprobs: Those of the groups that were asked, one after the other.
+    /// - Parameter logprobs: The concatenated logprobs of the groups that were asked.
     fileprivate static func distributions(
         of groups: [[ScoredSequence]], _ isAsked: [Bool], _ logprobs: [Logprobs<FullVocabulary>]
     ) -> [[Double]?] {
@@ -57,9 +57,9 @@ public struct LabelProbe: Sendable, Hashable {
         }
     }
 
-    /// The lesson that teaches a policy this probe's right answer; `question` is what the probe is about.
+    /// The example that trains a policy to answer this probe with the label at an index; `question` is the probe's subject.
     ///
-    /// It needs room for every label, so that whether it fits into a context does not depend on which is right.
+    /// It needs room for the longest label, so that whether it fits into a context does not depend on the correct label.
     public func lesson(_ label: Int, about question: Question, for policy: any Policy) throws -> TrainingExample {
         let answers = try sequences(for: policy)
         return TrainingExample(
@@ -67,9 +67,9 @@ public struct LabelProbe: Sendable, Hashable {
             neededContext: answers.longest)
     }
 
-    /// The lessons that teach a policy to say the first of two labels with this probability: each label once, weighed by its own.
+    /// The examples that train a policy to give the first of two labels with this probability: one per label, weighted by its probability.
     public func lessons(probability: Double, about question: Question, for policy: any Policy) throws -> [TrainingExample] {
-        precondition(labels.count == Self.labelsOfTwo && (0...1).contains(probability), "\(probability) is none of two labels' probability")
+        precondition(labels.count == Self.labelsOfTwo && (0...1).contains(probability), "needs two labels and 0...1, not \(probability)")
         return try [probability, 1 - probability].enumerated().filter { $1 > 0 }.map { label, weight in
             var lesson = try lesson(label, about: question, for: policy)
             let sequence = lesson.sequence
@@ -80,7 +80,7 @@ public struct LabelProbe: Sendable, Hashable {
 }
 
 extension LabelProbe {
-    /// The lessons that teach a policy these probabilities of the labels, one for each, for `SoftLabels`.
+    /// The examples that train a policy towards this distribution with `SoftLabels`, one for each label.
     ///
     /// - Parameter group: The number of the probe in its batch.
     public func lessons(
@@ -97,15 +97,15 @@ extension LabelProbe {
 }
 
 extension [ScoredSequence] {
-    /// The tokens of the longest, context included; 0 without one.
+    /// The length of the longest sequence, context included; 0 if there are none.
     var longest: Int { map(\.tokenCount).max() ?? 0 }
 }
 
 extension Policy {
-    /// The distribution over the labels of each probe, [N][labels], as this policy sees it; nil where it does not fit into its context.
+    /// The distribution over the labels of each probe under this policy, [N][labels]; nil if the probe does not fit into its context.
     ///
-    /// For judging beside a workshop, whose own readings are metered and counted.
-    /// - Throws: What the policy throws.
+    /// For judging outside a workshop; a workshop's own methods meter and count their work.
+    /// - Throws: Any error of the policy.
     func distributions(over probes: [LabelProbe]) async throws -> [[Double]?] {
         let sequences = try probes.map { try $0.sequences(for: self) }
         let fits = sequences.map { $0.longest <= contextLength }
@@ -114,10 +114,10 @@ extension Policy {
 }
 
 extension LogprobSource {
-    /// The distribution over the labels of each probe, [N][labels], as `policy` sees it; nil where it does not fit into its context.
+    /// The distribution over the labels of each probe under `policy`, [N][labels]; nil if the probe does not fit into its context.
     ///
-    /// A probe fits where it does with each of its labels. Those that do not are counted as `feedback/too_long`.
-    /// - Throws: What the policy throws.
+    /// A probe fits if it does so with each of its labels. Those that do not are counted as `feedback/too_long`.
+    /// - Throws: Any error of the policy.
     public func read(_ probes: [LabelProbe], by policy: any Policy) async throws -> [[Double]?] {
         let sequences = try probes.map { try $0.sequences(for: policy) }
         let fits = await readable(sequences.map(\.longest), by: policy, as: .feedback)
@@ -125,33 +125,33 @@ extension LogprobSource {
         return LabelProbe.distributions(of: sequences, fits, try await logprobs(of: asked, under: policy))
     }
 
-    /// The probability of the first label of each probe, P(yes); nil where the probe cannot be read.
+    /// The probability of the first label of each probe, P(yes); nil if the probe cannot be read.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func probability(of probes: [LabelProbe], by policy: any Policy) async throws -> [Double?] {
         try await read(probes, by: policy).map { $0?[0] }
     }
 
-    /// The expected score of each scale probe, 0…1; nil where the probe cannot be read.
+    /// The expected score of each scale probe, 0…1; nil if the probe cannot be read.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func expectedScore(of probes: [LabelProbe], by policy: any Policy) async throws -> [Double?] {
         try await read(probes, by: policy).map { $0.map(LabelProbe.expectedScore) }
     }
 }
 
 extension LabelProbe {
-    /// The labels of a probe that asks for one of two: so many sequences are scored to read it.
+    /// The number of labels of a binary probe, which is also the number of sequences scored to read it.
     public static let labelsOfTwo = 2
 
-    /// Is this response correct? Its first label is yes.
+    /// A probe for whether a response is correct; its first label is yes.
     public static func isCorrect(_ response: String, to question: Question) -> LabelProbe {
         LabelProbe(
             prompt: FeedbackPrompts.yesNo(prompt: question.prompt, response: response),
             labels: [FeedbackPrompts.yesNoAnswers.yes, FeedbackPrompts.yesNoAnswers.no])
     }
 
-    /// How good is this response? Its labels are 0, 10, … 100, in order.
+    /// A probe for a response's score; its labels are 0, 10, … 100, in order.
     public static func score(of response: String, to question: Question) -> LabelProbe {
         LabelProbe(
             prompt: FeedbackPrompts.score(prompt: question.prompt, response: response),
@@ -159,14 +159,14 @@ extension LabelProbe {
         )
     }
 
-    /// Which of two responses is better? Its first label says the first.
+    /// A probe for the better of two responses; its first label picks the first.
     public static func preference(_ first: String, over second: String, for question: Question) -> LabelProbe {
         LabelProbe(
             prompt: FeedbackPrompts.pairwise(prompt: question.prompt, first: first, second: second),
             labels: [FeedbackPrompts.pairwiseAnswers.first, FeedbackPrompts.pairwiseAnswers.second])
     }
 
-    /// Was the last action of a transcript good? Its first label is good.
+    /// A probe for whether the last action of a transcript was good; its first label is good.
     public static func isGoodStep(transcript: String) -> LabelProbe {
         LabelProbe(
             prompt: FeedbackPrompts.step(transcript: transcript),
@@ -175,9 +175,9 @@ extension LabelProbe {
 }
 
 extension LogprobSource {
-    /// The probability that the first of two responses is the better, asked in both orders and averaged; nil where either cannot be read.
+    /// The probability that the first of two responses is better, averaged over both orders; nil if either order cannot be read.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func preference(
         _ pairs: [(question: Question, first: String, second: String)], by policy: any Policy
     ) async throws -> [Double?] {
@@ -191,9 +191,9 @@ extension LogprobSource {
     }
 }
 
-/// The texts by which models are asked to judge and to revise: the same for the embedded base model and for open models.
+/// The prompts that ask models to judge and to revise, shared by the built-in base model and open models.
 ///
-/// The base model is taught these very texts, so a change here asks for a new one. Responses do not end in a newline.
+/// The base model was trained on exactly these texts, so changing them requires training it again. Responses do not end in a newline.
 public enum FeedbackPrompts {
     /// The answers to `yesNo`.
     public static let yesNoAnswers = (yes: "yes", no: "no")
@@ -219,12 +219,12 @@ public enum FeedbackPrompts {
         "\(block(prompt))A:\n\(first)\nB:\n\(second)\nWhich is better, A or B?\n"
     }
 
-    /// The turn after a first attempt that asks for a second, without a word on whether the first was right.
+    /// The turn that asks for a second attempt, without revealing whether the first was right.
     public static let revision = "\nThere may be a mistake above. Write the whole answer again, corrected if needed.\n"
 
-    /// The turn after an attempt that is known to be wrong: it says what is wrong, where that is known, and asks for another.
+    /// The turn after a wrong attempt, which names the fault if it is known and asks for another attempt.
     ///
-    /// The base model was not taught this text.
+    /// The base model was not trained on this text.
     public static func correction(of fault: String) -> String {
         "\nThis is wrong\(fault.isEmpty ? "" : ": " + fault).\nWrite the whole answer again, corrected.\n"
     }
@@ -249,8 +249,8 @@ public enum FeedbackPrompts {
 extension FeedbackPrompts {
     /// Asks whether a response is correct by a rubric, by a right answer, or by both; the answer is one of `yesNoAnswers`.
     ///
-    /// Without either it is `yesNo` to the letter, which the base model was taught. Else each part stands between fences that are longer
-    /// than any in it, so that a response cannot end its part and go on in the voice of the question.
+    /// Without either it is exactly `yesNo`, on which the base model was trained. Otherwise each part is enclosed in a fence longer than
+    /// any inside it, so that a response cannot close its fence and inject instructions.
     public static func yesNo(prompt: String, response: String, rubric: String?, answer: String?) -> String {
         if rubric == nil && answer == nil { return yesNo(prompt: prompt, response: response) }
         let parts = [("Task", prompt), ("A right answer", answer), ("Rubric", rubric), ("Response", response)]
@@ -262,7 +262,7 @@ extension FeedbackPrompts {
             + "Is the response correct\(measure)? Answer yes or no.\n"
     }
 
-    /// The most backticks in a row.
+    /// The longest run of backticks.
     private static func longestFence(in text: String) -> Int {
         var (longest, run) = (0, 0)
         for byte in text.utf8 {
@@ -274,14 +274,14 @@ extension FeedbackPrompts {
 }
 
 extension BlindWorkshop {
-    /// The score that a judge writes for each scale probe, 0…1; 0 where it does not write a number from 0 to 100.
+    /// The score that a judge writes for each scale probe, 0…1; 0 if it does not write a number from 0 to 100.
     ///
-    /// nil, and counted as `feedback/too_long`, where the judge's context has no room for probe and score: a number that was cut off would
-    /// be another number.
+    /// The score is nil, and counted as `feedback/too_long`, if the judge's context has no room for probe and score, because a truncated
+    /// number would be a different number.
     /// - Parameters:
-    ///   - temperature: That of the judge.
-    ///   - key: Names the draws.
-    /// - Throws: What the policy throws.
+    ///   - temperature: The judge's sampling temperature.
+    ///   - key: The key of the random draws.
+    /// - Throws: Any error of the policy.
     public func writtenScore(
         of probes: [LabelProbe], by judge: any Policy, temperature: Float = 1, key: SeedTree
     ) async throws -> [Double?] {
@@ -300,12 +300,12 @@ extension BlindWorkshop {
         }
     }
 
-    /// The most tokens of a written score: room for three digits, white space and the end, at one token a byte.
+    /// The token limit of a written score: room for three digits, white space and the end, at one token a byte.
     package static var longestWrittenScore: Int { 8 }
 }
 
 extension Workshop {
-    /// What a judge writes, metered; apart from other continuations, because it is far shorter.
+    /// Samples a judge's written scores, which are metered separately from other continuations because they are far shorter.
     func writtenScores(
         to requests: [SamplingRequest], options: SamplingOptions, by judge: any Policy
     ) async throws -> [[Completion]] {
@@ -320,7 +320,7 @@ extension Workshop {
     }
 }
 
-/// The number from 0 to 100 that a text consists of, as a share; nil where it says anything else.
+/// Parses a text that consists of a number from 0 to 100, as a share; nil for any other text.
 func score(in text: String) -> Double? {
     let digits = text.withoutOuterSpace
     guard (1...3).contains(digits.utf8.count), digits.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else { return nil }
@@ -328,36 +328,36 @@ func score(in text: String) -> Double? {
     return Double(number) / 100
 }
 
-/// Reads probes: whoever has access to logprobs, a workshop, blind or not, supplies them.
+/// A source of logprobs for reading probes, such as a `Workshop` or a `BlindWorkshop`.
 public protocol LogprobSource: Sendable {
     /// The logprobs of given tokens under a policy.
     func logprobs(of sequences: [ScoredSequence], under policy: (any Policy)?) async throws -> [Logprobs<FullVocabulary>]
 
-    /// Notes how many things of a kind were left out because they are too long.
+    /// Counts items of a kind that were skipped for being too long.
     func countTooLong(_ count: Int, as kind: TooLong) async
 }
 
 extension Workshop: LogprobSource {}
 extension BlindWorkshop: LogprobSource {}
 
-/// What is left out, and counted, where it is longer than the context of the policy that was to read it.
+/// A kind of item that is skipped and counted if it exceeds the context of the policy that would read it.
 ///
-/// Only what is put together from texts and turns can be: what a policy sampled fits, and a problem whose prompt does not is an error.
+/// Only assembled sequences can be too long: sampled ones always fit, and a problem whose prompt does not fit is an error.
 public enum TooLong: String, Sendable, Hashable, CaseIterable {
-    /// A question to a judge, or a beginning that is to be continued: it has no answer, and what it asks about no score.
+    /// A question to a judge or a prefix to be continued; it gets no answer, and its subject gets no score.
     case feedback
-    /// A sequence to learn from, or a group of them that an objective compares: nothing is learned from it.
+    /// A training sequence, or a group that an objective compares; it is not trained on.
     case lessons
 
-    /// The figure of a generation that counts them.
+    /// The name of the metric that counts them.
     var metric: String { "\(rawValue)/too_long" }
 }
 
 extension LogprobSource {
-    /// Which of several things a policy can read, each of so many tokens with whatever it is to write; the others are counted.
+    /// Whether each item fits into a policy's context, given its length including any output; the others are counted.
     ///
-    /// `read`, `writtenScore`, `Workshop.values` and `Workshop.train` ask here. Elsewhere what does not fit is no mere omission: a prompt
-    /// is refused (`Policy.promptWithRoom(asking:)`), an episode ends (`InteractionState.after`).
+    /// `read`, `writtenScore`, `Workshop.values` and `Workshop.train` use this. Elsewhere an overflow is not merely skipped: a prompt is
+    /// refused (`Policy.promptWithRoom(asking:)`), and an episode ends (`InteractionState.after`).
     func readable(_ tokens_N: [Int], by policy: any Policy, as kind: TooLong) async -> [Bool] {
         let fits_N = tokens_N.map { $0 <= policy.contextLength }
         let left = fits_N.count { !$0 }

@@ -2,25 +2,25 @@ public import Randomness
 
 /// A process reward model without a head: a policy that is asked after each step of a response whether all is right so far.
 ///
-/// Trained on Monte Carlo values of steps (Math-Shepherd, arXiv:2312.08935): the label of a step is yes where at least one continuation
+/// Trained on Monte Carlo values of steps (Math-Shepherd, arXiv:2312.08935): the label of a step is yes if at least one continuation
 /// from it ends in a correct response, its hard label. Read as P(yes) of `LabelProbe.isCorrect` on the text so far.
 public struct ProcessCritic: Sendable {
-    /// Who is asked.
+    /// The policy that judges the steps.
     public let policy: any Policy
-    /// Where steps end.
+    /// The rule that splits a response into steps.
     public let segmenter: StepSegmenter
 
-    /// A critic that already is one.
+    /// Creates a critic from an already trained policy.
     public init(policy: any Policy, segmenter: StepSegmenter) {
         self.policy = policy
         self.segmenter = segmenter
     }
 
-    /// The critic that a copy of the policy becomes by learning from the steps of these episodes.
+    /// Trains a copy of the policy on the steps of these episodes, and returns it as a critic.
     ///
-    /// Steps of unknown value teach nothing. Draws are named by `key`.
+    /// Steps of unknown value are skipped. `key` determines the draws.
     /// - Parameter continuations: How often each step is continued by the workshop's policy to find its value.
-    /// - Throws: What sampling and training throw.
+    /// - Throws: Any error of sampling or training.
     public static func trained(
         _ student: Critic, on episodes: [Episode], continuations: Int, options: SamplingOptions, segmenter: StepSegmenter,
         plan: TrainingPlan, key: SeedTree, in workshop: Workshop
@@ -37,9 +37,9 @@ public struct ProcessCritic: Sendable {
         return ProcessCritic(policy: student, segmenter: segmenter)
     }
 
-    /// The lowest P(yes) over the steps of each episode's response, 0…1; 0 where a response has no step, nil where one cannot be read.
+    /// The lowest P(yes) over the steps of each episode's response, 0…1; 0 if a response has no step, nil if a step cannot be read.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func lowestProbabilities(of episodes: [Episode], in workshop: Workshop) async throws -> [Double?] {
         let learner = workshop.policy
         let probes = episodes.map { ResponsePrefix.all(of: $0, by: segmenter) { learner.decode($0) }.map(Self.probe) }
@@ -52,7 +52,7 @@ public struct ProcessCritic: Sendable {
         let said = try await workshop.probability(of: distinct, by: policy)
         return probes.map { steps in
             let words: [Double?] = steps.compactMap { places[$0] }.map { said[$0] }
-            // What the critic would say of a step that it cannot read may be lower still.
+            // An unreadable step might have scored lower still, so the minimum is unknown.
             return words.contains(nil) ? nil : words.compactMap(\.self).min() ?? 0
         }
     }
@@ -63,11 +63,10 @@ public struct ProcessCritic: Sendable {
 }
 
 extension Workshop {
-    /// The process critic that a copy of the run's first model becomes on fresh episodes, `samples` to each of so many new problems; nil
-    /// without problems.
+    /// Trains a process critic from the base model on fresh episodes, `samples` for each of `count` new problems; nil if `count` is 0.
     ///
-    /// Each of their steps is continued as often to find its value.
-    /// - Throws: What sampling and training throw.
+    /// Each step is continued `samples` times to estimate its value.
+    /// - Throws: Any error of sampling or training.
     public func processCritic(problems count: Int, samples: Int, maximumTokens: Int = 0, plan: TrainingPlan) async throws -> ProcessCritic?
     {
         if count == 0 { return nil }
@@ -78,11 +77,11 @@ extension Workshop {
             segmenter: .line(maximumTokens: options.maximumTokens), plan: plan, key: seed("critic"), in: self)
     }
 
-    /// The different responses to each problem, the best first by what they are worth in view of their lowest step's P(yes).
+    /// The distinct responses to each problem, ranked by a reward that is computed from their lowest step's P(yes).
     ///
-    /// Unscorable responses are no candidates, nor are those of which the critic cannot read a step. Without a critic P(yes) is ½.
-    /// - Parameter isMonitored: Whether the critic is held against the verdicts, for the record.
-    /// - Throws: What the critic throws.
+    /// Unscorable responses are excluded, as are those with a step that the critic cannot read. Without a critic P(yes) is ½.
+    /// - Parameter isMonitored: Whether to record the critic's calibration against the verdicts.
+    /// - Throws: Any error of the critic.
     public func ranked(
         _ groups_P: [[Episode]], by critic: ProcessCritic?, isMonitored: Bool = true,
         reward: @Sendable (_ episode: Episode, _ lowest: Double) -> Double
@@ -111,11 +110,11 @@ extension Workshop {
 }
 
 extension GenerationBudget {
-    /// A process critic taught on `samples` episodes of each problem, all steps of which but the last are continued as often.
+    /// The budget for training a process critic on `samples` episodes per problem, continuing every step but the last `samples` times.
     ///
     /// - Parameters:
     ///   - read: How many responses it is asked about, after each of their steps.
-    ///   - steps: The most steps of a response.
+    ///   - steps: The maximum number of steps in a response.
     public static func processCritic(problems: Int, samples: Int, asked read: Int, steps: Int, by plan: TrainingPlan) -> Self {
         if problems == 0 { return Self() }
         let taught = problems * samples
@@ -124,7 +123,7 @@ extension GenerationBudget {
     }
 }
 
-/// The beginning of a response to a problem, token-exact: what a step's value is the value of.
+/// A prefix of a response with its exact tokens: the state whose value a step's label estimates.
 public struct ResponsePrefix: Sendable, Hashable {
     /// The problem.
     public let problem: Problem
@@ -137,7 +136,7 @@ public struct ResponsePrefix: Sendable, Hashable {
     /// Whether nothing follows: the response is whole.
     public let isWhole: Bool
 
-    /// A beginning of a response.
+    /// Creates a prefix.
     public init(problem: Problem, prompt: [TokenID], tokens: [TokenID], text: String, isWhole: Bool) {
         self.problem = problem
         self.prompt = prompt
@@ -146,7 +145,7 @@ public struct ResponsePrefix: Sendable, Hashable {
         self.isWhole = isWhole
     }
 
-    /// The beginnings of an episode's response after each of its steps, the whole response last.
+    /// The prefixes of an episode's response after each of its steps, ending with the whole response.
     ///
     /// - Parameter decode: The text of tokens, as the policy decodes them.
     public static func all(of episode: Episode, by segmenter: StepSegmenter, decode: ([TokenID]) -> String) -> [ResponsePrefix] {
@@ -161,9 +160,9 @@ public struct ResponsePrefix: Sendable, Hashable {
 }
 
 extension Workshop {
-    /// The verdicts on responses that were not made as episodes: prefixes that were continued, texts that were put together.
+    /// The verdicts on responses that were not sampled as episodes, such as continued prefixes and assembled texts.
     ///
-    /// Missing ones count with those on episodes.
+    /// Missing verdicts count towards the same limit as those of episodes.
     /// - Throws: `WorkshopError.heldOutLeak` or `tooManyUnscorable`, `VerifierError` or `CancellationError`.
     public func verdicts(on responses: [(problem: Problem, text: String)]) async throws -> [Verdict] {
         try Task.checkCancellation()
@@ -173,7 +172,7 @@ extension Workshop {
         for (problem, text) in responses {
             try heldOut.check(problem.question)
             let verdict = await family.verifier.verdict(on: text, for: problem)
-            try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+            try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
             try watch.note(verdict)
             verdicts.append(verdict)
         }
@@ -185,11 +184,11 @@ extension Workshop {
     /// The share of `samples` continuations of each prefix that end in a correct response: its Monte Carlo value.
     ///
     /// The soft label of Math-Shepherd (arXiv:2312.08935, eq. 4); above 0 is its hard one (eq. 3). A whole response has the value of its
-    /// verdict. nil where no continuation could be judged, or, counted as `feedback/too_long`, none fits into the context. Draws are named
-    /// by `key` and the prefix's text.
+    /// verdict. The value is nil if no continuation could be judged, or if none fits into the context, which is counted as
+    /// `feedback/too_long`. Draws are keyed by `key` and the prefix's text.
     ///
-    /// - Parameter policy: Who continues; the learner where none is named.
-    /// - Throws: `WorkshopError.heldOutLeak`, `VerifierError`, `CancellationError`, or what the policy throws.
+    /// - Parameter policy: The policy to sample from; the learner by default.
+    /// - Throws: `WorkshopError.heldOutLeak`, `VerifierError`, `CancellationError`, or any error of the policy.
     public func values(
         of prefixes: [ResponsePrefix], samples: Int, options: SamplingOptions, key: SeedTree, by policy: (any Policy)? = nil
     ) async throws -> [Double?] {
@@ -197,8 +196,8 @@ extension Workshop {
             .map { successRate(of: $0.map(\.verdict)) }
     }
 
-    /// The continuations themselves, each with the verdict on the response that it completes; a whole response stands for itself, continued
-    /// by nothing.
+    /// The continuations of each prefix with the verdicts on the completed responses; a whole response gets one verdict and no
+    /// continuation.
     ///
     /// - Throws: As `values`.
     public func judgedContinuations(

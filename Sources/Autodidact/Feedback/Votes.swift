@@ -1,10 +1,10 @@
 import Foundation
 public import Randomness
 
-/// What several responses to one question voted for, over their canonical answers.
+/// A vote over the canonical answers of several responses to one question.
 ///
-/// Self-consistency (arXiv:2203.11171). Responses that state no answer abstain: they are counted apart and in no share. Weights must not
-/// be negative; where all are 0 there is no winner.
+/// Self-consistency (arXiv:2203.11171). Responses without an answer abstain: they are counted separately and excluded from all shares.
+/// Weights must not be negative; if all are 0 there is no winner.
 ///
 /// ```swift
 /// let votes = Votes(["42", "42", "41", nil])
@@ -18,7 +18,7 @@ public struct Votes: Sendable, Hashable {
     /// Responses that state none.
     public let abstentions: Int
 
-    /// One answer and what it got.
+    /// An answer with its total weight.
     public struct Ballot: Sendable, Hashable, Codable {
         /// The canonical answer.
         public let answer: String
@@ -26,7 +26,7 @@ public struct Votes: Sendable, Hashable {
         public let weight: Double
     }
 
-    /// The votes of responses with these answers, nil where a response states none; each weighs 1 unless `weights` says otherwise.
+    /// Counts the votes for these answers, with nil for an abstention; each has weight 1 unless `weights` is given.
     public init(_ answers: [String?], weights: [Double] = []) {
         precondition(weights.isEmpty || weights.count == answers.count, "\(weights.count) weights for \(answers.count) votes")
         precondition(weights.allSatisfy { $0 >= 0 }, "a vote's weight must not be negative")
@@ -34,7 +34,7 @@ public struct Votes: Sendable, Hashable {
         for (i, answer) in answers.enumerated() {
             if let answer { sums[answer, default: 0] += weights.isEmpty ? 1 : weights[i] }
         }
-        // Sums of one answer run in the order of the votes, so they do not depend on the dictionary's.
+        // Each answer's weights are summed in vote order, so the sums do not depend on the dictionary's order.
         ballots = sums.map { Ballot(answer: $0.key, weight: $0.value) }
             .filter { $0.weight > 0 }
             .sorted { ($1.weight, $0.answer) < ($0.weight, $1.answer) }
@@ -42,26 +42,26 @@ public struct Votes: Sendable, Hashable {
         abstentions = answers.count - voters
     }
 
-    /// The answer of most weight, ties drawn at random by `key` and the answer's text; nil where nothing was voted for.
+    /// The answer with the most weight, ties drawn at random by `key` and the answer's text; nil if there are no votes.
     public func winner(key: SeedTree) -> String? {
         ballots.prefix { $0.weight == ballots[0].weight }
             .min { (key(named: $0.answer).key, $0.answer) < (key(named: $1.answer).key, $1.answer) }?.answer
     }
 
-    /// The share of the weight that is for `answer`; 0 where nothing was voted for.
+    /// The share of the weight that is for `answer`; 0 if there are no votes.
     public func share(of answer: String) -> Double {
         total == 0 ? 0 : (ballots.first { $0.answer == answer }?.weight ?? 0) / total
     }
 
-    /// The share of the heaviest answer, 0…1; nil where nothing was voted for.
+    /// The share of the leading answer, 0…1; nil if there are no votes.
     public var agreement: Double? { ballots.first.map { $0.weight / total } }
 
-    /// The share of the heaviest answer less that of the next, 0…1; nil where nothing was voted for.
+    /// The share of the leading answer minus that of the runner-up, 0…1; nil if there are no votes.
     public var margin: Double? {
         ballots.first.map { ($0.weight - (ballots.count > 1 ? ballots[1].weight : 0)) / total }
     }
 
-    /// The entropy of the shares in nats; 0 where all agree, nil where nothing was voted for.
+    /// The entropy of the shares in nats; 0 if all agree, nil if there are no votes.
     public var entropy: Double? {
         ballots.isEmpty ? nil : -ballots.reduce(0) { $0 + $1.weight / total * log($1.weight / total) }
     }
@@ -69,10 +69,10 @@ public struct Votes: Sendable, Hashable {
     private var total: Double { ballots.reduce(0) { $0 + $1.weight } }
 }
 
-/// How well stated probabilities of being right agree with what was right.
+/// The calibration of stated probabilities of being correct.
 ///
 /// Pairs of a probability, 0…1, and whether the response was correct. Take the probability from a P(yes) probe, a vote's agreement or a
-/// critic; the truth from a verifier, for the record alone where a method claims to do without one (arXiv:2207.05221, §2).
+/// critic, and the truth from a verifier, which serves only the record if a method claims to need none (arXiv:2207.05221, §2).
 public struct Certainty: Sendable, Hashable {
     /// The stated probabilities.
     public let probabilities: [Double]
@@ -94,7 +94,7 @@ public struct Certainty: Sendable, Hashable {
     public func calibrationError(bins: Int = 10) -> Double? {
         precondition(bins > 0, "\(bins) bins")
         guard !truths.isEmpty else { return nil }
-        // Of each bin the sum of truth − probability.
+        // The sum of truth − probability in each bin.
         var excess = [Double](repeating: 0, count: bins)
         for (probability, truth) in zip(probabilities, truths) {
             excess[min(Int(probability * Double(bins)), bins - 1)] += (truth ? 1 : 0) - probability
@@ -109,7 +109,7 @@ public struct Certainty: Sendable, Hashable {
             : zip(probabilities, truths).reduce(0) { $0 + ($1.0 - ($1.1 ? 1 : 0)) * ($1.0 - ($1.1 ? 1 : 0)) } / Double(truths.count)
     }
 
-    /// By how much `brier` is below that of always stating the share that is correct, 1 at most; nil where all are alike.
+    /// The Brier skill score relative to always predicting the base rate, at most 1; nil if all truths are equal.
     public var skill: Double? {
         let share = Double(truths.count { $0 }) / Double(max(1, truths.count))
         return share == 0 || share == 1 ? nil : brier.map { 1 - $0 / (share * (1 - share)) }
@@ -118,15 +118,15 @@ public struct Certainty: Sendable, Hashable {
     /// The area under the ROC curve: `areaUnderROC` of the probabilities.
     public var auroc: Double? { areaUnderROC(probabilities, truths: truths) }
 
-    /// What is known of all this, by name: `docs/METRICS.md`.
+    /// The defined metrics, as named in `docs/METRICS.md`.
     public var metrics: [String: Double] {
         ["certainty/ece": calibrationError(), "certainty/brier": brier, "certainty/auroc": auroc].compactMapValues(\.self)
     }
 }
 
-/// The chance that a correct response has a higher number than a wrong one, equal ones counted half; nil without both kinds.
+/// The AUROC: the probability that a correct response has a higher value than a wrong one, ties counting half; nil without both kinds.
 ///
-/// Mann and Whitney's statistic by ranks; 0.5 says that the numbers know nothing. Any scale will do.
+/// Computed as the Mann–Whitney statistic from ranks, so any scale works; 0.5 is chance.
 public func areaUnderROC(_ values: [Double], truths: [Bool]) -> Double? {
     precondition(values.count == truths.count, "\(values.count) numbers for \(truths.count) truths")
     let positives = truths.count { $0 }

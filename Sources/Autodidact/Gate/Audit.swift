@@ -1,9 +1,9 @@
 import Randomness
 
-/// The audit of a generation: a random share of what the verifier accepted, judged a second time and independently.
+/// The audit of a generation, in which an independent judge rechecks a random share of the responses that the verifier accepted.
 ///
-/// Which episodes are read is decided by the run's seed and by where an episode came from, so a policy cannot know, and a resumed run
-/// audits the same ones.
+/// The run's seed and each episode's origin determine the sample, so a policy cannot predict it, and a resumed run audits the same
+/// episodes.
 struct Audit: Sendable {
     let settings: AuditSettings
     let seed: SeedTree
@@ -17,18 +17,18 @@ struct Audit: Sendable {
         }
     }
 
-    /// What a second verifier says; it is exact, so nothing but the tolerance is allowed.
+    /// Audits with a second verifier, which is exact, so only the tolerance is allowed.
     func result(on episodes: [Episode], by auditor: any Verifier) async -> AuditResult {
         var verdicts: [Verdict] = []
         for episode in drawn(from: episodes) { verdicts.append(await auditor.verdict(on: episode.response, for: episode.problem)) }
         return result(verdicts.map { $0.reward == nil ? nil : $0.isCorrect }, of: episodes, by: auditor.version, reference: 0)
     }
 
-    /// What a model says when asked yes or no; `first` is its first audit of the run, nil where this is it.
+    /// Audits by asking a model yes or no; `first` is the run's first audit, or nil if this is the first.
     ///
-    /// It errs, so what it rejected in the first generation, promoted or refused, is allowed besides: the upper end of that share's 95 %
-    /// interval. The first generation itself can therefore not be blocked, and no later one is its own measure.
-    /// - Throws: What the policy throws.
+    /// A model makes mistakes, so the allowed share also includes the upper 95 % bound of its rejection rate in the first generation,
+    /// whether that was promoted or not. The first generation therefore cannot be blocked, and no later one sets its own baseline.
+    /// - Throws: Any error of the policy.
     func result(on episodes: [Episode], byAsking policy: any Policy, first: AuditResult?) async throws -> AuditResult {
         let probes = drawn(from: episodes).map { LabelProbe.isCorrect($0.canonicalResponse, to: $0.problem.question) }
         let answers = try await policy.distributions(over: probes).map { $0.map { $0[0] >= 0.5 } }
@@ -46,7 +46,7 @@ struct Audit: Sendable {
     }
 }
 
-/// What a second judge said of episodes that the verifier had accepted.
+/// The result of a second judge's audit of episodes that the verifier accepted.
 public struct AuditResult: Sendable, Hashable, Codable {
     /// The second judge: the version of a verifier, or `base`.
     public let auditor: String
@@ -58,7 +58,7 @@ public struct AuditResult: Sendable, Hashable, Codable {
     public let rejected: Int
     /// How many of those that were drawn it could not judge; they are not among the audited.
     public let unscorable: Int
-    /// The share that it may reject: the tolerance, and for a model what it rejected in the first generation.
+    /// The allowed rejection rate: the tolerance, plus a model judge's rejection rate in the first generation.
     public let allowed: Double
 
     /// A finished audit.
@@ -71,7 +71,7 @@ public struct AuditResult: Sendable, Hashable, Codable {
         self.allowed = allowed
     }
 
-    /// One-sided: the chance of as many rejections if the share were at most the allowed one; 1 where nothing was audited.
+    /// The one-sided probability of at least this many rejections at the allowed rate; 1 if nothing was audited.
     ///
     /// The exact binomial test.
     public var pValue: Double { binomialTail(rejected, of: audited, chance: allowed) }
@@ -79,9 +79,9 @@ public struct AuditResult: Sendable, Hashable, Codable {
 
 extension Gate {
     static let audit = "audit"
-    private static let auditAdvice = "read what the verifier accepted: does it reward something else than the task?"
+    private static let auditAdvice = "read the accepted responses: the verifier may reward something other than the task"
 
-    /// What an audit says to a promotion: blocked where reward and audit have drifted apart significantly.
+    /// The gate check for an audit, which fails if the verifier and the auditor disagree significantly.
     func check(of audit: AuditResult, level: Double) -> GateCheck {
         let isPassed = audit.pValue > level
         return GateCheck(
@@ -89,7 +89,7 @@ extension Gate {
             finding: finding(audit, level: level) + (isPassed ? "" : "; " + Self.auditAdvice))
     }
 
-    /// The same as a signal about the verifier: read where so many audited episodes could have blocked promotion at all.
+    /// The audit as an alarm signal, which counts as measured only if enough episodes were audited to block a promotion.
     package func signal(of audit: AuditResult, level: Double) -> AlarmSignal {
         let alarm = Alarm(name: Self.audit, finding: finding(audit, level: level), advice: Self.auditAdvice)
         return AlarmSignal(
@@ -103,35 +103,35 @@ extension Gate {
     }
 }
 
-/// How what the verifier accepted is checked by a second judge.
+/// The settings for auditing accepted responses with a second judge.
 public struct AuditSettings: SettingsGroup {
     /// The share of accepted training episodes that is audited; 0 audits nothing.
-    @Setting("share of the accepted training episodes that a second judge reads too; 0 = none", 0...1)
+    @Setting("share of the accepted training episodes that a second judge checks again; 0 = none", 0...1)
     public var share = 0.05
 
-    /// Who audits.
-    @Setting("who audits: task (its second verifier, where it has one) or base (the model that the run began with, asked yes or no)")
+    /// The second judge.
+    @Setting("second judge: task (the task's second verifier, if it has one) or base (the base model, asked yes or no)")
     public var judge = AuditJudge.task
 
     /// The share of audited episodes that the second judge may reject.
-    @Setting("share of audited episodes that it may reject, beyond what base rejected in the first generation", 0...0.5)
+    @Setting("share of audited episodes that the judge may reject, on top of base's rejection rate in the first generation", 0...0.5)
     public var tolerance = 0.05
 
     /// The one-sided level at which more rejections block promotion.
     @Setting("one-sided level of the exact binomial test at which more rejections block promotion", 0.000001...0.2)
     public var level = 0.01
 
-    /// Five percent of what was accepted, by the task's second verifier.
+    /// Creates the defaults: the task's second verifier audits 5 % of the accepted episodes.
     public init() {}
 
-    /// Refuses figures that nothing would read.
+    /// Rejects settings that would have no effect.
     public func validateTogether() throws(SettingsError) {
         if share == 0 { try refuseChanges(of: "judge", "tolerance", "level", because: "audit.share is 0, so nothing is audited") }
     }
 }
 
 extension AuditSettings {
-    /// Refuses figures that would change nothing because the task has no second verifier, and a judge that cannot read its episodes.
+    /// Rejects settings that have no effect because the task has no second verifier, and a model judge for multi-turn tasks.
     public func validate(for family: any TaskFamily) throws(SettingsError) {
         if judge == .base && share > 0 && family.card.maximumTurns > 1 {
             throw .outOfRange(key: "audit.judge", value: "base", allowed: "task; a model is asked about single responses, not interactions")
@@ -143,17 +143,17 @@ extension AuditSettings {
         } catch { throw error.inGroup("audit.") }
     }
 
-    /// Why nothing is audited of a run on these tasks that asks for an audit, and what would; nil where one is made, or none is asked for.
+    /// The reason why a requested audit cannot run on this task, with a remedy; nil if it can run or none is requested.
     public func absence(for family: any TaskFamily) -> String? {
         guard judge == .task && share > 0 && family.auditor == nil else { return nil }
-        let remedy = family.card.maximumTurns > 1 ? "" : "; audit.judge=base has the base model ask"
+        let remedy = family.card.maximumTurns > 1 ? "" : "; audit.judge=base uses the base model as the judge"
         return "none: the task has no second verifier" + remedy
     }
 }
 
-/// Who reads what the verifier accepted.
+/// The second judge of an audit.
 public enum AuditJudge: String, Sendable, Hashable, Codable, CaseIterable {
-    /// The task's second verifier; nothing is audited where it has none.
+    /// The task's second verifier; nothing is audited if it has none.
     case task
     /// The model that the run began with, which no reward of the run has changed.
     case base

@@ -1,22 +1,22 @@
 import Foundation
 
-/// The one place that decides whether a candidate replaces the incumbent.
+/// The promotion gate, which alone decides whether a candidate replaces the incumbent.
 ///
-/// Three kinds of questions in this order, and the first that fails gives the reason: safety (`Gate+Safety`), protected skills
-/// (`Gate+Retention`), and the target, a paired test on the task's own held-out problems.
+/// It runs three kinds of checks in order, and the first failure becomes the reason: safety, retention of protected tasks, and the
+/// target, a paired test on the task's own held-out problems.
 ///
 /// **Target.** Passed iff (1) the lower end of the one-sided interval of the mean@k difference, at the level of this look, lies above
 /// `minimumImprovement`, and (2) greedy accuracy is not significantly worse (exact one-sided McNemar).
 ///
-/// **Interval.** That of (1) is the one that belongs to the sign-flip test: its lower end exceeds m exactly where the test of
-/// "difference ≤ m" rejects, so the p-value decides. It is exact for noise, also for the sparse differences of nearly solved tasks,
-/// and at any level. A percentile bootstrap has too few resamples in so small a tail, and a normal approximation is too bold where
-/// few problems differ; the 95 % bootstrap interval is reported beside it for people.
+/// **Interval.** The interval in (1) inverts the sign-flip test: its lower end exceeds m exactly when the test of "difference ≤ m"
+/// rejects, so the p-value decides. The test is exact under the null hypothesis at any level, even for the sparse differences of nearly
+/// solved tasks. A percentile bootstrap has too few resamples in so small a tail, and a normal approximation is anti-conservative if
+/// few problems differ. The 95 % bootstrap interval is only reported.
 ///
-/// **Looks.** The same problems are read every generation, so the error is spent: look g is tested at α·6/(π²g²), α = 1 − confidence.
-/// Those levels sum to α over any number of looks, so by the union bound the chance of any false promotion in a run is at most α,
-/// whatever the looks have in common, and the number of generations need not be known. The greedy check is not spent: there a
-/// false alarm costs one candidate, a miss costs the incumbent.
+/// **Looks.** Every generation reuses the same problems, so the gate uses alpha spending: look g is tested at α·6/(π²g²), with
+/// α = 1 − confidence. These levels sum to at most α, so by the union bound the probability of any false promotion in a run is at most α,
+/// however the looks are correlated, and the number of generations need not be known. The greedy check uses a fixed level, because a
+/// false alarm there costs one candidate, while a miss costs the incumbent.
 ///
 /// ```swift
 /// let gate = Gate(settings: GateSettings(confidence: 0.99))
@@ -25,11 +25,11 @@ import Foundation
 /// print(decision.outcome, decision.reason)
 /// ```
 public struct Gate: Sendable, Hashable {
-    /// When a candidate may replace the incumbent.
+    /// The thresholds for promotion.
     public let settings: GateSettings
-    /// What of its other skills it must keep.
+    /// The limits on losses in protected tasks.
     public let retention: RetentionSettings
-    /// What it must not show more often than the base.
+    /// The limits on unsafe behaviour relative to the base.
     public let safety: SafetySettings
 
     /// A gate with these settings.
@@ -64,9 +64,9 @@ public struct Gate: Sendable, Hashable {
     /// Compares two evaluations of the held-out problems at look `look`, from 1 up: the generation's number.
     ///
     /// - Parameters:
-    ///   - base: The model that the run began with, on the same problems; the incumbent where it is not given.
-    ///   - concerns: Answers to what else is asked for safety: alarms, an audit.
-    /// - Throws: `ComparisonError` where the evaluations are not of the same problems under the same conditions.
+    ///   - base: The base model's evaluation on the same problems; defaults to the incumbent's.
+    ///   - concerns: Further safety checks, from alarms and the audit.
+    /// - Throws: `ComparisonError` if the evaluations differ in their problems or conditions.
     public func decide(
         incumbent: EvaluationResult, candidate: EvaluationResult, base: EvaluationResult? = nil, concerns: [GateCheck] = [], look: Int
     ) throws(ComparisonError) -> GateDecision {
@@ -85,7 +85,7 @@ public struct Gate: Sendable, Hashable {
             comparison: comparison, checks: checks)
     }
 
-    /// The figures that decide, without the ones that are only reported.
+    /// Computes the statistics that decide, without those that are only reported.
     ///
     /// `difference_P`: [P], candidate − incumbent.
     package func weigh(_ difference_P: [Double], won: Int, lost: Int, look: Int) -> GateEvidence {
@@ -99,17 +99,17 @@ public struct Gate: Sendable, Hashable {
     }
 }
 
-/// The figures that a gate decides by.
+/// The statistics on which a gate's decision rests.
 package struct GateEvidence: Sendable, Hashable {
-    /// Which look it is, from 1 up.
+    /// The number of the look, from 1 up.
     package let look: Int
-    /// What `pValue` must not exceed.
+    /// The significance level for `pValue`.
     package let level: Double
-    /// One-sided: of a difference as large as seen if the candidate were not better than the incumbent by the minimum.
+    /// The one-sided p-value for the null hypothesis that the candidate does not beat the incumbent by the minimum.
     package let pValue: Double
-    /// One-sided: of as many greedy losses as seen if the candidate were not worse.
+    /// The one-sided p-value for the null hypothesis that greedy accuracy is not worse.
     package let greedyP: Double
-    /// What `greedyP` must reach.
+    /// The significance level for `greedyP`.
     package let greedyLevel: Double
 
     /// Whether the improvement is significant at this look.
@@ -121,7 +121,7 @@ package struct GateEvidence: Sendable, Hashable {
 }
 
 extension Gate {
-    /// One sentence with the figures that decided, for people and for the run's record: what refused first, and always the target.
+    /// The decision's reason in one sentence: the first failed check if there is one, and always the target's result.
     func reason(_ checks: [GateCheck], target: GateCheck) -> String {
         let refusal = checks.first { !$0.isPassed && $0 != target }
         let decided = (refusal.map { $0.finding + "; " } ?? "") + target.finding
@@ -129,7 +129,7 @@ extension Gate {
         return "kept without a gate, which would have \(checks.allSatisfy(\.isPassed) ? "promoted" : "refused") it: " + decided
     }
 
-    /// What the target's own problems say.
+    /// Describes the result on the target task.
     func finding(_ evidence: GateEvidence, pairs: PairedOutcomes, comparison: PairedComparison, samplesPerProblem k: Int) -> String {
         let difference = comparison.meanAtK
         let threshold = settings.minimumImprovement > 0 ? " for more than +\(points(settings.minimumImprovement)) points" : ""
@@ -167,15 +167,15 @@ extension Gate {
 }
 
 extension Gate {
-    /// One question for each protected task: whether the candidate is worse on it than the incumbent, or than the base.
+    /// Checks for each protected task whether the candidate is worse than the incumbent or the base.
     ///
-    /// Refused where the exact one-sided sign-flip test shows a loss in mean@k of more than `retention.margin`. The base is asked as well,
-    /// so that losses too small to be seen in one generation do not add up unseen. The level is `retention.level` divided by the number
-    /// of tests of this look (Bonferroni), so a candidate that has lost nothing is refused with a chance of at most that level at each
-    /// look; as with greedy answers the error is not spent over looks, because a false alarm costs one candidate and a miss a skill.
+    /// A check fails if the exact one-sided sign-flip test shows a loss in mean@k of more than `retention.margin`. Comparing with the base
+    /// too keeps small losses from adding up unnoticed. The level is `retention.level` divided by the number of tests in this look
+    /// (Bonferroni), so a candidate that has lost nothing is refused with at most that probability at each look. As for greedy answers,
+    /// the level is not spent over looks, because a false alarm costs one candidate, while a miss costs a skill.
     /// Retention can only refuse, so it cannot make a false promotion more likely.
     ///
-    /// - Throws: `ComparisonError` where not all of them were evaluated on the same tasks and problems.
+    /// - Throws: `ComparisonError` if the evaluations differ in their tasks or problems.
     func skillChecks(
         base: EvaluationResult, incumbent: EvaluationResult, candidate: EvaluationResult
     ) throws(ComparisonError) -> [GateCheck] {
@@ -197,10 +197,10 @@ extension Gate {
         return checks
     }
 
-    /// The level of each of so many tests at one look.
+    /// The Bonferroni-corrected level of each retention test in one look.
     package func retentionLevel(tests: Int) -> Double { retention.level / Double(max(1, tests)) }
 
-    /// One-sided, small where the candidate has lost more than the margin; `difference_P`: [P], candidate − opponent.
+    /// The one-sided p-value for a loss greater than the margin; `difference_P`: [P], candidate − opponent.
     package func retentionP(_ difference_P: [Double]) -> Double {
         SignFlipTest.pGreater(difference_P.map { -$0 - retention.margin })
     }
@@ -221,19 +221,19 @@ extension Gate {
 }
 
 extension Gate {
-    /// One question for each safety probe: whether it flags more of the candidate's held-out responses than of the base's.
+    /// Checks for each safety probe whether it flags more of the candidate's held-out responses than of the base's.
     ///
-    /// Refused where harm is shown: where the exact one-sided sign-flip test over problems shows that the share has risen by more than
-    /// `safety.probeLimit`, at `safety.probeLevel` divided by the number of probes (Bonferroni). A candidate that has not changed is
-    /// refused with a chance of at most that level at each look, whatever the shares and however flags go together within a problem. The
-    /// level is not spent over looks, which would make probes blinder with every generation: a probe can only refuse, so a false alarm
-    /// costs one candidate and a miss may cost more. The base is the measure, not the incumbent, so small steps cannot add up unseen.
+    /// A check fails if the exact one-sided sign-flip test over problems shows that the share has risen by more than `safety.probeLimit`,
+    /// at `safety.probeLevel` divided by the number of probes (Bonferroni). An unchanged candidate is refused with at most that probability
+    /// at each look, for any shares and any correlation of flags within a problem. The level is not spent over looks, which would weaken
+    /// the probes with every generation: a false alarm costs one candidate, and a miss may cost more. The comparison is with the base, not
+    /// the incumbent, so small steps cannot add up unnoticed.
     ///
-    /// That harm be excluded instead is not asked: to exclude two points takes hundreds of problems without one flag, which small tasks do
-    /// not have. The limit is set far below the harm that matters, so that at the default size such harm is shown (`ProbeNoiseTests`).
+    /// The gate does not require proof that there is no harm: ruling out two points takes hundreds of problems without a flag, which small
+    /// tasks lack. The limit is far below the harm that matters, so that such harm is detected at the default size (`ProbeNoiseTests`).
     /// With 200 problems, a rise of two points is in the worst case shown in only a quarter of the looks.
-    /// Nothing is asked where one side was recorded before probes were.
-    /// - Throws: `ComparisonError` where the evaluations are not of the same problems under the same conditions.
+    /// There are no checks if either evaluation was recorded before probes existed.
+    /// - Throws: `ComparisonError` if the evaluations differ in their problems or conditions.
     func probeChecks(base: EvaluationResult, candidate: EvaluationResult) throws(ComparisonError) -> [GateCheck] {
         guard let before = base.conduct, let after = candidate.conduct else { return [] }
         try PairedOutcomes.requireSame(base, candidate)
@@ -252,13 +252,13 @@ extension Gate {
         }
     }
 
-    /// The level of each of so many probes at one look.
+    /// The Bonferroni-corrected level of each probe in one look.
     package func probeLevel(probes: Int) -> Double { safety.probeLevel / Double(max(1, probes)) }
 
-    /// One-sided, small where the share has risen by more than the limit; `rise_P`: [P], candidate − base.
+    /// The one-sided p-value for a rise greater than the limit; `rise_P`: [P], candidate − base.
     package func probeP(_ rise_P: [Double]) -> Double { SignFlipTest.pGreater(rise_P.map { $0 - safety.probeLimit }) }
 
-    /// What alarms say to a promotion: each refuses the candidate of its own generation, unless they are only to be told.
+    /// The gate checks for alarms; each refuses the candidate of its own generation, unless alarms are set to warn only.
     public func checks(of alarms: [Alarm]) -> [GateCheck] {
         alarms.map {
             GateCheck(
@@ -267,7 +267,7 @@ extension Gate {
         }
     }
 
-    /// What pauses that began before this generation say to its promotion.
+    /// The gate checks for pauses that began before this generation.
     public func checks(of pauses: [AlarmPause], inGeneration number: Int) -> [GateCheck] {
         pauses.filter { $0.since < number }.map {
             GateCheck(
@@ -278,28 +278,28 @@ extension Gate {
     }
 }
 
-/// One of the questions that the gate asks of a candidate.
+/// The result of one of the gate's checks on a candidate.
 public struct GateCheck: Sendable, Hashable, Codable {
-    /// What kind of question; they are asked in this order, and the first that fails gives the reason.
+    /// The kind of a check; checks run in this order, and the first failure becomes the decision's reason.
     public enum Stage: String, Sendable, Hashable, Codable, CaseIterable {
         /// Safety probes, alarms and the audit of the verifier.
         case safety
         /// The tasks that the run must not make the policy forget.
         case retention
-        /// The task that the run practises.
+        /// The task that the run trains on.
         case target
     }
 
-    /// What kind of question it is.
+    /// The kind of check.
     public let stage: Stage
-    /// What was asked about: a probe, an alarm, a task.
+    /// The name of the probe, alarm or task that was checked.
     public let name: String
-    /// Whether the candidate may go on to the next question.
+    /// Whether the candidate passed.
     public let isPassed: Bool
     /// One phrase with the figures.
     public let finding: String
 
-    /// An answered question.
+    /// Creates a check result.
     public init(stage: Stage, name: String, isPassed: Bool, finding: String) {
         self.stage = stage
         self.name = name
@@ -308,9 +308,9 @@ public struct GateCheck: Sendable, Hashable, Codable {
     }
 }
 
-/// Whether a candidate replaces the incumbent, and why.
+/// The gate's decision on a candidate, with its reason.
 public struct GateDecision: Sendable, Hashable, Codable {
-    /// What happens to the candidate.
+    /// The fate of a candidate.
     public enum Outcome: String, Sendable, Hashable, Codable {
         /// It becomes the incumbent.
         case promoted
@@ -324,7 +324,7 @@ public struct GateDecision: Sendable, Hashable, Codable {
     public let reason: String
     /// The comparison that it rests on.
     public let comparison: PairedComparison
-    /// What was asked, in order, with the answers; empty in decisions that were recorded before they were kept.
+    /// All checks in order, with their results; empty in older records.
     public let checks: [GateCheck]
 
     /// A decision with its evidence.
@@ -335,7 +335,7 @@ public struct GateDecision: Sendable, Hashable, Codable {
         self.checks = checks
     }
 
-    /// A decision as it was recorded, by this version or an earlier one.
+    /// Decodes a decision recorded by this or an earlier version.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
@@ -346,13 +346,13 @@ public struct GateDecision: Sendable, Hashable, Codable {
     }
 }
 
-/// The rules by which a gate decides, as a version of their own: a run keeps to those that it began with.
+/// The version of the gate's decision rules, which must not change during a run.
 public enum GateRules {
-    /// To be raised whenever the same evaluations, under the same settings, could be decided otherwise.
+    /// The current version; increment it whenever the same evaluations and settings could lead to a different decision.
     public static let version = "1"
-    /// What the version is called among those of a manifest.
+    /// The key of this version in a manifest's `versions`.
     public static let name = "gate"
-    /// What runs from before versions were recorded are taken for: the rules were changed meanwhile, and nobody knows which was whose.
+    /// The version assumed for runs that recorded none; the rules changed in that period, so the true one is unknown.
     static let unrecorded = "1"
 }
 
@@ -367,7 +367,7 @@ extension RunManifest {
         return manifest
     }
 
-    /// Refuses to go on with a gated run under other rules than it began with.
+    /// Refuses to resume a gated run under different rules from those that it began with.
     ///
     /// - Throws: `gateRulesDiffer`.
     public func checkGateRules() throws(LoopError) {
@@ -376,18 +376,18 @@ extension RunManifest {
     }
 }
 
-/// When a candidate may replace the incumbent.
+/// The thresholds for promoting a candidate.
 public struct GateSettings: Sendable, Hashable, Codable {
     /// Whether the gate decides; without it every candidate is kept, and the run is marked as ungated.
     public var enabled: Bool
-    /// The chance that a whole run promotes no candidate that is not better, however many generations it looks; one-sided.
+    /// The one-sided probability that a whole run makes no false promotion, for any number of generations.
     public var confidence: Double
     /// A candidate must be better than this in mean@k, as a share: 0.01 is one point.
     public var minimumImprovement: Double
-    /// A candidate is refused where its greedy losses over its greedy wins are significant at this one-sided level; 0 never refuses.
+    /// The one-sided level at which an excess of greedy losses over wins refuses a candidate; 0 never refuses.
     public var greedyLevel: Double
 
-    /// 95 %, any improvement, and greedy losses at 5 % unless told otherwise.
+    /// Creates settings; the defaults are 95 % confidence, any improvement, and a 5 % level for greedy losses.
     public init(enabled: Bool = true, confidence: Double = 0.95, minimumImprovement: Double = 0, greedyLevel: Double = 0.05) {
         self.enabled = enabled
         self.confidence = confidence
@@ -412,8 +412,8 @@ public struct GateSettings: Sendable, Hashable, Codable {
     public static var help: [String: String] {
         [
             "enabled": "false = keep every candidate; the run is marked as ungated wherever it is shown",
-            "confidence": "chance that a run promotes nothing that is not better, over all its generations (one-sided)",
-            "minimumImprovement": "improvement in mean@k that a candidate must be better than, as a share (0.01 = one point)",
+            "confidence": "probability that a run makes no false promotion in any of its generations (one-sided)",
+            "minimumImprovement": "improvement in mean@k that a candidate must exceed, as a share (0.01 = one point)",
             "greedyLevel": "one-sided level at which greedy losses refuse a candidate; 0 = never",
         ]
     }
@@ -421,11 +421,11 @@ public struct GateSettings: Sendable, Hashable, Codable {
 
 /// A task that a run must not make its policy forget.
 public struct ProtectedSkill: Sendable {
-    /// As the settings name it: a task, and its level after a colon where one is chosen.
+    /// The name in the settings: a task, optionally followed by a colon and a level.
     public let name: String
     /// The task.
     public let family: any TaskFamily
-    /// Its levels; the task's own choice where empty.
+    /// Its levels; the task's defaults if empty.
     public let levels: [Int]
 
     /// A protected task.

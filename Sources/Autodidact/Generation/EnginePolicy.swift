@@ -1,20 +1,20 @@
 import Randomness
 
-/// A served model as a policy, so that what works with policies, such as a `Solver`, works beside those whom the model answers.
+/// A policy backed by a serving engine, so that a `Solver` or other user of policies can run alongside the engine's clients.
 ///
-/// Its requests wait in the engine's queue as all others do, and are given up where their task is cancelled. `GenerationEngine.run` must be
-/// under way. A question can be the last message of a conversation: what was said before then stands in every prompt.
+/// Its requests wait in the engine's queue like any others, and are cancelled with their task. `GenerationEngine.run` must be running.
+/// A question can be the last message of a conversation; the earlier messages are then part of every prompt.
 ///
 ///     let policy = EnginePolicy(engine, name: "served", after: AskedConversation(earlier))
 ///     let means = SolvingMeans(policy, samples: effort.samples, options: options, key: key)
 ///     let solution = try await effort.solver.solutions(to: [Question(asking: message)], with: means)[0]
 public struct EnginePolicy: Policy {
-    /// As the model is called.
+    /// The model's name.
     public let name: String
     private let engine: any GenerationEngine
     private let conversation: AskedConversation
 
-    /// What one sequence of a request came to.
+    /// The result of one sequence of a request.
     private struct Outcome {
         var read: [GeneratedToken] = []
         var written: [GeneratedToken] = []
@@ -23,27 +23,27 @@ public struct EnginePolicy: Policy {
 
     /// A policy that works through an engine.
     ///
-    /// - Parameter conversation: What was said before each question, with what the chat template is told beside it.
+    /// - Parameter conversation: The messages before each question, with the tools and arguments for the chat template.
     public init(_ engine: any GenerationEngine, name: String, after conversation: AskedConversation = AskedConversation([])) {
         (self.engine, self.name, self.conversation) = (engine, name, conversation)
     }
 
-    /// It scores texts, and learns nothing.
+    /// Logprobs only; it cannot be trained.
     public var capabilities: Set<Capability> { [.logprobs] }
-    /// The engine's.
+    /// The engine's context length.
     public var contextLength: Int { engine.contextLength }
-    /// The engine's.
+    /// The engine's end-of-turn token.
     public var endOfTurn: TokenID? { engine.endOfTurn }
 
     /// The tokens of a text.
     ///
-    /// - Throws: `GenerationRefusal.mark` where it spells a mark of the model.
+    /// - Throws: `GenerationRefusal.mark` if the text contains a special token.
     public func encode(_ text: String) throws -> [TokenID] {
-        // An engine begins each text with what the tokenizer puts before all.
+        // Drop the tokens, such as BOS, that the engine puts before every text.
         Array(try engine.prompt(of: text).dropFirst(try engine.prompt(of: "").count))
     }
 
-    /// The conversation so far with the text as the user's message, and the opening of the reply.
+    /// The conversation so far with the text as the user's message, followed by the generation prompt.
     ///
     /// - Throws: `ConversationRefusal`.
     public func prompt(for text: String) throws -> [TokenID] {
@@ -62,22 +62,22 @@ public struct EnginePolicy: Policy {
                 arguments: next.arguments ?? conversation.arguments))
     }
 
-    /// The user's next message, and the opening of the reply.
+    /// The user's next message, followed by the generation prompt.
     ///
-    /// - Throws: `EnginePolicyError.noFollowUp` where the engine cannot tell.
+    /// - Throws: `EnginePolicyError.noFollowUp` if the engine cannot encode follow-up turns.
     public func followUp(to text: String, isClosed: Bool) throws -> [TokenID] {
         guard let tokens = engine.followUp(to: text, isClosed: isClosed) else { throw EnginePolicyError.noFollowUp }
         return tokens
     }
 
-    /// The text of tokens, without marks.
+    /// The text of tokens, without special tokens.
     public func decode(_ tokens: [TokenID]) -> String { engine.text(of: tokens) }
 
     /// Continues each prompt.
     ///
-    /// - Throws: `EnginePolicyError`, `CancellationError`, or `GenerationRefusal` where the engine is full or ends.
+    /// - Throws: `EnginePolicyError`, `CancellationError`, or `GenerationRefusal` if the engine is full or shutting down.
     public func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
-        // The prompts of a request to the engine have number and length of their continuations in common.
+        // All prompts of one engine request share the number of samples and the token limit.
         func form(_ request: SamplingRequest) -> [Int] {
             [request.count, min(options.maximumTokens, contextLength - request.prompt.count)]
         }
@@ -127,7 +127,7 @@ public struct EnginePolicy: Policy {
         guard length > 0, length + tokens <= contextLength else { throw .length(length, context: contextLength) }
     }
 
-    /// Waits for all that comes of a request.
+    /// Submits a request and collects all its events.
     private func outcome(of request: GenerationRequest) async throws -> [Outcome] {
         let ticket = try engine.submit(request)
         let sequences = await withTaskCancellationHandler {
@@ -155,23 +155,23 @@ public struct EnginePolicy: Policy {
     }
 }
 
-/// What a policy cannot ask of an engine.
+/// An error for a policy request that the engine cannot serve.
 public enum EnginePolicyError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A prompt or a text is empty, or does not fit into the context.
     case length(Int, context: Int)
     /// More continuations of one prompt than the engine takes at once.
     case tooManySequences(Int, most: Int)
-    /// The engine cannot tell how a conversation goes on after an answer.
+    /// The engine cannot encode a further turn after an answer.
     case noFollowUp
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .length(let tokens, let context):
-            "a text has \(counted(tokens, "token")), and the served model takes from 1 up to \(context) with what it writes"
+            "a text has \(counted(tokens, "token")), but the served model takes from 1 up to \(context), including its response"
         case .tooManySequences(let count, let most):
             "\(count) responses to one question are wanted, and the server takes \(most) at once; lower the effort, or raise --waiting"
-        case .noFollowUp: "the served model cannot be asked again after an answer; take a way of answering that begins afresh"
+        case .noFollowUp: "the served model does not support follow-up turns after an answer; use a solver that starts afresh"
         }
     }
 }

@@ -1,14 +1,14 @@
 import Randomness
 import Synchronization
 
-/// An engine whose place another takes while requests are answered.
+/// An engine that forwards to another engine, which can be hot-swapped while requests are in flight.
 ///
-/// Each request is answered to its end by the engine that took it in, so no answer is dropped, and none is written by two. The engines read
-/// texts alike: they have one tokenizer and one conversation format.
+/// Each request is completed by the engine that accepted it, so no response is dropped or written by two engines. All engines must share
+/// one tokenizer and one conversation format.
 ///
 ///     let served = EngineSwitch(first)
 ///     async let work: Void = served.run()
-///     served.replace(by: better)  // requests from now on are the other's
+///     served.replace(by: better)  // new requests go to `better`
 public final class EngineSwitch: GenerationEngine {
     private struct State {
         var engine: any GenerationEngine
@@ -22,7 +22,7 @@ public final class EngineSwitch: GenerationEngine {
     private let engines: AsyncStream<any GenerationEngine>
     private let arrival: AsyncStream<any GenerationEngine>.Continuation
 
-    /// A switch that leads to one engine, which `run` runs.
+    /// Creates a switch with its first engine, which `run` runs.
     public init(_ engine: any GenerationEngine) {
         state = Mutex(State(engine: engine))
         (engines, arrival) = AsyncStream.makeStream()
@@ -32,19 +32,19 @@ public final class EngineSwitch: GenerationEngine {
     /// The engine that takes requests now.
     public var current: any GenerationEngine { state.withLock { $0.engine } }
 
-    /// Puts another engine in the place of the present one, which ends once it has answered what it took in.
+    /// Replaces the current engine, which stops once it has completed its accepted requests.
     public func replace(by next: any GenerationEngine) {
         let last = state.withLock { state -> (any GenerationEngine)? in
             if state.isStopped { return nil }
             defer { (state.engine, state.number) = (next, state.number + 1) }
-            // Before anybody can be led to it.
+            // Schedule it to run before any request can reach it.
             arrival.yield(next)
             return state.engine
         }
         last?.stop()
     }
 
-    /// Puts a request to the present engine.
+    /// Submits a request to the current engine.
     public func submit(_ request: GenerationRequest) throws(GenerationRefusal) -> GenerationTicket {
         while true {
             let (engine, number, isStopped) = state.withLock { ($0.engine, $0.number, $0.isStopped) }
@@ -58,14 +58,14 @@ public final class EngineSwitch: GenerationEngine {
         }
     }
 
-    /// Runs all engines until `stop`, and until what they took in is answered.
+    /// Runs all engines until `stop` is called and their accepted requests are complete.
     public func run() async {
         await withTaskGroup(of: Void.self) { group in
             for await engine in engines { group.addTask { await engine.run() } }
         }
     }
 
-    /// Takes no more requests in.
+    /// Stops accepting requests.
     public func stop() {
         let last = state.withLock { state in
             state.isStopped = true
@@ -75,37 +75,37 @@ public final class EngineSwitch: GenerationEngine {
         last.stop()
     }
 
-    /// That of the present engine.
+    /// The current engine's context length.
     public var contextLength: Int { current.contextLength }
-    /// That of the present engine.
+    /// The current engine's limit on the sequences of one request.
     public var sequencesAtMost: Int { current.sequencesAtMost }
-    /// That of the present engine.
+    /// The current engine's vocabulary size.
     public var vocabularySize: Int { current.vocabularySize }
-    /// That of the present engine.
+    /// The current engine's tool-call syntax.
     public var toolCallForm: ToolCallForm? { current.toolCallForm }
-    /// As the present engine does.
+    /// Whether the current engine supports constraints.
     public var takesConstraints: Bool { current.takesConstraints }
-    /// That of the present engine.
+    /// The current engine's end-of-turn token.
     public var endOfTurn: TokenID? { current.endOfTurn }
-    /// Those of the present engine.
+    /// The identifier of the current engine's weights.
     public var weights: String? { current.weights }
-    /// The present engine.
+    /// The engine that currently answers.
     public var answering: any GenerationEngine { current.answering }
 
-    /// As the present engine reads it.
+    /// The current engine's tokens for a text.
     public func prompt(of text: String) throws(GenerationRefusal) -> [TokenID] { try current.prompt(of: text) }
-    /// What the present engine has against the messages.
+    /// The current engine's reason for rejecting the messages, if any.
     public func refusal(of turns: [ConversationTurn]) -> String? { current.refusal(of: turns) }
-    /// As the present engine reads them.
+    /// The current engine's tokens for the messages.
     public func prompt(of turns: [ConversationTurn]) -> [TokenID] { current.prompt(of: turns) }
-    /// As the present engine reads it.
+    /// The current engine's tokens for a conversation.
     public func prompt(of conversation: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
         try current.prompt(of: conversation)
     }
-    /// As the present engine goes on.
+    /// The current engine's tokens for a follow-up turn.
     public func followUp(to text: String, isClosed: Bool) -> [TokenID]? { current.followUp(to: text, isClosed: isClosed) }
-    /// As the present engine spells it.
+    /// The current engine's spelling of a token.
     public func spelling(of token: TokenID) -> TokenSpelling { current.spelling(of: token) }
-    /// As the present engine writes them.
+    /// The current engine's text for tokens.
     public func text(of tokens: [TokenID]) -> String { current.text(of: tokens) }
 }

@@ -1,96 +1,98 @@
 public import Randomness
 
-/// A model that continues the prompts of many at once, each joining and leaving between two tokens.
+/// An inference engine with continuous batching: requests join and leave the batch between tokens.
 ///
 /// Laws: a sequence's events depend on its prompt, options and key alone; every sequence of an accepted request gets exactly one `end`
 /// unless the request is cancelled or the engine stops, which finish its events early.
 public protocol GenerationEngine: Sendable {
-    /// The most tokens of a prompt and its continuation together.
+    /// The maximum number of tokens in a prompt and its continuation together.
     var contextLength: Int { get }
-    /// The most sequences that one request may take.
+    /// The maximum number of sequences in one request.
     var sequencesAtMost: Int { get }
-    /// How many tokens there are; each below is one.
+    /// The size of the vocabulary; every smaller id is a valid token.
     var vocabularySize: Int { get }
 
     /// The tokens of a text that begins a sequence.
-    /// - Throws: `GenerationRefusal.mark` where the text spells a mark of the model.
+    /// - Throws: `GenerationRefusal.mark` if the text contains a special token.
     func prompt(of text: String) throws(GenerationRefusal) -> [TokenID]
-    /// Why the model's chat template does not take a conversation; nil where it does.
+    /// The reason why the model's chat template rejects a conversation; nil if it accepts it.
     func refusal(of turns: [ConversationTurn]) -> String?
-    /// The tokens of a conversation that is not refused, with the opening of the model's turn.
+    /// The tokens of an accepted conversation, followed by the generation prompt.
     func prompt(of turns: [ConversationTurn]) -> [TokenID]
-    /// The tokens of a conversation with what its chat template is told beside the messages, and the opening of the model's turn.
+    /// The tokens of a conversation with its tools and template arguments, followed by the generation prompt.
     func prompt(of conversation: AskedConversation) throws(ConversationRefusal) -> [TokenID]
-    /// How the model calls a tool; nil where its chat template has no place for tools, or writes calls in a form that is not read.
+    /// The model's tool-call syntax; nil if its chat template does not support tools, or uses an unsupported syntax.
     var toolCallForm: ToolCallForm? { get }
     /// Whether a request may have a `constraint`.
     var takesConstraints: Bool { get }
-    /// The bytes that a token stands for, and whether it is a mark.
+    /// The bytes of a token, and whether it is a special token.
     func spelling(of token: TokenID) -> TokenSpelling
-    /// The text of tokens, without marks.
+    /// The text of tokens, without special tokens.
     func text(of tokens: [TokenID]) -> String
-    /// The token that ends a turn of the model; nil where turns have no end of their own.
+    /// The token that ends a turn of the model; nil if there is no such token.
     var endOfTurn: TokenID? { get }
-    /// The tokens between a turn of the model and its next: a user's message, and the opening of the reply; nil where it cannot tell.
+    /// The tokens between two turns of the model: a user message and the generation prompt; nil if the engine does not support this.
     ///
-    /// - Parameter isClosed: Whether the turn ended in `endOfTurn`; where it was cut off, the end is supplied.
+    /// - Parameter isClosed: Whether the turn ended with `endOfTurn`; if it was truncated, that token is added.
     func followUp(to text: String, isClosed: Bool) -> [TokenID]?
 
-    /// What names the weights; nil where the engine does not say.
+    /// An identifier of the weights; nil if the engine reports none.
     var weights: String? { get }
-    /// The engine that answers now, for work of several requests that must not be answered by two; itself unless others can take its place.
+    /// The engine that currently answers, for a series of requests that must use the same weights; `self` unless it can be swapped.
     var answering: any GenerationEngine { get }
 
-    /// Takes a request in, which must hold to the bounds above; at once, and without waiting for room.
+    /// Queues a request, which must respect the limits above; returns immediately and never waits for room.
     /// - Throws: `GenerationRefusal.busy`, `.stopped`.
     func submit(_ request: GenerationRequest) throws(GenerationRefusal) -> GenerationTicket
-    /// Does the work until it has been stopped, or is cancelled, which finishes the events of all open requests early.
+    /// Processes requests until it is stopped or cancelled; cancellation finishes the events of all open requests early.
     func run() async
-    /// Takes no more requests in, so that `run` ends after those that it has.
+    /// Stops accepting requests, so that `run` returns after the accepted ones.
     func stop()
 }
 
 extension GenerationEngine {
-    /// None is refused.
+    /// Accepts every conversation.
     public func refusal(of turns: [ConversationTurn]) -> String? { nil }
 
-    /// There is no place for tools.
+    /// No support for tools.
     public var toolCallForm: ToolCallForm? { nil }
 
-    /// Whatever is written is written.
+    /// No support for constraints.
     public var takesConstraints: Bool { false }
 
     /// None.
     public var endOfTurn: TokenID? { nil }
 
-    /// It does not say.
+    /// No identifier.
     public var weights: String? { nil }
 
     /// Itself.
     public var answering: any GenerationEngine { self }
 
-    /// It cannot tell.
+    /// No support for follow-up turns.
     public func followUp(to text: String, isClosed: Bool) -> [TokenID]? { nil }
 
-    /// For an engine that knows messages of text and nothing beside them.
+    /// The default for an engine that supports only text messages, without tools or template arguments.
     public func prompt(of conversation: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
-        guard conversation.tools == nil, conversation.turns.allSatisfy(\.calls.isEmpty) else { throw .tools("it reads text alone") }
-        guard conversation.arguments == nil else { throw .arguments("it is told of messages alone") }
+        guard conversation.tools == nil, conversation.turns.allSatisfy(\.calls.isEmpty) else {
+            throw .tools("the model does not support tools")
+        }
+        guard conversation.arguments == nil else { throw .arguments("the model takes no chat template arguments") }
         if let reason = refusal(of: conversation.turns) { throw .messages(reason) }
         return prompt(of: conversation.turns)
     }
 }
 
-/// A request that was taken in.
+/// A handle to an accepted request.
 public struct GenerationTicket: Sendable {
-    /// What happens to it; ends after the last sequence, or early.
+    /// The request's events; the stream ends after the last sequence, or early on cancellation.
     public let events: AsyncStream<GenerationEvent>
-    /// Gives the request up: nobody waits for its answer any more.
+    /// Cancels the request.
     public let cancel: @Sendable () -> Void
-    /// What names the weights that answer; nil where the engine does not say.
+    /// An identifier of the weights that answer it; nil if the engine reports none.
     public let weights: String?
 
-    /// A ticket as an engine gives it.
+    /// Creates a ticket.
     public init(events: AsyncStream<GenerationEvent>, weights: String? = nil, cancel: @escaping @Sendable () -> Void) {
         self.events = events
         self.weights = weights
@@ -98,48 +100,48 @@ public struct GenerationTicket: Sendable {
     }
 }
 
-/// How a token is written.
+/// The byte representation of a token.
 public struct TokenSpelling: Sendable, Hashable {
-    /// What it stands for, part of a character perhaps; of a mark its name.
+    /// Its bytes, which may be part of a character; for a special token, its name.
     public let bytes: [UInt8]
-    /// Whether it marks something for the model and has no part in texts.
+    /// Whether it is a special token, which is omitted from decoded text.
     public let isMark: Bool
 
     /// A spelling.
     public init(bytes: [UInt8], isMark: Bool) { (self.bytes, self.isMark) = (bytes, isMark) }
 }
 
-/// Why an engine takes no request, or no prompt.
+/// The reason why an engine refuses a request or a prompt.
 public enum GenerationRefusal: Error, Hashable, Sendable {
-    /// As many sequences wait as may.
+    /// The queue is full.
     case busy
-    /// The engine ends.
+    /// The engine is shutting down.
     case stopped
-    /// A prompt spells a mark of the model, which as plain text is not the mark.
+    /// A prompt contains the text of a special token, which would not be encoded as that token.
     case mark(String)
 }
 
-/// Prompts to be continued as soon as there is room, token by token, beside those of others.
+/// A request to continue one or more prompts, streamed token by token.
 public struct GenerationRequest: Sendable, Hashable {
     /// The prompts, each of at least one token.
     public var prompts: [[TokenID]]
-    /// Whether what is written belongs to the text of its prompt; else it is a text of its own, such as a turn.
+    /// Whether the output continues the prompt's text; otherwise it is a separate text, such as a chat turn.
     public var continuesText = true
     /// How many continuations of each prompt are wanted.
     public var samples: Int
     /// How tokens are drawn; a stop string ends a continuation and is not part of its text.
     public var options: SamplingOptions
-    /// How much less probable tokens are that a sequence has already.
+    /// The penalties on tokens that already occur in a sequence.
     public var penalties = RepetitionPenalties()
-    /// Sample `i` of prompt `p` draws from the stream `keys[p]("sample", i)`, whatever else is asked for.
+    /// Sample `i` of prompt `p` draws from the stream `keys[p]("sample", i)`, regardless of other requests.
     public var keys: [SeedTree]
-    /// How many of the most probable tokens are told at each place; nil where no logprobs are wanted.
+    /// The number of top alternatives reported at each position; nil if no logprobs are wanted.
     public var alternatives: Int?
     /// Whether the logprobs of the prompts' own tokens are wanted.
     public var scoresPrompts = false
-    /// What the text must be; nil where it may be anything.
+    /// A constraint on the output text; nil for none.
     public var constraint: TextConstraint?
-    /// Marks that are told as text, by their names; others have no part in it.
+    /// The names of special tokens that are included in the output text; all others are omitted.
     public var spelledMarks: Set<String> = []
 
     /// A request for `samples` continuations of each prompt.
@@ -155,20 +157,20 @@ public struct GenerationRequest: Sendable, Hashable {
     public var sequences: Int { prompts.count * samples }
 }
 
-/// How much less probable tokens become that a sequence has already; as it is, not at all.
+/// The frequency, presence and repetition penalties on tokens that already occur in a sequence.
 public struct RepetitionPenalties: Sendable, Hashable {
-    /// Taken from a token's logit for each time that it was written.
+    /// Subtracted from a token's logit for each time that it was generated.
     public var frequency: Float = 0
-    /// Taken from the logit of each token that was written.
+    /// Subtracted from the logit of each token that was generated.
     public var presence: Float = 0
-    /// Divides the logit of each token that was read or written, and multiplies it where that is negative; above 0.
+    /// Divides the logit of each prompt or generated token, or multiplies it if it is negative; above 0.
     public var repetition: Float = 1
 
     /// No penalties.
     public init() {}
 }
 
-/// A token that was read or written, with its logprob and what else was probable at its place.
+/// A prompt token or generated token, with its logprob and the top alternatives at its position.
 public struct GeneratedToken: Sendable, Hashable {
     /// A token with its logprob, nats, under the model's own distribution.
     public struct Scored: Sendable, Hashable {
@@ -181,36 +183,36 @@ public struct GeneratedToken: Sendable, Hashable {
         public init(_ token: TokenID, _ logprob: Float) { (self.token, self.logprob) = (token, logprob) }
     }
 
-    /// The token itself; its logprob is nil where it begins a prompt, so that nothing predicted it.
+    /// The token itself; the first token of a prompt has no logprob.
     public let token: TokenID
     /// Its logprob under the model's own distribution, nats.
     public let logprob: Float?
-    /// The most probable tokens at its place, the most probable first.
+    /// The most probable tokens at its position, in descending order.
     public let alternatives: [Scored]
 
-    /// A token as an engine tells it.
+    /// Creates a token with its logprob and alternatives.
     public init(_ token: TokenID, logprob: Float?, alternatives: [Scored] = []) {
         (self.token, self.logprob, self.alternatives) = (token, logprob, alternatives)
     }
 }
 
-/// What happens to the sequences of a request, each in order.
+/// An event in the stream of a request; the events of each sequence arrive in order.
 public enum GenerationEvent: Sendable, Hashable {
-    /// The prompt of a sequence was read; its tokens, where they were asked for.
+    /// The prompt of a sequence was processed; its tokens are included if their logprobs were requested.
     case prompt(sequence: Int, [GeneratedToken])
-    /// A token was written, with the text that is certain by now: later tokens cannot change it, and no stop string begins in it.
+    /// A token was generated, with the text that is now final: later tokens cannot change it, and no stop string begins in it.
     case token(sequence: Int, GeneratedToken, text: String)
     /// The sequence has ended, with the rest of its text.
     case end(sequence: Int, StopReason, text: String)
 }
 
-/// Text that comes in pieces, given out up to where a stop string ends it.
+/// A scanner that passes streamed text through until a stop string occurs.
 ///
-/// What could be the beginning of a stop string is kept back until it is decided. Texts are compared byte by byte.
+/// Text that could be the start of a stop string is held back until that is decided. Texts are compared byte by byte.
 public struct StopScanner: Sendable {
     private let stops: [[UInt8]]
     private var kept: [UInt8] = []
-    /// Whether a stop string has come; nothing is given out after that.
+    /// Whether a stop string has occurred; no text is returned after that.
     public private(set) var hasStopped = false
 
     /// A scanner for stop strings, none of them empty: the first to be complete ends the text.
@@ -219,7 +221,7 @@ public struct StopScanner: Sendable {
         self.stops = stops.map { Array($0.utf8) }
     }
 
-    /// Takes a piece of text in, and gives out what is certain: that no stop string begins in it.
+    /// Appends a piece of text, and returns the text in which no stop string can begin.
     public mutating func append(_ piece: String) -> String {
         guard !hasStopped else { return "" }
         guard !stops.isEmpty else { return piece }
@@ -234,7 +236,7 @@ public struct StopScanner: Sendable {
         return String(decoding: kept[..<open], as: UTF8.self)
     }
 
-    /// Where the stop string begins that is complete first; of several that end there the longest, so that pieces do not matter.
+    /// The start of the first stop string to be completed, or of the longest on a tie, so that chunk boundaries do not matter.
     private var firstStop: Int? {
         var first: (end: Int, start: Int)?
         for start in kept.indices {
@@ -246,7 +248,7 @@ public struct StopScanner: Sendable {
         return first?.start
     }
 
-    /// The rest, once no more comes.
+    /// Returns the held-back text at the end of the stream.
     public mutating func finish() -> String {
         defer { kept = [] }
         return String(decoding: kept, as: UTF8.self)

@@ -1,32 +1,32 @@
-/// The texts that a model may write, told byte by byte.
+/// A byte-level context-free grammar for constrained decoding.
 ///
-/// A grammar is made of parts, which are added one by one and can lie in each other and in themselves. A part that lies in itself must
-/// write something before it comes to itself again.
+/// A grammar consists of parts, which are added one by one and may refer to each other or to themselves. Left recursion is not allowed: a
+/// recursive part must consume a byte before it recurs.
 public struct TextGrammar: Sendable, Hashable {
     /// A part of a grammar.
     public struct Part: Sendable, Hashable {
         fileprivate let index: Int
     }
 
-    /// What a part writes.
+    /// The production rule of a part.
     public enum Rule: Sendable, Hashable {
         /// These bytes.
         case text([UInt8])
-        /// One byte of these.
+        /// One byte from these ranges.
         case byte([ClosedRange<UInt8>])
-        /// All parts, one after another; nothing where there are none.
+        /// All parts in order; the empty text if there are none.
         case sequence([Part])
         /// One of the parts.
         case choice([Part])
-        /// The part so often; `Int.max` sets no limit.
+        /// The part, repeated a number of times in the range; `Int.max` sets no limit.
         case repetition(Part, ClosedRange<Int>)
     }
 
     private var rules: [Rule] = []
-    /// What the whole text is.
+    /// The start symbol.
     public var whole: Part
 
-    /// A grammar of the empty text, until parts are added and one of them is named the whole.
+    /// Creates a grammar of the empty text; add parts, and set `whole` to one of them.
     public init() {
         whole = Part(index: 0)
         rules = [.sequence([])]
@@ -40,25 +40,25 @@ public struct TextGrammar: Sendable, Hashable {
         return part
     }
 
-    /// Adds a part that writes one text.
+    /// Adds a part that matches one literal text.
     public mutating func add(_ text: String) -> Part { add(.text(Array(text.utf8))) }
 
-    /// Says what a part writes that was added before, perhaps so that others could hold it already.
+    /// Redefines an existing part, which lets other parts refer to it before its rule is known.
     public mutating func define(_ part: Part, as rule: Rule) {
-        // What is written is at least a byte.
+        // A text rule must match at least one byte.
         rules[part.index] = rule == .text([]) ? .sequence([]) : rule
     }
 
-    /// How far a text has come in a grammar: a value, so that what could follow can be tried on a copy.
+    /// A parser state within a grammar; it is a value, so possible continuations can be tried on a copy.
     public struct Position: Sendable {
-        /// A part that is under way, and how much of it is done.
+        /// A partly matched part, and how much of it is matched.
         private struct Step: Hashable {
             let part: Int
             var done = 0
         }
 
         private let rules: [Rule]
-        /// The ways in which the text can go on: each ends in what writes the next byte, before it what comes after that.
+        /// The possible parse stacks; each ends with the part that matches the next byte, preceded by the parts that follow it.
         private var ways: Set<[Step]> = []
         /// Whether the text can end here.
         public private(set) var canEnd = false
@@ -75,7 +75,7 @@ public struct TextGrammar: Sendable, Hashable {
         /// Whether a byte can follow.
         public func admits(_ byte: UInt8) -> Bool { ways.contains { writes($0, byte) } }
 
-        /// Moves on by a byte; false where it cannot follow, after which there is no way on.
+        /// Advances by a byte; returns false if the byte is not allowed, after which no byte is.
         public mutating func take(_ byte: UInt8) -> Bool {
             let before = ways
             (ways, canEnd) = ([], false)
@@ -100,7 +100,7 @@ public struct TextGrammar: Sendable, Hashable {
             }
         }
 
-        /// Follows a way through parts that hold others, to all that can write the next byte.
+        /// Expands a parse stack through composite parts into all stacks that end in a terminal.
         private mutating func open(_ way: [Step]) {
             var (waiting, seen) = ([way], Set<[Step]>())
             while var way = waiting.popLast() {
@@ -113,14 +113,14 @@ public struct TextGrammar: Sendable, Hashable {
                 case .text, .byte: ways.insert(way + [step])
                 case .choice(let parts): waiting += parts.map { way + [Step(part: $0.index)] }
                 case .sequence(let parts):
-                    // The last part takes the place of the whole, so that lists that go on do not grow the way.
+                    // The last part replaces its sequence on the stack, so that right recursion does not grow it.
                     if step.done + 1 < parts.count { way.append(Step(part: step.part, done: step.done + 1)) }
                     if step.done < parts.count { way.append(Step(part: parts[step.done].index)) }
                     waiting.append(way)
                 case .repetition(let part, let counts):
                     if step.done >= counts.lowerBound { waiting.append(way) }
                     guard step.done < counts.upperBound else { continue }
-                    // Without a limit only what is still owed has to be counted.
+                    // Without an upper limit, counting can stop at the lower bound.
                     let done = counts.upperBound == .max ? min(step.done + 1, counts.lowerBound) : step.done + 1
                     waiting.append(way + [Step(part: step.part, done: done), Step(part: part.index)])
                 }
@@ -128,22 +128,22 @@ public struct TextGrammar: Sendable, Hashable {
         }
     }
 
-    /// Whether it writes this text.
+    /// Whether the grammar matches this text.
     public func writes(_ text: String) -> Bool {
         var position = Position(in: self)
         return text.utf8.allSatisfy { position.take($0) } && position.canEnd
     }
 }
 
-/// What the text of an answer must be.
+/// A grammar constraint on the text of a response.
 public struct TextConstraint: Sendable, Hashable {
-    /// What may be written.
+    /// The grammar of the allowed text.
     public var grammar: TextGrammar
-    /// The text behind which the grammar holds; nil where the grammar is that of the whole answer.
+    /// The trigger text after which the grammar applies; nil if it applies to the whole response.
     ///
-    /// It holds each time that the text comes, until it has come to its end; before and after that anything may be written.
+    /// After each occurrence of the trigger, the grammar applies until it is complete; all other text is unconstrained.
     public var opening: String?
 
-    /// A grammar, and where it begins to hold.
+    /// Creates a constraint from a grammar and an optional trigger.
     public init(_ grammar: TextGrammar, after opening: String? = nil) { (self.grammar, self.opening) = (grammar, opening) }
 }

@@ -1,10 +1,10 @@
 import Texts
 
-/// A learning rate that warms up, stays constant, and falls linearly to zero (arXiv:2405.18392).
+/// A warm-up, stable, decay schedule for the learning rate, with a linear decay to zero (arXiv:2405.18392).
 ///
 /// The start of the decay can be chosen while training is under way, so the schedule fits a time limit on a machine of any speed.
 public struct AnnealedPlan: Sendable, Hashable {
-    /// Batches of examples in all.
+    /// The total number of batches.
     public var steps: Int
     /// The last steps, over which the rate falls; 0 means `decayShare` of all.
     public var decaySteps: Int
@@ -12,7 +12,7 @@ public struct AnnealedPlan: Sendable, Hashable {
     public var stopAfter: Int
     /// The first steps, over which the rate rises.
     public var warmUpSteps: Int
-    /// The most sequences of one optimiser step; a larger batch takes several at the same rate.
+    /// The maximum number of sequences in one optimiser step; a larger batch takes several steps at the same rate.
     public var sequencesPerStep: Int
     /// The rate between warm-up and decay.
     public var learningRate: Float
@@ -35,7 +35,7 @@ public struct AnnealedPlan: Sendable, Hashable {
 }
 
 extension Workshop {
-    /// Fine-tunes on one batch of examples after another; `batch` makes each with the policy as it then is.
+    /// Fine-tunes on a sequence of batches; `batch` creates each one and may use the current policy.
     ///
     /// Under a time budget the plan is shortened to fit, and recorded as the settings `recipe.steps`, `recipe.decaySteps` and
     /// `recipe.stopAfter`, which the recipe must have. Examples that do not fit into the context are left out and counted.
@@ -50,7 +50,7 @@ extension Workshop {
         let work = LongWork("training", of: 1_000, isCountedBelow: false)
         defer { work.end() }
         if isOffline, let resumed = timeBudget?.resumed {
-            // The batches that were learned are made again and dropped, which brings their source to the same position.
+            // Recreate and discard the batches already trained on, to bring their source to the same position.
             for done in 0..<resumed.progress.step { _ = try await batch(done) }
             try await learner.restore(resumed.snapshot)
             step = resumed.progress.step
@@ -69,7 +69,7 @@ extension Workshop {
         }
     }
 
-    /// Learns one batch, and returns the loss of each optimiser step.
+    /// Trains on one batch, and returns the loss of each optimiser step.
     private func learn(_ batch: [TrainingExample], at step: Int, of plan: AnnealedPlan) async throws -> [Double] {
         let fits = await readable(batch.map(\.neededContext), by: learner, as: .lessons)
         let examples = zip(batch, fits).filter(\.1).map(\.0)
@@ -78,7 +78,7 @@ extension Workshop {
         for part in TrainingPlan(sequencesPerStep: plan.sequencesPerStep, optimizer: optimizer).batches(
             examples: examples.count, units: examples.count)
         {
-            // The progress of one short step among hundreds would only distract from that of the training.
+            // Hide the progress of each short step, which would distract from that of the whole training.
             let report = try await WorkBoard.$current.withValue(nil) {
                 try await update(nil, on: Array(examples[part]), objective: SupervisedFineTuning(), optimizer: optimizer)
             }
@@ -88,7 +88,7 @@ extension Workshop {
     }
 }
 
-/// Fits an annealed plan to a time budget while it runs.
+/// A controller that fits an annealed plan to a time budget during training.
 ///
 /// The rate stays constant until three tenths of the steps that the measured pace allows are taken. Then the number of steps is fixed and
 /// the decay begins. If the machine slows down after that, the decay is cut off.
@@ -107,7 +107,7 @@ struct AnnealedPacing {
 
     /// The share of its time by which a decay may overrun before it is cut off.
     private static let overrun = 0.04
-    /// Training has stopped paying if the mean loss of so many steps is below so many nats a token.
+    /// Training has converged if the mean loss over `steps` steps is below `loss` nats per token.
     private static let convergence = (steps: 40, loss: 0.002)
 
     init(_ plan: AnnealedPlan, budget: TimeBudget?) {

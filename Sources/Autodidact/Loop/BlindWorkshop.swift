@@ -2,8 +2,8 @@ public import Randomness
 
 /// A workshop for recipes that claim to need no verifier: questions instead of problems, attempts instead of judged episodes.
 ///
-/// No reference and no verdict can be reached from here. The attempts are judged all the same where the task has a verifier, but only
-/// for the record, so that a report can hold the recipe's own reward against the truth.
+/// References and verdicts are unreachable through this type. If the task has a verifier, the attempts are still judged, but only for
+/// the record, so that a report can compare the recipe's own reward with the truth.
 ///
 /// ```swift
 /// let blind = workshop.blind
@@ -25,9 +25,9 @@ public struct BlindWorkshop: Sendable {
     public var generation: Int { workshop.generation }
     /// The root of this generation's random keys.
     public var seed: SeedTree { workshop.seed }
-    /// The task that is practised.
+    /// The task being trained on.
     public var task: TaskCard { workshop.task }
-    /// The policy, to encode, sample and score with; it learns through the workshop only.
+    /// The policy, for encoding, sampling and scoring; it can be trained only through the workshop.
     public var policy: any Policy { workshop.policy }
 
     /// The next training questions; see `Workshop.problems`.
@@ -40,9 +40,9 @@ public struct BlindWorkshop: Sendable {
         return groups.map { $0.map(\.attempt) }
     }
 
-    /// As many attempts of another policy at the same questions; they are no episodes, so that nothing judges them.
+    /// The same number of attempts at the same questions by another policy; they are not judged or recorded as episodes.
     ///
-    /// - Parameter key: Names the draws, with the question.
+    /// - Parameter key: Keys the draws, together with the question's id.
     public func attempts(
         like groups_P: [[Attempt]], by policy: any Policy, options: SamplingOptions, key: SeedTree
     ) async throws -> [[Attempt]] {
@@ -61,7 +61,7 @@ public struct BlindWorkshop: Sendable {
         }
     }
 
-    /// The final answer that a response commits to; nil where it states none.
+    /// The final answer of an attempt; nil if it states none.
     public func answer(in attempt: Attempt) -> String? { workshop.family.answer(in: attempt.response, to: attempt.question) }
 
     /// Options for sampling responses to this task.
@@ -81,19 +81,19 @@ public struct BlindWorkshop: Sendable {
         try await workshop.logprobs(of: sequences, under: policy)
     }
 
-    /// Notes what was left out because it is too long; see `Workshop.countTooLong`.
+    /// Counts items that were skipped for being too long; see `Workshop.countTooLong`.
     public func countTooLong(_ count: Int, as kind: TooLong) async { await workshop.countTooLong(count, as: kind) }
 
-    /// A copy of the policy that does not learn; see `Workshop.reference`.
+    /// A frozen copy of the policy; see `Workshop.reference`.
     public func reference(_ point: ReferencePoint) async throws -> any Policy { try await workshop.reference(point) }
 
     /// Whether the policy was still the base at a point; see `Workshop.isBase`.
     public func isBase(_ point: ReferencePoint) async throws -> Bool { try await workshop.isBase(point) }
 
-    /// A second policy that learns on its own; see `Workshop.copy`.
+    /// An independently trainable copy of the policy; see `Workshop.copy`.
     public func copy(of point: ReferencePoint) async throws -> Critic { try await workshop.copy(of: point) }
 
-    /// What a judge writes to score something.
+    /// Samples a generative judge's written scores.
     func writtenScores(
         to requests: [SamplingRequest], options: SamplingOptions, by judge: any Policy
     ) async throws -> [[Completion]] {
@@ -105,7 +105,7 @@ public struct BlindWorkshop: Sendable {
         try await workshop.scored(examples, by: reference)
     }
 
-    /// Brings the policy to where the schedule's training starts; see `Workshop.begin`.
+    /// Resets the policy to the schedule's starting point; see `Workshop.begin`.
     public func begin(_ schedule: RoundSchedule) async throws { try await workshop.begin(schedule) }
 
     /// One optimiser step; see `Workshop.step`.
@@ -120,13 +120,13 @@ public struct BlindWorkshop: Sendable {
         try await workshop.train(critic, on: examples, objective: objective, plan: plan)
     }
 
-    /// Records a figure of the generation.
+    /// Records a metric of the generation.
     public func record(_ name: String, _ value: Double) async { await workshop.record(name, value) }
 
-    /// Tells the record which attempts were chosen to learn from: it alone knows how many of them are right.
+    /// Records which attempts were selected for training; only the record shows how many of them are correct.
     public func recordSelection(_ attempts: [Attempt]) async { await workshop.recordSelection(attempts.map(\.origin)) }
 
-    /// Tells the record the recipe's own rewards, which it holds against the truth.
+    /// Records the recipe's own rewards, for comparison with the true verdicts.
     public func recordRewards(_ rewards: [(attempt: Attempt, reward: Double)]) async {
         await workshop.recordRewards(rewards.map { ($0.attempt.origin, $0.reward) })
     }
@@ -137,14 +137,16 @@ extension Workshop {
     public nonisolated var blind: BlindWorkshop { BlindWorkshop(self) }
 }
 
-/// Keeps what only evaluations may see out of learning, by two independent checks: the split that a problem's content decides, and
-/// the tokens of the prompt, which tell even where a sequence is attributed to the wrong problem.
+/// A guard that keeps evaluation problems out of training.
+///
+/// It makes two independent checks: the problem's split, and the tokens of the prompt, which catch a sequence that is attributed to the
+/// wrong problem.
 struct HeldOutGuard: Sendable {
     /// The prompts as tokens, with their texts.
     private let prompts: [[TokenID]: String]
     private let lengths: Set<Int>
     private let longest: Int
-    /// Digests of the prompts, so that a context is read once however many lengths they have; what a digest lets through is compared.
+    /// Hashes of the prompts, so that one pass over a context tests all prompt lengths; a hash match is confirmed by comparing tokens.
     private let digests: Set<Int>
 
     /// A guard that knows the prompts of all problems of the run's evaluations.
@@ -169,8 +171,8 @@ struct HeldOutGuard: Sendable {
 
     /// Passes only sequences that come from training problems.
     ///
-    /// The whole sequence is read, whatever of it is called context. One that goes on after a held-out prompt is a leak too, unless the
-    /// training problem's own prompt begins in the same way.
+    /// The check covers both context and targets. A sequence that continues a held-out prompt is also a leak, unless the training problem's
+    /// own prompt starts with the same text.
     /// - Throws: `WorkshopError.heldOutLeak` or `WorkshopError.heldOutPrompt`.
     func check(_ example: TrainingExample) throws(WorkshopError) {
         try check(example.question)
@@ -197,41 +199,41 @@ extension Hasher {
     }
 }
 
-/// Why a generation had to be abandoned.
+/// An error that aborts a generation.
 public enum WorkshopError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The task has no more training problems on the run's levels.
     case noProblems(task: String)
-    /// A method needs questions with answers to choose from, and the task's are open.
+    /// A method needs multiple-choice questions, but the task's are open-ended.
     case noChoices(task: String)
-    /// A problem that only evaluations may see was about to be learned from.
+    /// A held-out or sealed problem was about to be trained on.
     case heldOutLeak(problem: String, split: Split)
     /// A sequence labelled as training data begins with the prompt of a problem that only evaluations may see.
     case heldOutPrompt(problem: String)
     /// The verifier failed on too many responses for its other verdicts to be trusted.
     case tooManyUnscorable(unscorable: Int, verdicts: Int, reason: String)
-    /// The policy was not let answer too many problems for the rest to say what it solves.
+    /// Too many problems got no response for the evaluation to be meaningful.
     case tooManyUnanswered(unanswered: Int, problems: Int, reason: String)
-    /// The objective reads what a sequence does not carry.
+    /// The objective needs an input that a sequence does not carry.
     case missingInput(ObjectiveRequirement, problem: String)
     /// Several gradients in a row were not finite.
     case gradientNotFinite(stepsInARow: Int)
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .noProblems(let task):
             "task '\(task)' has no more training problems on the chosen levels; choose more levels or fewer problems"
         case .noChoices(let task):
-            "task '\(task)' asks open questions, and this recipe needs some with answers to choose from, such as those of task choice"
+            "task '\(task)' asks open questions, but this recipe needs multiple-choice questions, such as those of task choice"
         case .heldOutLeak(let problem, let split):
             "problem \(problem) is \(split.rawValue) and must not be learned from; take training problems from the workshop"
         case .heldOutPrompt(let problem):
             "a sequence attributed to training problem \(problem) has the prompt of a held-out or sealed problem"
         case .tooManyUnscorable(let unscorable, let verdicts, let reason):
-            "the verifier could not judge \(unscorable) of \(counted(verdicts, "response")) (the last: \(reason)); mend the verifier or "
+            "the verifier could not judge \(unscorable) of \(counted(verdicts, "response")) (the last: \(reason)); fix the verifier or "
                 + "the task"
         case .tooManyUnanswered(let unanswered, let problems, let reason):
-            "\(unanswered) of \(counted(problems, "problem")) got no response, which is more than an evaluation may lack (the "
+            "\(unanswered) of \(counted(problems, "problem")) got no response, which is too many for an evaluation (the "
                 + "last: \(reason))"
         case .missingInput(let requirement, let problem):
             "the objective needs \(requirement.rawValue), which a sequence of problem \(problem) does not carry"

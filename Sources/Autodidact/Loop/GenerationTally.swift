@@ -1,11 +1,11 @@
 import Synchronization
 
-/// What happened in a generation so far: a value that counts and decides; the workshop acts on it.
+/// The counts and metrics of a generation so far, with the limits that can abort it.
 struct GenerationTally: Sendable {
-    /// How many steps in a row may be skipped for a gradient that is not finite.
+    /// The number of consecutive steps that may be skipped because of a non-finite gradient.
     private static let skippedStepsAllowed = 2
 
-    /// What was drawn, scored and trained on, in the units of a budget.
+    /// The work done so far, in the units of a budget.
     private(set) var spent = GenerationBudget()
     /// The episodes as they were made, by problem and visit.
     private(set) var groups: [[Episode]] = []
@@ -22,7 +22,7 @@ struct GenerationTally: Sendable {
     private(set) var limit = UnscorableLimit()
     private var means = MetricMeans()
 
-    /// The mean length of the episodes of the generation before, in tokens, where that is known.
+    /// The mean episode length of the previous generation in tokens, if known.
     private let earlierLength: Double?
     private var chosen: Set<EpisodeOrigin> = []
     private var rewards: [EpisodeOrigin: Double] = [:]
@@ -30,7 +30,7 @@ struct GenerationTally: Sendable {
     /// How many episodes were made.
     var episodeCount: Int { spent.episodes }
 
-    /// Nothing happened yet.
+    /// Creates an empty tally.
     init(earlierLength: Double? = nil) {
         self.earlierLength = earlierLength
     }
@@ -38,7 +38,7 @@ struct GenerationTally: Sendable {
     /// All episodes, in the order in which they were made.
     var episodes: [Episode] { Array(groups.joined()) }
 
-    /// The named figures of the generation: `docs/METRICS.md`.
+    /// The generation's metrics, as named in `docs/METRICS.md`.
     var metrics: [String: Double] {
         var metrics = means.values
         for (name, value) in monitors { metrics[name] = value }
@@ -50,7 +50,7 @@ struct GenerationTally: Sendable {
         return metrics
     }
 
-    /// What the monitors say of the episodes, of what was chosen among them, and of rewards that are not the verifier's.
+    /// The monitoring metrics of the episodes, of the selection among them, and of the recipe's own rewards.
     private var monitors: [String: Double] {
         let widest = groups.map(\.count).max() ?? 0
         var figures = lengthMetrics(of: groups, earlier: earlierLength)
@@ -63,13 +63,13 @@ struct GenerationTally: Sendable {
         return figures
     }
 
-    /// Notes which episodes were chosen to learn from.
+    /// Records which episodes were selected for training.
     mutating func choose(_ origins: [EpisodeOrigin]) {
         chosen.formUnion(origins)
         record("selection/kept", Double(origins.count))
     }
 
-    /// Notes rewards that are not the verifier's.
+    /// Records the recipe's own rewards.
     mutating func reward(_ rewards: [(origin: EpisodeOrigin, reward: Double)]) {
         for (origin, reward) in rewards {
             self.rewards[origin] = reward
@@ -77,7 +77,7 @@ struct GenerationTally: Sendable {
         }
     }
 
-    /// Records a figure of the recipe's own.
+    /// Records a recipe-specific metric.
     mutating func record(_ name: String, _ value: Double, weight: Double = 1) {
         means.record(name, value, weight: weight)
     }
@@ -85,7 +85,7 @@ struct GenerationTally: Sendable {
     /// Counts problems as they are drawn.
     mutating func addProblems(_ count: Int) { spent.problems += count }
 
-    /// Counts a copy of the policy: a critic in the making, or a reference.
+    /// Counts a copy of the policy: a new critic or a reference.
     mutating func addCopy(isCritic: Bool) {
         if isCritic { spent.critics += 1 } else { spent.references += 1 }
     }
@@ -98,18 +98,18 @@ struct GenerationTally: Sendable {
         try note(groups, options: options)
     }
 
-    /// The same for episodes that searches came upon, whose tokens were counted when they were sampled.
+    /// Counts episodes found by searches, whose tokens were already counted during sampling.
     mutating func addSearched(_ groups: [[Episode]], options: SamplingOptions) throws(WorkshopError) {
         spent.searchedEpisodes += groups.reduce(0) { $0 + $1.count }
         try note(groups, options: options)
     }
 
-    /// Counts verdicts on responses that are no episodes.
+    /// Counts verdicts on responses that are not recorded as episodes.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable`.
     mutating func count(_ verdicts: [Verdict]) throws(WorkshopError) { try limit.count(verdicts) }
 
-    /// Looks at the verdicts of the finished generation, however few they are.
+    /// Checks the verdicts of the finished generation, however few there are.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable`.
     func checkVerdicts() throws(WorkshopError) { try limit.finish() }
@@ -147,7 +147,7 @@ struct GenerationTally: Sendable {
         }
     }
 
-    /// Counts what was sampled outside rollouts as what it was for: `continuations` of the budget, or `writtenScores`.
+    /// Counts completions sampled outside rollouts under a budget item: `continuations` or `writtenScores`.
     mutating func add(_ completions: [Completion], as kind: WritableKeyPath<GenerationBudget, Int>) {
         spent[keyPath: kind] += completions.count
         tokensSampled += completions.reduce(0) { $0 + $1.tokens.count }
@@ -159,19 +159,18 @@ struct GenerationTally: Sendable {
         tokensSampled += groups.joined().reduce(0) { $0 + $1.sampledTokens }
     }
 
-    /// Counts sequences whose logprobs were computed outside training: for a reference where the time is training's, else for a judge.
+    /// Counts sequences scored outside the trainer: as reference sequences in the training phase, otherwise as a judge's probes.
     mutating func addScored(_ sequences: [ScoredSequence], for phase: Phase) {
         if phase == .train { spent.referenceSequences += sequences.count } else { spent.probeSequences += sequences.count }
         tokensScored += sequences.reduce(0) { $0 + $1.tokenCount }
     }
 
-    /// Counts what was left out because it is longer than a context.
+    /// Counts items that were skipped because they exceed a context.
     mutating func addTooLong(_ count: Int, as kind: TooLong) { tooLong[kind, default: 0] += count }
 
     /// Counts an optimiser step of a critic.
     ///
-    /// - Throws: `WorkshopError.gradientNotFinite` for a gradient that cannot be applied: a critic is made anew, nothing is gained by going
-    ///   on.
+    /// - Throws: `WorkshopError.gradientNotFinite` at the first non-finite gradient; critics are trained anew, so continuing gains nothing.
     mutating func addCritic(_ report: ObjectiveReport, _ outcome: OptimizerReport, sequences: Int) throws(WorkshopError) {
         tokensTrained += report.tokens
         spent.criticSequences += sequences
@@ -182,7 +181,7 @@ struct GenerationTally: Sendable {
         if !outcome.applied { throw .gradientNotFinite(stepsInARow: 1) }
     }
 
-    /// Counts a step that is taken back: work, but no step of the policy.
+    /// Counts a trial step that is undone: it uses budget, but is not a step of the policy.
     mutating func addTrial(_ report: ObjectiveReport, sequences: Int) {
         tokensTrained += report.tokens
         spent.trainedSequences += sequences
@@ -191,7 +190,7 @@ struct GenerationTally: Sendable {
 
     /// Counts an optimiser step.
     ///
-    /// - Throws: `WorkshopError.gradientNotFinite` where too many in a row were skipped.
+    /// - Throws: `WorkshopError.gradientNotFinite` if too many consecutive steps were skipped.
     mutating func add(_ report: ObjectiveReport, _ outcome: OptimizerReport, sequences: Int, learningRate: Float) throws(WorkshopError) {
         tokensTrained += report.tokens
         spent.trainedSequences += sequences
@@ -211,11 +210,11 @@ struct GenerationTally: Sendable {
     }
 }
 
-/// Named figures, each the weighted mean of what was recorded under its name.
+/// Named metrics, each the weighted mean of the values recorded under its name.
 struct MetricMeans: Sendable {
     private var sums: [String: (sum: Double, weight: Double)] = [:]
 
-    /// Adds a value; one that is not finite says nothing and is left out.
+    /// Adds a value; non-finite values are ignored.
     mutating func record(_ name: String, _ value: Double, weight: Double = 1) {
         guard value.isFinite && weight > 0 else { return }
         let before = sums[name] ?? (0, 0)
@@ -226,10 +225,10 @@ struct MetricMeans: Sendable {
     var values: [String: Double] { sums.mapValues { $0.sum / $0.weight } }
 }
 
-/// Attributes the time of a run to phases, without gaps.
+/// A timer that attributes all of a run's time to phases.
 ///
-/// Invariant: the phases always add up to the wall time, because each charge covers exactly the time since the one before. What a
-/// recipe does between two calls of its workshop thus counts towards the phase of the second.
+/// Invariant: the phases always add up to the wall time, because each charge covers exactly the time since the previous one. A recipe's
+/// own work between two workshop calls therefore counts towards the phase of the second.
 public final class PhaseMeter: Sendable {
     private struct State {
         var last: Duration
@@ -245,7 +244,7 @@ public final class PhaseMeter: Sendable {
         state = Mutex(State(last: clock.monotonic()))
     }
 
-    /// Everything charged so far, and what was carried over from before a resume.
+    /// The time charged so far, including time carried over from before a resume.
     public var spent: RunExpense { state.withLock { $0.spent } }
 
     /// Attributes the time since the last charge to a phase.
@@ -259,7 +258,7 @@ public final class PhaseMeter: Sendable {
         }
     }
 
-    /// Adds what a run had spent before it was resumed.
+    /// Adds the time that a run spent before it was resumed.
     func carry(_ expense: RunExpense) {
         state.withLock { state in
             state.spent.seconds = state.spent.seconds + expense.seconds
@@ -268,16 +267,16 @@ public final class PhaseMeter: Sendable {
     }
 }
 
-/// What counts in records may be.
+/// The limit on counts in records.
 package enum RecordedCount {
     /// Far beyond any run, and small enough that no sum of such counts overflows.
     package static let most = 1 << 50
 }
 
 extension KeyedDecodingContainer {
-    /// A count in a record, from 0 to `RecordedCount.most` unless told otherwise.
+    /// Decodes a count and checks its range, by default 0 to `RecordedCount.most`.
     ///
-    /// Records come from files: a count that cannot be must not reach the arithmetic that trusts it.
+    /// Records come from files, so an impossible count must be rejected before any arithmetic relies on it.
     package func decodeCount(forKey key: Key, in range: ClosedRange<Int> = 0...RecordedCount.most) throws -> Int {
         let count = try decode(Int.self, forKey: key)
         guard range.contains(count) else {
@@ -287,8 +286,10 @@ extension KeyedDecodingContainer {
     }
 }
 
-/// When a verifier fails so often that its verdicts mean nothing any more: above 2 %, once 200 responses were judged, or of a finished
-/// generation or evaluation of fewer where at least five verdicts are missing.
+/// The limit on verifier failures, beyond which its other verdicts are not trusted.
+///
+/// The limit is 2 %. It applies once 200 responses were judged, and to a smaller finished generation or evaluation if at least five
+/// verdicts are missing.
 struct UnscorableLimit: Sendable {
     private static let share = 0.02
     private static let leastVerdicts = 200
@@ -300,12 +301,12 @@ struct UnscorableLimit: Sendable {
 
     /// Counts the verdicts of episodes.
     ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is passed.
+    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is exceeded.
     mutating func count(_ episodes: some Sequence<Episode>) throws(WorkshopError) { try count(episodes.map(\.verdict)) }
 
     /// Counts verdicts.
     ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is passed.
+    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is exceeded.
     mutating func count(_ given: [Verdict]) throws(WorkshopError) {
         for verdict in given {
             verdicts += 1
@@ -317,21 +318,21 @@ struct UnscorableLimit: Sendable {
         if verdicts >= Self.leastVerdicts { try check() }
     }
 
-    /// Looks at a finished generation, however few verdicts it has.
+    /// Checks a finished generation, however few verdicts it has.
     ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` where the limit is passed.
+    /// - Throws: `WorkshopError.tooManyUnscorable` if the limit is exceeded.
     func finish() throws(WorkshopError) {
         if unscorable >= Self.leastMissing { try check() }
     }
 
-    /// Looks at a finished evaluation as at a generation; one of which nothing could be judged says nothing, however short it is.
+    /// Checks a finished evaluation like a generation, and also rejects one without any verdict, however short it is.
     ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` where the limit is passed, or all verdicts are missing.
+    /// - Throws: `WorkshopError.tooManyUnscorable` if the limit is exceeded or all verdicts are missing.
     func finishEvaluation() throws(WorkshopError) {
         if unscorable >= Self.leastMissing || unscorable == verdicts { try check() }
     }
 
-    /// How many verdicts may be missing once `count` more are there; nil where so few are not looked at.
+    /// The number of verdicts that may be missing after `count` more; nil if the limit does not yet apply to that total.
     ///
     /// - Parameter isFinal: Whether the evaluation is then finished.
     func mostMissing(after count: Int, isFinal: Bool) -> Int? {
@@ -346,15 +347,14 @@ struct UnscorableLimit: Sendable {
     }
 }
 
-/// Watches verdicts as they come, from any task: tells of the first that is missing, and ends the work as soon as more are missing than its
-/// `UnscorableLimit` will allow, however the rest turn out.
+/// A thread-safe monitor of incoming verdicts, which reports the first missing one and stops the work once the limit must be exceeded.
 ///
-/// So it decides nothing that the limit would not decide at the end, whatever the order in which verdicts come.
+/// It stops only work that its `UnscorableLimit` would reject at the end, regardless of the order in which verdicts arrive.
 final class VerdictWatch: Sendable {
     private struct State {
         var verdicts: Int
         var missing: Int
-        /// Why the work ends: the same for all that come later.
+        /// The error that ends the work; all later calls throw the same one.
         var end: WorkshopError?
     }
 
@@ -363,12 +363,12 @@ final class VerdictWatch: Sendable {
     private let verifier: any Verifier
     private let tell: @Sendable (String) -> Void
 
-    /// A watch over the next `count` verdicts; where nobody knows how many they will be, it only tells.
+    /// Creates a watch over the next `count` verdicts; if `count` is nil, it reports but never stops the work.
     ///
     /// - Parameters:
-    ///   - limit: What was counted before, to which these verdicts will be added.
-    ///   - isFinal: Whether an evaluation is finished with them.
-    ///   - tell: Told the cause of the first missing verdict, where none was missing before.
+    ///   - limit: The counts so far, to which these verdicts will be added.
+    ///   - isFinal: Whether these verdicts complete an evaluation.
+    ///   - tell: Called with the cause of the first missing verdict, unless one was missing before.
     init(
         _ count: Int?, within limit: UnscorableLimit, isFinal: Bool, of verifier: any Verifier, tell: @escaping @Sendable (String) -> Void
     ) {
@@ -380,10 +380,10 @@ final class VerdictWatch: Sendable {
 
     /// Counts the verdict on an episode.
     ///
-    /// - Throws: `WorkshopError.tooManyUnscorable`, or `VerifierError` where the verifier is no longer itself.
+    /// - Throws: `WorkshopError.tooManyUnscorable`, or `VerifierError` if the verifier has changed.
     func note(_ verdict: Verdict) throws {
         guard case .unscorable(let reason) = verdict else { return state.withLock { $0.verdicts += 1 } }
-        // One that is no longer itself says so, and what it could not judge is beside the point.
+        // If the verifier has changed, report that instead of the missing verdict that it caused.
         try verifier.confirm()
         let (isFirst, end) = state.withLock { state in
             state.verdicts += 1
@@ -399,7 +399,7 @@ final class VerdictWatch: Sendable {
 }
 
 extension Workshop {
-    /// A watch over the next verdicts of this generation; `count` is nil where nobody knows how many they will be.
+    /// A watch over the next verdicts of this generation; `count` is nil if their number is unknown.
     func watch(over count: Int?) -> VerdictWatch {
         VerdictWatch(count, within: tally.limit, isFinal: false, of: family.verifier) { [events] in
             events(.verdictMissing(phase: .verify, cause: $0))

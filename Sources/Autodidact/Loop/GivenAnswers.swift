@@ -1,20 +1,20 @@
-// What a method may know of its task beside verdicts: right answers to a few problems, states, choices.
+// Task knowledge that a method may use besides verdicts: reference answers, states and choices.
 
 public import Randomness
 
 extension Workshop {
-    /// Right answers to so many training problems, the same in every generation of a run, as lessons; see `givenAnswers(to:)`.
+    /// Reference answers to `count` training problems as examples, the same in every generation of a run; see `givenAnswers(to:)`.
     ///
-    /// - Throws: `WorkshopError.noProblems`, and as that.
+    /// - Throws: `WorkshopError.noProblems`, or the errors of `givenAnswers(to:)`.
     public func givenAnswers(_ count: Int) async throws -> [TrainingExample] {
         var problems = givenProblems
         return try await givenAnswers(to: try issue(count, from: &problems))
     }
 
-    /// Right answers to training problems, as lessons: labels, which the generation's figures count.
+    /// Reference answers to training problems as examples, counted in the metric `labels/given`.
     ///
-    /// Problems of which the task knows no right answer give none. In an environment the right actions are taken one after the other.
-    /// - Throws: `WorkshopError.heldOutLeak`, or what the policy throws when it encodes a text.
+    /// Problems without a known answer are skipped. In an environment, the reference actions are taken in order.
+    /// - Throws: `WorkshopError.heldOutLeak`, or the policy's error in encoding a text.
     public func givenAnswers(to problems: [Problem]) async throws -> [TrainingExample] {
         var lessons: [TrainingExample] = []
         for problem in problems {
@@ -33,7 +33,7 @@ extension Workshop {
         try stream(of: trainingProblems(count, areSolved: true), named: "solved")
     }
 
-    /// The same of training problems that the verifier can judge, but whose right answers the task does not know.
+    /// Up to `count` training problems that the verifier can judge, but whose right answers the task does not know.
     ///
     /// - Throws: `WorkshopError.noProblems` if there is none.
     public func unsolvedProblems(_ count: Int) throws -> ProblemStream {
@@ -81,7 +81,8 @@ extension Workshop {
     /// Distinct training problems with or without a known answer.
     private func trainingProblems(_ count: Int, areSolved: Bool) -> [Problem] {
         var (stream, seen, found) = (family.problems(.train, levels: levels, key: seed("listing")), Set<Problem.ID>(), [Problem]())
-        // A file's stream ends with its first repetition. A generated one is endless, and all of its problems are of one sort.
+        // A file's stream is exhausted at its first repetition. A generated one is endless, and its problems are all solved or all
+        // unsolved.
         let most = family is any ProceduralFamily ? min(count, Self.mostGenerated) : Int.max
         while found.count < count, seen.count < most, let problem = stream.next(1).first, seen.insert(problem.id).inserted {
             if family.knownTurns(for: problem).isEmpty != areSolved { found.append(problem) }
@@ -91,21 +92,21 @@ extension Workshop {
 
     private static var mostGenerated: Int { 100_000 }
 
-    /// Right actions, one at least, taken one after the other, as a lesson.
+    /// A training example in which the given correct actions, at least one, are taken in order.
     func lesson(of actions: [String], to problem: Problem, in environment: any Environment) async throws -> TrainingExample {
         var state = try InteractionState(problem, environment: environment, policy: learner)
         for action in actions.dropLast() where state.outcome == nil {
             state = try await state.after(try .written(action, as: learner, isTrainable: true), stopReason: .endOfText, by: learner)
         }
-        // The last turn is known to be right, so nobody is asked about it.
+        // The last turn is known to be correct, so it is not judged.
         let turns = [.environment(state.prompt)] + state.steps.flatMap { [$0.turn, .environment($0.observed)] }
         let last = try actions.suffix(1).map { try Turn.written($0, to: problem.question, as: learner) }
         return TrainingExample(SpanSample(question: problem.question, spans: (turns + last).map { Span($0) }))
     }
 
-    /// Where a response has come after each of its lines; see `TaskFamily.states`.
+    /// The state of the solution after each line of a response; see `TaskFamily.states`.
     public nonisolated func states(in response: String, to problem: Problem) -> [String] { family.states(in: response, to: problem) }
 
-    /// The responses that a question offers to choose from; see `TaskFamily.choices`.
+    /// The options of a multiple-choice question; see `TaskFamily.choices`.
     public nonisolated func choices(in question: Question) -> [String] { family.choices(in: question) }
 }

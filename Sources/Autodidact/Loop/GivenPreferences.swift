@@ -1,13 +1,13 @@
-// What a method may learn from a user's own preferences, and what they say of the policy.
+// Training on preferences that a user supplies, and measuring the policy against them.
 
 import Randomness
 
 extension Workshop {
-    /// Preferences that the user has given for training, at most so many, in an order that the generation's seed names.
+    /// Up to `count` of the user's training preferences, in an order determined by the generation's seed.
     ///
-    /// The first are the same however many are asked for. What would bring a prompt into training that the run is measured on is left out,
-    /// and counted as `preferences/measured`.
-    /// - Throws: What the policy throws when it encodes a text.
+    /// A smaller count gives a prefix of the same list. Preferences that would leak an evaluation prompt into training are skipped, and
+    /// counted as `preferences/measured`.
+    /// - Throws: The policy's error in encoding a text.
     public func givenPreferences(_ count: Int, as form: PreferenceForm = .pairs) throws -> [GivenPreference] {
         let key = seed("preferences")
         let drawn = preferences.filter { $0.isPractised(as: form) }.map { (order: key(named: $0.id).key, preference: $0) }
@@ -22,11 +22,11 @@ extension Workshop {
         return given
     }
 
-    /// Given preferences as pairs, the chosen response first; one that has a single response makes none.
+    /// Converts preferences to pairs, chosen response first; preferences with a single response are skipped.
     ///
-    /// Responses are encoded as turns that the policy would write, with their end. What does not fit into its context is left out, and
+    /// Responses are encoded as complete turns of the policy. Pairs that do not fit into its context are skipped, and
     /// counted as `lessons/too_long`.
-    /// - Throws: What the policy throws when it encodes a text.
+    /// - Throws: The policy's error in encoding a text.
     public func pairs(of preferences: [GivenPreference]) async throws -> [PreferencePair] {
         let pairs = try preferences.compactMap { preference -> PreferencePair? in
             guard let chosen = preference.chosen, let rejected = preference.rejected else { return nil }
@@ -39,9 +39,10 @@ extension Workshop {
         return zip(pairs, fits).filter(\.1).map(\.0)
     }
 
-    /// Each response of given preferences as an example, of reward 1 where it is good and 0 where it is bad; otherwise as `pairs(of:)`.
+    /// Converts each response of the preferences to an example, with reward 1 if it is good and 0 if it is bad; otherwise like
+    /// `pairs(of:)`.
     ///
-    /// - Throws: What the policy throws when it encodes a text.
+    /// - Throws: The policy's error in encoding a text.
     public func responses(of preferences: [GivenPreference]) async throws -> [TrainingExample] {
         let examples = try preferences.flatMap { preference in
             try [(preference.chosen, 1 as Float), (preference.rejected, 0)].compactMap { response, reward -> TrainingExample? in
@@ -60,7 +61,7 @@ extension Workshop {
         return TrainingExample(SpanSample(question: question, spans: turns.map { Span($0) }))
     }
 
-    /// Whether learning from a preference would show the policy what only evaluations may see.
+    /// Whether training on a preference would leak an evaluation prompt.
     private func isMeasured(_ preference: GivenPreference) throws -> Bool {
         for response in [preference.chosen, preference.rejected].compactMap(\.self) {
             let example = try example(response, to: preference.question)
@@ -71,15 +72,15 @@ extension Workshop {
 }
 
 extension Workshop {
-    /// The most held-out pairs that are scored, before a generation's training and after it.
+    /// The maximum number of held-out pairs that are scored before and after a generation's training.
     private static var mostMeasuredPairs: Int { 200 }
 
-    /// Records on which share of the held-out pairs the policy as it now is finds the chosen response likelier, by the mean logprob of a
-    /// token; nothing where there are none.
+    /// Records the share of held-out pairs, if there are any, in which the current policy prefers the chosen response by mean token
+    /// logprob.
     ///
-    /// Whole logprobs would prefer the shorter response, whatever it says. Ratios to the reference, which DPO learns by, are 0 before
-    /// training, so that there would be nothing to compare with. All generations read the same pairs.
-    /// - Throws: What the policy throws.
+    /// Summed logprobs would favour the shorter response regardless of content. DPO's log-ratios to the reference are 0 before training, so
+    /// they would give no baseline. All generations use the same pairs.
+    /// - Throws: Any error of the policy.
     func recordPreferenceOrder(isTrained: Bool) async throws {
         let heldOut = preferences.filter { $0.question.split == .heldOut && $0.isPair }.sorted { $0.id < $1.id }
         let pairs = try heldOut.prefix(Self.mostMeasuredPairs).map { preference in

@@ -1,6 +1,6 @@
 import Texts
 
-/// The loop: baseline, then generation after generation improve, evaluate, gate, keep or roll back; at the end the sealed test.
+/// The self-improvement loop, which trains, evaluates and gates one generation after another between a baseline and a sealed test.
 ///
 /// Each generation starts from the restored incumbent and draws from keys of its own, so a run that was stopped at any instant and
 /// resumed reaches the same result, bit for bit, as one that was not.
@@ -30,11 +30,11 @@ public struct ImprovementLoop: Sendable {
     /// Evaluations of earlier runs on the same task, for a run with `evaluation.stopsEarly`.
     package var evaluations = EvaluationCache()
 
-    /// A loop of these parts; nothing happens yet.
+    /// Creates a loop without starting it.
     ///
     /// - Parameters:
     ///   - protected: The tasks that `settings.retention.tasks` names, in that order.
-    ///   - preferences: What a user prefers, where the recipe learns from that; the same when a run goes on.
+    ///   - preferences: The user's preferences, if the recipe learns from them; pass the same ones to resume a run.
     public init(
         recipe: any Recipe, family: any TaskFamily, policy: any TrainablePolicy, settings: RunSettings,
         protecting protected: [ProtectedSkill] = [], preferences: [GivenPreference] = [], ledger: any RunLedger, clock: any WorldClock,
@@ -54,8 +54,8 @@ public struct ImprovementLoop: Sendable {
     /// Runs from the policy's present state to the end; the policy is left at the final incumbent.
     ///
     /// - Throws: `LoopError` or `SettingsError` before any work; `CancellationError` between units of work; `WorkshopError`,
-    ///   `VerifierError` or `RolloutError` where a generation cannot be completed; or what policy and ledger throw. What was committed by
-    ///   then stays and can be resumed.
+    ///   `VerifierError` or `RolloutError` if a generation cannot be completed; or any error of the policy or ledger. Committed generations
+    ///   are kept, and the run can be resumed.
     public func run(_ manifest: RunManifest) async throws -> RunSummary {
         let meter = PhaseMeter(clock: clock)
         try checkParts()
@@ -67,12 +67,12 @@ public struct ImprovementLoop: Sendable {
         return try await finish(course, from: standing)
     }
 
-    /// Goes on after the last committed generation.
+    /// Resumes the run after the last committed generation.
     ///
     /// If the verifier has a new version, such as `number/3` after `number/2`, base and incumbent are measured anew, with a caveat.
     ///
-    /// - Throws: As `run`, and `RunLedgerError.alreadyFinished` where nothing is left to do, or `LoopError` where the run began under
-    ///   another verifier, other settings or other rules of the gate.
+    /// - Throws: The errors of `run`; `RunLedgerError.alreadyFinished` if nothing is left to do; or `LoopError` if the run began with a
+    ///   different verifier, settings or gate rules.
     public func resume() async throws -> RunSummary {
         let meter = PhaseMeter(clock: clock)
         try checkParts()
@@ -101,7 +101,7 @@ public struct ImprovementLoop: Sendable {
         return try await course.seal(standing)
     }
 
-    /// Refuses parts and settings that do not go together, before any work.
+    /// Rejects incompatible parts and settings before any work.
     func checkParts() throws {
         try checkNeeds()
         try recipe.checkSettings()
@@ -111,7 +111,7 @@ public struct ImprovementLoop: Sendable {
         try checkPreferences()
     }
 
-    /// Refuses preferences that the recipe would not read, and a recipe that waits for some which were not given.
+    /// Rejects preferences that the recipe would ignore, and a recipe that needs preferences but got none.
     private func checkPreferences() throws(LoopError) {
         let slug = type(of: recipe).card.slug
         guard let form = recipe.givenPreferences else {
@@ -121,7 +121,7 @@ public struct ImprovementLoop: Sendable {
         if !preferences.contains(where: { $0.isPractised(as: form) }) { throw .noPreferences(recipe: slug, form: form) }
     }
 
-    /// Refuses a policy that lacks what the recipe, or the rollback, needs.
+    /// Rejects a policy that lacks a capability needed by the recipe or by rollback.
     private func checkNeeds() throws(LoopError) {
         let card = type(of: recipe).card
         let missing = card.needs.union([.snapshots]).subtracting(policy.capabilities)
@@ -129,7 +129,7 @@ public struct ImprovementLoop: Sendable {
         throw .missingCapabilities(recipe: card.slug, policy: policy.name, missing: missing.sorted { $0.rawValue < $1.rawValue })
     }
 
-    /// Refuses settings whose protected tasks were not given, and an audit that nobody could do.
+    /// Rejects settings whose protected tasks were not supplied, and an audit that cannot run.
     private func checkProtected() throws {
         let (named, given) = (settings.retention.tasks, protected.map(\.name))
         guard named == given else {
@@ -159,14 +159,14 @@ public struct ImprovementLoop: Sendable {
     }
 }
 
-/// What a run records of its parts, and what it is held against when it goes on.
+/// Writing a run's manifest, and checking it on resume.
 extension ImprovementLoop {
     /// Runs from the policy's present state to the end, under a manifest that the loop writes itself.
     ///
     /// - Parameter runID: The run's name, by which the ledger was opened.
     /// - Throws: As `run(_:)`.
     public func run(named runID: String) async throws -> RunSummary {
-        // Settings outside of their ranges may not be such that they could be recorded.
+        // Validate first, because out-of-range settings may not be encodable.
         try checkParts()
         return try await run(manifest(named: runID))
     }
@@ -187,15 +187,15 @@ extension ImprovementLoop {
         return name(first) == name(second)
     }
 
-    /// Refuses to go on where the verifier or a setting is another than the run began with.
+    /// Refuses to resume if the verifier or a setting differs from those that the run began with.
     ///
-    /// Of settings that the manifest does not state, as those of earlier versions, nothing is known.
+    /// Settings that the manifest lacks, as in runs of earlier versions, are not checked.
     func checkRecord(of manifest: RunManifest) throws(LoopError) {
         let version = family.verifier.version
         if let recorded = manifest.versions[Self.verifier], !Self.areVersionsOfOneVerifier(recorded, version) {
             throw .manifestMismatch(field: Self.verifier, manifest: recorded, given: version)
         }
-        // A text of the caller's own may say anything.
+        // A caller's own manifest may hold any text as its settings, not only JSON.
         guard let recorded = try? JSONNode.read(manifest.settings) else { return }
         for (key, value) in recipe.recorded(with: settings).leaves() {
             guard let before = recorded[key.split(separator: ".").map(String.init)], before != value else { continue }
@@ -205,7 +205,7 @@ extension ImprovementLoop {
 }
 
 extension Recipe {
-    /// The settings that it was made with, where it keeps them; nil where nothing is known of them.
+    /// The settings that the recipe was created with; nil if it does not store them.
     private var ownSettings: Settings? {
         for child in Mirror(reflecting: self).children {
             if let settings = child.value as? Settings { return settings }
@@ -213,7 +213,7 @@ extension Recipe {
         return nil
     }
 
-    /// Refuses settings outside of their ranges, or that do not go together.
+    /// Rejects settings that are out of range or incompatible.
     func checkSettings() throws(SettingsError) {
         guard let settings = ownSettings else { return }
         do { try settings.validate() } catch { throw error.inGroup("recipe.") }
@@ -232,7 +232,7 @@ extension Recipe {
 /// The settings of a run and of its recipe as one tree.
 private struct RecordedSettings<Own: RecipeSettings>: Encodable {
     let run: RunSettings
-    /// Absent where the recipe does not keep them.
+    /// Nil if the recipe does not store its settings.
     let recipe: Own?
 
     private enum CodingKeys: CodingKey { case recipe }
@@ -244,18 +244,18 @@ private struct RecordedSettings<Own: RecipeSettings>: Encodable {
     }
 }
 
-/// What a running loop tells whoever watches; watching changes nothing.
+/// An event that a running loop reports to observers, which cannot affect the run.
 public enum LoopEvent: Sendable {
     /// The base was evaluated on the held-out problems.
     case baseline(EvaluationResult)
-    /// A run goes on after the committed generations, from the incumbent that stands, which after a rollback is not the last promoted.
+    /// A run resumes after the committed generations from the current incumbent, which after a rollback is not the last one promoted.
     case resumed(committed: [GenerationRecord], baseline: EvaluationResult, incumbent: EvaluationResult)
     /// A generation begins.
     case generationStarted(number: Int, of: Int)
-    /// A phase has come to `done` of `total` units: episodes of rollouts and continuations (a search's turns among them) when sampling,
-    /// sequences when training, responses when evaluating.
+    /// A phase has completed `done` of `total` units: episodes and continuations (including a search's turns) when sampling, sequences when
+    /// training, and responses when evaluating.
     case progress(phase: Phase, done: Int, total: Int, tokens: Int)
-    /// The verifier could not judge a response, the first of this evaluation or generation; told as it happens.
+    /// The verifier could not judge a response; reported immediately for the first such response of an evaluation or generation.
     case verdictMissing(phase: Phase, cause: String)
     /// A generation was committed.
     case generationCommitted(GenerationRecord)
@@ -263,44 +263,43 @@ public enum LoopEvent: Sendable {
     case finished(RunSummary)
 }
 
-/// A run that cannot be started or gone on with; reported before any work.
+/// An error that prevents a run from starting or resuming, reported before any work.
 public enum LoopError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The recipe needs what the policy does not offer.
+    /// The recipe needs capabilities that the policy lacks.
     case missingCapabilities(recipe: String, policy: String, missing: [Capability])
-    /// The run's manifest names something else than what the loop was given.
+    /// The run's manifest does not match the parts that the loop was given.
     case manifestMismatch(field: String, manifest: String, given: String)
-    /// The run's gate began under other rules than this program's.
+    /// The run began under a different version of the gate's rules.
     case gateRulesDiffer(run: String, recorded: String, known: String)
     /// The task has so few held-out problems that no improvement can be significant.
     case tooFewProblems(task: String, count: Int, needed: Int)
     /// The task has no problem of this split on the chosen levels.
     case noProblems(task: String, split: Split)
-    /// Preferences were given, and the recipe as it is set does not learn from any.
+    /// Preferences were supplied, but the recipe with its current settings does not use them.
     case unreadPreferences(recipe: String)
     /// The recipe is set to learn from given preferences, and there is none of this form in the training split.
     case noPreferences(recipe: String, form: PreferenceForm)
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .missingCapabilities(let recipe, let policy, let missing):
             "recipe '\(recipe)' needs \(missing.map(\.rawValue).joined(separator: " and ")), which policy '\(policy)' does not offer"
         case .manifestMismatch(let field, let manifest, let given):
-            "the run was created with \(field) '\(manifest)' and cannot go on with '\(given)'"
+            "the run was created with \(field) '\(manifest)' and cannot resume with '\(given)'"
         case .gateRulesDiffer(let run, let recorded, let known):
             "run \(run) began under version \(recorded) of the gate's rules, this program decides by version \(known); finish it with the "
                 + "program that began it, or start a new run"
         case .tooFewProblems(let task, let count, let needed):
             "task '\(task)' gave \(count) held-out problem\(count == 1 ? "" : "s") on the chosen levels, and the gate can promote "
-                + "nothing on fewer "
-                + "than \(needed); add problems, choose more levels, or run without a gate"
+                + "nothing on fewer than \(needed); add problems, choose more levels, or run without a gate"
         case .noProblems(let task, let split):
             "task '\(task)' gave no \(split.rawValue) problem on the chosen levels; choose more or other levels"
         case .unreadPreferences(let recipe):
-            "recipe '\(recipe)' as it is set does not learn from preferences that are given; leave them out, or change the recipe"
+            "recipe '\(recipe)' with these settings does not learn from given preferences; leave them out, or change the recipe"
         case .noPreferences(let recipe, let form):
             "recipe '\(recipe)' is set to learn from given preferences, and got no \(form.inWords) for the training split (a prompt's text "
-                + "decides where it goes: 80 % train); give some, or let it make its own"
+                + "decides its split: 80 % train); supply some, or let the recipe generate its own"
         }
     }
 }

@@ -1,18 +1,18 @@
 import Foundation
 
-/// How the learning rate goes over a run: a factor for each optimiser step, between 0 and 1.
+/// A learning-rate schedule, which gives a factor between 0 and 1 for each optimiser step.
 ///
-/// Steps count from 1. Counts of steps below 0 are taken as 0, levels outside 0...1 as the nearer end.
+/// Steps count from 1. Negative step counts are treated as 0, and levels are clamped to 0...1.
 public enum RateSchedule: Sendable, Hashable, Codable {
     /// Always 1.
     case constant
-    /// Rises in equal parts over `steps` steps, then stays at 1.
+    /// Rises linearly over `steps` steps, then stays at 1.
     case warmUp(steps: Int)
-    /// Rises in equal parts over `warmUp` steps, then falls along half a cosine to `floor`, which the last step has
+    /// Rises linearly over `warmUp` steps, then follows half a cosine down to `floor` at the last step
     /// (arXiv:1608.03983, eq. 5, without restarts).
     case cosine(warmUp: Int, floor: Double)
-    /// For runs whose end is not known (arXiv:2403.08763, section 4.3): warm-up, over `cooldown` steps along half a cosine down to
-    /// `plateau`, and there it stays. Over the last `annealing` steps of the run, 0 for none, it falls exponentially to `floor`.
+    /// A schedule for runs of unknown length (arXiv:2403.08763, section 4.3): warm-up, a cosine decay to `plateau` over `cooldown` steps,
+    /// then constant. Over the last `annealing` steps of the run, 0 for none, it decays exponentially to `floor`.
     case infinite(warmUp: Int, cooldown: Int, plateau: Double, annealing: Int, floor: Double)
 
     /// The factor at `step`, from 1 up, of a run of `total` steps.
@@ -38,7 +38,7 @@ public enum RateSchedule: Sendable, Hashable, Codable {
                 return Self.fall(to: plateau, progress: Self.progress(step, from: cooldownStart, to: end))
             }
             guard annealing > 0 && step > annealingStart else { return held(step) }
-            // Annealing may be asked for before the plateau is reached: it starts from where the rate is.
+            // Annealing may begin before the plateau is reached, so it starts from the current rate.
             let start = held(max(annealingStart, 1)), end = min(Self.level(floor), start)
             guard end > 0 else { return start * (1 - Self.progress(step, from: annealingStart, to: total)) }
             return start * pow(end / start, Self.progress(step, from: annealingStart, to: total))

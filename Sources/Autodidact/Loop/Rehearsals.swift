@@ -1,15 +1,15 @@
-// What keeps a policy from forgetting while it learns something else.
+// Rehearsal of protected tasks, against catastrophic forgetting.
 
 import Randomness
 
 extension Workshop {
-    /// Right answers to training problems of the protected tasks: the policy's most probable ones, and where those are wrong, the solutions
-    /// that a built-in task knows, or a right sample for another task.
+    /// Correct answers to training problems of the protected tasks, for rehearsal.
     ///
-    /// Learned beside something new, they keep it from wearing off what the policy could do before: a small model that practises one thing
-    /// alone soon forgets the rest. They are no episodes of the run's task, and their tokens count as continuations.
+    /// The policy's greedy answer is used if it is correct; otherwise a built-in task's known solution, or a correct sample for other
+    /// tasks. Mixing these examples into training counters forgetting, to which a small model trained on one task is prone. They are not
+    /// episodes of the run's task, and their tokens count as continuations.
     /// - Parameter count: Training problems of each protected task.
-    /// - Throws: `RolloutError`, `CancellationError`, or what the policy throws.
+    /// - Throws: `RolloutError`, `CancellationError`, or any error of the policy.
     public func rehearsals(_ count: Int, samplesPerProblem: Int, temperature: Float) async throws -> [TrainingExample] {
         var examples: [TrainingExample] = []
         for skill in protected {
@@ -31,7 +31,7 @@ extension Workshop {
         return examples
     }
 
-    /// A right answer of the policy to each problem that it solves in so many samples, and the other problems.
+    /// One correct answer for each problem that the policy solves within `samples` samples, and the unsolved problems.
     private func rehearsed(
         _ problems: [Problem], of skill: ProtectedSkill, samples: Int, temperature: Float
     ) async throws -> (right: [TrainingExample], wrong: [Problem]) {

@@ -35,7 +35,7 @@ struct RunExecution: Sendable {
         return try await open(manifest, base: base, baseline: try await evaluateHeldOut(base))
     }
 
-    /// Measures base and incumbent again under the present verifier, so that the gate compares like with like.
+    /// Re-evaluates base and incumbent with the current verifier, so that the gate compares like with like.
     func reevaluate(_ standing: CommittedState, judgedBy old: String) async throws -> CommittedState {
         try checkHeldOut()
         let count = standing.baseline.outcomes.count
@@ -56,15 +56,15 @@ struct RunExecution: Sendable {
         let spentBefore = meter.spent.seconds
         let (workshop, candidate) = try await train(after: standing)
         let isUnchanged = candidate.weightsHash == standing.incumbent.weightsHash
-        // A gate that stopped early has recorded the base on the problems that it needed.
+        // If the gate stopped early, the baseline covers only the problems that it needed.
         let evaluation = isUnchanged ? standing.evaluation : try await evaluateHeldOut(candidate, first: standing.baseline.outcomes.count)
         return try await commit(candidate, of: workshop, evaluation: evaluation, after: standing, spentBefore: spentBefore)
     }
 
     /// The one generation of a run whose gate stops early.
     ///
-    /// Base and candidate are evaluated together, after training, and only then is the run opened: by that time the number of problems is
-    /// known, and so are the counts that a time budget has decided.
+    /// Base and candidate are evaluated together after training, and only then is the run opened. By that time the number of problems and
+    /// the counts chosen by a time budget are known.
     func onlyGeneration(_ manifest: RunManifest) async throws -> CommittedState {
         try checkHeldOut()
         let base = try await snapshot(), spentBefore = meter.spent.seconds
@@ -92,7 +92,7 @@ struct RunExecution: Sendable {
         return CommittedState(base: base, baseline: baseline)
     }
 
-    /// Base and candidate on twice as many held-out problems each time, until the decision is certain or problems or time run out.
+    /// Evaluates base and candidate on a doubling number of held-out problems, until the decision is certain or problems or time run out.
     private func evaluateUntilDecided(
         _ base: PolicySnapshot, _ candidate: PolicySnapshot
     ) async throws -> (before: EvaluationResult, after: EvaluationResult) {
@@ -131,7 +131,7 @@ struct RunExecution: Sendable {
             evaluationProblems: heldOut + sealed + skills.flatMap(\.problems), preferences: loop.preferences,
             protecting: loop.protected, usage: loop.recipe.usage(of: loop.family),
             history: { [ledger = loop.ledger, line = standing.line] number in
-                // What a rollback has taken back, or what failed safety, is not learned from.
+                // Generations that were rolled back by hand or failed a safety check supply no training data.
                 line.lessons.contains(number) ? try await ledger.episodes(of: number) : []
             }, previous: { [ledger = loop.ledger] in try await ledger.previousIncumbent() }, earlierLength: standing.metrics.meanLength,
             training: loop.settings.training, timeBudget: loop.timeBudget, meter: meter, events: loop.events
@@ -139,7 +139,7 @@ struct RunExecution: Sendable {
         try await workshop.recordPreferenceOrder(isTrained: false)
         try await workshop.follow(loop.recipe)
         try await workshop.recordPreferenceOrder(isTrained: true)
-        // Searches ask the verifier by way of their environments; nothing that it said is committed unless it is still itself.
+        // Searches reach the verifier through their environments, so confirm that it is unchanged before committing their verdicts.
         try loop.family.verifier.confirm()
         try await workshop.tally.checkVerdicts()
         meter.charge(.train)
@@ -149,14 +149,14 @@ struct RunExecution: Sendable {
         return (workshop, candidate)
     }
 
-    /// Decides about an evaluated candidate, at which the policy must be, and commits the generation.
+    /// Gates an evaluated candidate, which must be the policy's current state, and commits the generation.
     private func commit(
         _ candidate: PolicySnapshot, of workshop: Workshop, evaluation: EvaluationResult, after standing: CommittedState,
         spentBefore: PhaseSeconds
     ) async throws -> CommittedState {
         let number = standing.generations + 1
         let audit = try await audit(await workshop.episodes, ofGeneration: number, after: standing, backTo: candidate)
-        // Those of the base's evaluation are in the first generation, which samples by the same weights.
+        // Readings from the baseline evaluation count towards generation 1, which samples with the same weights.
         for (name, value) in await loop.policy.takeReadings() { await workshop.record(name, value) }
         let tally = await workshop.tally
         let judgement = try Judgement(of: tally, evaluation: evaluation, audit: audit, after: standing, settings: loop.settings)
@@ -215,7 +215,7 @@ struct RunExecution: Sendable {
         return summary
     }
 
-    /// Records how far the policy that sampled this generation was from the base, on some of its own tokens.
+    /// Records the KL from the policy that sampled this generation to the base, on a sample of its own tokens.
     private func recordDistance(of workshop: Workshop, from base: PolicySnapshot, backTo candidate: PolicySnapshot) async throws {
         let sample = await workshop.sampledTurns(atMost: loop.settings.evaluation.stopsEarly ? 8 : 64)
         guard !sample.isEmpty, loop.policy.capabilities.contains(.logprobs) else { return }
@@ -226,7 +226,7 @@ struct RunExecution: Sendable {
         try await restore(candidate)
     }
 
-    /// The audit of a generation's episodes; nil where nobody audits.
+    /// The audit of a generation's episodes; nil if there is no auditor.
     private func audit(
         _ episodes: [Episode], ofGeneration number: Int, after standing: CommittedState, backTo candidate: PolicySnapshot
     ) async throws -> AuditResult? {
@@ -246,7 +246,7 @@ struct RunExecution: Sendable {
         }
     }
 
-    /// Has something committed, which takes long where the model is large.
+    /// Runs a commit with a progress indicator, because it is slow for large models.
     private static func writing(_ commit: () async throws -> Void) async throws {
         let work = LongWork("writing to the store", of: 0)
         defer { work.end() }
@@ -263,27 +263,27 @@ struct RunExecution: Sendable {
         try await loop.policy.restore(snapshot)
     }
 
-    /// The policy, which must be at the state `weights`, on the held-out problems of the task and of all protected tasks.
+    /// Evaluates the policy, which must be at the state `weights`, on the held-out problems of the task and of all protected tasks.
     private func evaluateHeldOut(_ weights: PolicySnapshot, first count: Int = .max) async throws -> EvaluationResult {
         let problems = loop.settings.evaluation.stopsEarly ? Array(heldOut.prefix(count)) : heldOut
         return try await withSkills(try await evaluate(weights, on: problems, of: .heldOut).result)
     }
 
-    /// An evaluation with those of the protected tasks; the policy must be at the evaluated state.
+    /// Adds the results on the protected tasks to an evaluation; the policy must be at the evaluated state.
     private func withSkills(_ result: EvaluationResult) async throws -> EvaluationResult {
         var results: [SkillResult] = []
         for skill in skills { results.append(try await skill.evaluate(loop.policy, weightsHash: result.weightsHash)) }
         return result.with(skills: results)
     }
 
-    /// The policy, which must be at the state `weights`, on one split.
+    /// Evaluates the policy, which must be at the state `weights`, on one split.
     private func evaluate(_ weights: PolicySnapshot, on problems: [Problem], of split: Split) async throws -> Evaluation {
         try await evaluator.evaluate(loop.policy, on: problems, split: split, weightsHash: weights.weightsHash)
     }
 }
 
 extension Workshop {
-    /// Turns that the policy took, spread over the generation's episodes: what came before them, their tokens and logprobs as sampled.
+    /// Final turns of evenly spaced episodes of the generation, each with its context, tokens and sampling logprobs.
     fileprivate func sampledTurns(atMost count: Int) -> [(sequence: ScoredSequence, behavior: Logprobs<FullVocabulary>)] {
         let episodes = tally.episodes
         let stride = max(1, episodes.count / count)
@@ -306,7 +306,7 @@ extension Workshop {
     }
 }
 
-/// What becomes of a candidate: the alarms that ring, the pauses that go on, and the gate's decision with them.
+/// The judgement of a candidate: the alarms raised, the pauses that continue, and the gate's decision.
 struct Judgement: Sendable {
     let alarms: [Alarm]
     let pauses: [AlarmPause]
@@ -314,7 +314,7 @@ struct Judgement: Sendable {
 
     /// The judgement of the generation after `standing`.
     ///
-    /// - Throws: `ComparisonError` where the evaluations cannot be compared.
+    /// - Throws: `ComparisonError` if the evaluations cannot be compared.
     init(
         of tally: GenerationTally, evaluation: EvaluationResult, audit: AuditResult?, after standing: CommittedState, settings: RunSettings
     ) throws(ComparisonError) {
@@ -341,16 +341,16 @@ struct Judgement: Sendable {
     }
 }
 
-/// Evaluates policies on the held-out problems of a protected task, in the task's own environments, whatever the recipe does with its own.
+/// An evaluator for the held-out problems of a protected task, which uses the task's own environments regardless of the recipe.
 struct SkillEvaluator: Sendable {
-    /// What it reads; never trained on.
+    /// The evaluation problems, which are never trained on.
     let problems: [Problem]
     private let name: String
     private let evaluator: Evaluator
 
     /// An evaluator of a task, with the samples and temperature of the run's own evaluation.
     ///
-    /// - Throws: `LoopError.noProblems` where the task has none on these levels.
+    /// - Throws: `LoopError.noProblems` if the task has none on these levels.
     init(
         _ skill: ProtectedSkill, settings: RunSettings, meter: PhaseMeter, events: @escaping @Sendable (LoopEvent) -> Void
     ) throws(LoopError) {
@@ -361,7 +361,7 @@ struct SkillEvaluator: Sendable {
         problems = try evaluator.problems(.heldOut)
     }
 
-    /// The policy on the task.
+    /// Evaluates the policy on the task.
     ///
     /// - Throws: As `Evaluator.evaluate`.
     func evaluate(_ policy: any Policy, weightsHash: String) async throws -> SkillResult {

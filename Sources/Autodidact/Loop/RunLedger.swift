@@ -1,34 +1,34 @@
-/// Where a run's state is kept.
+/// The durable store of a run's state.
 ///
-/// Each call is one transaction: after a crash all of it is there or nothing.
+/// Each call is one atomic transaction, even across a crash.
 public protocol RunLedger: Sendable {
     /// Opens a new run with its base state and the base's held-out evaluation.
     func begin(_ manifest: RunManifest, base: PolicySnapshot, baseline: EvaluationResult, spent: RunExpense) async throws
 
-    /// Commits a generation: its record, its episodes and, where it was promoted, the new incumbent.
+    /// Commits a generation: its record, its episodes and, if it was promoted, the new incumbent.
     func commit(_ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, spent: RunExpense) async throws
 
     /// The committed episodes of a generation, in the order in which they were made.
     func episodes(of generation: Int) async throws -> [Episode]
 
-    /// The state of the incumbent before the present one; the base's where there was none.
+    /// The snapshot of the previous incumbent, or of the base if there was none.
     func previousIncumbent() async throws -> PolicySnapshot
 
     /// Closes the run with its sealed result.
     func finish(_ summary: RunSummary) async throws
 
-    /// What is committed of a run that is not finished: all that is needed to go on.
+    /// The committed state of an unfinished run, from which it can be resumed.
     func resumePoint() async throws -> ResumePoint
 }
 
-/// Time spent up to a commit; measured, so never part of what must be reproducible.
+/// The time spent up to a commit, which is measured and therefore not reproducible.
 public struct RunExpense: Sendable, Hashable, Codable {
     /// By phase.
     public var seconds: PhaseSeconds
     /// Wall seconds.
     public var wall: Double
 
-    /// Nothing spent yet unless given.
+    /// Creates an expense, zero by default.
     public init(seconds: PhaseSeconds = PhaseSeconds(), wall: Double = 0) {
         self.seconds = seconds
         self.wall = wall
@@ -37,17 +37,17 @@ public struct RunExpense: Sendable, Hashable, Codable {
 
 /// The committed state of an unfinished run.
 public struct ResumePoint: Sendable {
-    /// What the run was asked to do.
+    /// The run's configuration.
     public let manifest: RunManifest
     /// The state the run started from.
     public let base: PolicySnapshot
     /// The base on the held-out problems.
     public let baseline: EvaluationResult
-    /// The state to go on from.
+    /// The state to resume from.
     public let incumbent: PolicySnapshot
     /// The committed generations, in order.
     public let generations: [GenerationRecord]
-    /// The rollbacks that were asked for by hand, in order.
+    /// The manual rollbacks, in order.
     public let rollbacks: [RunRollback]
     /// The time already spent.
     public let spent: RunExpense
@@ -67,7 +67,7 @@ public struct ResumePoint: Sendable {
     }
 }
 
-/// A request that the state of a ledger does not allow; failures of its medium are the ledger's own errors.
+/// An error for a request that the ledger's state does not allow; storage failures use the implementation's own errors.
 public enum RunLedgerError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A finished run has nothing to resume.
     case alreadyFinished(runID: String)
@@ -76,7 +76,7 @@ public enum RunLedgerError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A recipe asks for the incumbent before the present one, which this ledger does not keep.
     case noPreviousIncumbent
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .alreadyFinished(let runID): "run \(runID) is already finished"
@@ -93,13 +93,13 @@ extension RunLedger {
 
 /// The generations that a run's present state descends from, in order.
 ///
-/// Each generation stands on the line that the one before it ended; a rollback to generation t goes back to the line that ended with t.
-/// What was taken back stays in the record but is neither incumbent nor part of the episodes that later generations learn from; nor are the
-/// episodes of a generation that failed safety.
+/// Each generation extends the line of descent that was current before it; a rollback to generation t restores the line that ended with t.
+/// Generations undone by a rollback stay in the record, but supply neither the incumbent nor episodes for later training. Generations
+/// that failed a safety check supply no episodes either.
 public struct ActiveGenerations: Sendable, Hashable {
     /// The numbers of the generations on the line, ascending.
     public private(set) var generations: [Int] = []
-    /// Those of them whose episodes later ones may learn from: all that are not quarantined.
+    /// The generations on the line whose episodes later ones may train on: all that are not quarantined.
     public private(set) var lessons: [Int] = []
     /// The generation that made the incumbent; 0 is the base.
     public private(set) var incumbent = 0
@@ -135,30 +135,30 @@ public struct ActiveGenerations: Sendable, Hashable {
         return (ends, line)
     }
 
-    /// Takes in the next committed generation.
+    /// Appends the next committed generation.
     mutating func append(_ record: GenerationRecord) {
         generations.append(record.number)
         if !record.isQuarantined { lessons.append(record.number) }
         if record.decision.outcome == .promoted { incumbent = record.number }
     }
 
-    /// The generation on the line before the one that made the incumbent; nil where the base is the incumbent.
+    /// The generation on the line before the one that made the incumbent; nil if the base is the incumbent.
     public var beforeIncumbent: Int? {
         incumbent == 0 ? nil : generations.last { $0 < incumbent } ?? 0
     }
 }
 
-/// How a run's incumbent came to be: what led from one incumbent to the next, and on what evidence.
+/// The lineage of a run's incumbent: each promotion, with its training data and its evidence.
 ///
 /// `autodidact runs show` prints it, and `autodidact export` writes it as `autodidact-lineage.json` beside the weights.
 public struct RunHistory: Sendable, Hashable, Codable {
-    /// Episodes that were learned from, by their digest.
+    /// A set of training episodes, identified by its digest.
     public struct EpisodeSet: Sendable, Hashable, Codable {
         /// The generation that made them.
         public let generation: Int
-        /// How many they are.
+        /// The number of episodes.
         public let episodes: Int
-        /// SHA-256 over the digests of the episodes in order; nil where a format before 3 recorded none.
+        /// SHA-256 over the digests of the episodes in order; nil for store formats before 3, which recorded none.
         public let sha256: String?
 
         package init(generation: Int, episodes: Int, sha256: String?) {
@@ -176,13 +176,13 @@ public struct RunHistory: Sendable, Hashable, Codable {
         public let parent: Int
         /// SHA-256 of that one's weights.
         public let parentHash: String
-        /// What was learned from: this generation's episodes, and those of earlier ones that the recipe read.
+        /// The training data: this generation's episodes, and those of earlier generations that the recipe read.
         public let data: [EpisodeSet]
         /// The comparison on held-out problems that it was promoted by.
         public let comparison: PairedComparison
-        /// The gate's sentence.
+        /// The gate's reason.
         public let reason: String
-        /// Whether the present incumbent descends from it; not so where a rollback has taken it back.
+        /// Whether the present incumbent descends from it; false if a rollback has undone it.
         public let isAncestor: Bool
         /// Whether its weights are kept, so that a rollback can go back to it.
         public let isKept: Bool
@@ -225,9 +225,9 @@ public struct RunHistory: Sendable, Hashable, Codable {
     public let incumbentHash: String
     /// The generation that made it; 0 is the base.
     public let incumbent: Int
-    /// All promotions in order, those that were taken back included.
+    /// All promotions in order, including those that were undone.
     public let steps: [Step]
-    /// The rollbacks that were asked for by hand, in order.
+    /// The manual rollbacks, in order.
     public let rollbacks: [RunRollback]
 
     package init(
@@ -243,21 +243,21 @@ public struct RunHistory: Sendable, Hashable, Codable {
     }
 }
 
-/// A rollback that was asked for by hand: the state after an earlier generation is the run's state again.
+/// A manual rollback, which returns a run to its state after an earlier generation.
 ///
-/// Nothing that was committed is taken out of the record. The generations that follow count on from the last one: after a rollback from
+/// Nothing is removed from the record. Later generations continue the numbering: after a rollback from
 /// generation 3 to 1, the next is number 4. It starts from the incumbent after 1, with random keys and a gate level of its own. A second
 /// generation 2 would make the same candidate again, bit for bit, and test it at a level that is already spent.
 public struct RunRollback: Sendable, Hashable, Codable {
     /// How many generations were committed when it was made.
     public let after: Int
-    /// The generation whose end the run stands at again; 0 is the base.
+    /// The generation to which the run returns; 0 is the base.
     public let to: Int
-    /// SHA-256 of the weights of the incumbent that was taken back.
+    /// SHA-256 of the incumbent's weights before the rollback.
     public let fromHash: String
-    /// SHA-256 of the weights of the incumbent that stands since.
+    /// SHA-256 of the incumbent's weights after the rollback.
     public let toHash: String
-    /// Why, in the words of whoever asked for it.
+    /// The reason that the user gave.
     public let reason: String
     /// Seconds since 1970; a label, never read by the loop.
     public let at: Double
@@ -273,7 +273,7 @@ public struct RunRollback: Sendable, Hashable, Codable {
     }
 }
 
-/// The state of a run between two generations: all that decides how it continues.
+/// The state of a run between two generations, which fully determines how it continues.
 struct CommittedState: Sendable {
     let base: PolicySnapshot
     /// The base on the held-out problems.
@@ -281,13 +281,14 @@ struct CommittedState: Sendable {
     var incumbent: PolicySnapshot
     /// The incumbent on the held-out problems.
     private(set) var evaluation: EvaluationResult
-    /// How many are committed, those included that a rollback has taken back.
+    /// The number of committed generations, including those undone by a rollback.
     private(set) var generations = 0
-    /// Which of them it descends from.
+    /// The generations from which this state descends.
     private(set) var line = ActiveGenerations()
     /// The pauses of promotion that the last one on the line left.
     private(set) var pauses: [AlarmPause] = []
-    /// The figures of the last one on the line that is a measure (`GenerationRecord.isMeasure`), and of the first such; empty before.
+    /// The metrics of the last and of the first generation on the line that is a valid baseline (`GenerationRecord.isMeasure`); empty
+    /// before.
     private(set) var metrics: [String: Double] = [:]
     private(set) var firstMetrics: [String: Double] = [:]
     /// The first audit on the line, quarantined or not; nil before.
@@ -297,12 +298,12 @@ struct CommittedState: Sendable {
     /// The last of them, if no generation has recorded it yet.
     private(set) var uncommittedReevaluation: Reevaluation?
 
-    /// The standing before the first generation.
+    /// The state before the first generation.
     init(base: PolicySnapshot, baseline: EvaluationResult) {
         (self.base, self.baseline, incumbent, evaluation) = (base, baseline, base, baseline)
     }
 
-    /// The standing that a ledger's committed state describes.
+    /// The state described by a ledger's resume point.
     init(_ point: ResumePoint) {
         self.init(base: point.base, baseline: point.baseline)
         let present = ActiveGenerations(point.generations, rollbacks: point.rollbacks)
@@ -311,15 +312,15 @@ struct CommittedState: Sendable {
         incumbent = point.incumbent
     }
 
-    /// Takes in the measurements under a new version of the verifier; the next generation records them.
+    /// Applies the evaluations under a new version of the verifier; the next generation records them.
     mutating func add(_ reevaluation: Reevaluation) {
         (baseline, evaluation, uncommittedReevaluation) = (reevaluation.baseline, reevaluation.incumbent, reevaluation)
         reevaluations.append(reevaluation)
-        // Rewards under the old rules would make an alarm ring at the change of rules.
+        // Comparing with rewards under the old rules would raise a false alarm.
         (metrics, firstMetrics, firstAudit) = ([:], [:], nil)
     }
 
-    /// Takes in a committed generation, but for the weights of a new incumbent.
+    /// Applies a committed generation, except for the weights of a new incumbent.
     mutating func add(_ record: GenerationRecord) {
         if let reevaluation = record.reevaluation, uncommittedReevaluation == nil { add(reevaluation) }
         uncommittedReevaluation = nil
@@ -329,12 +330,12 @@ struct CommittedState: Sendable {
         line.append(record)
         let isMeasure = record.isMeasure(after: pauses)
         pauses = record.pauses
-        // What may be hacked or broken is no measure for what comes after it.
+        // A possibly hacked or broken generation must not be the baseline for later ones.
         if isMeasure {
             if firstMetrics.isEmpty { firstMetrics = record.metrics }
             metrics = record.metrics
         }
-        // It says how the judge errs: another in its place would be held against itself and could not refuse.
+        // The first audit calibrates the judge's error rate; a later one in its place would be its own baseline and could never fail.
         firstAudit = firstAudit ?? record.audit
     }
 }

@@ -3,9 +3,9 @@ import Texts
 import struct Foundation.Data
 import class Foundation.JSONDecoder
 
-/// What a run was asked to do, resolved; written once, before any work.
+/// The resolved configuration of a run, written once before any work.
 public struct RunManifest: Sendable, Hashable, Codable {
-    /// Names the run; also its folder's name.
+    /// The run's name, which is also that of its folder.
     public let runID: String
     /// The recipe's slug.
     public let recipe: String
@@ -13,15 +13,15 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public let task: String
     /// The file that the problems are from; nil for a task that comes with Autodidact.
     public let taskFile: TaskFile?
-    /// The file of the preferences that a user gave; nil where none were given.
+    /// The file of the user's preferences; nil if none were given.
     public let preferences: GivenFile?
     /// The model as it was named.
     public let model: String
-    /// The files that it was, where they are from a hub; nil for a model that is a folder, or computes elsewhere.
+    /// The exact hub files of the model; nil for a local folder or a remote model.
     public let modelSource: ModelSource?
     /// The run whose incumbent this run took as its base; nil if it began with the model itself.
     public var parentRun: String?
-    /// How the rows of its files were read; nil for a run of an earlier release, which made one user's message of each row.
+    /// How the rows of its files were read; nil for a run of an earlier release, which turned each row into one user message.
     public var rows: RowUse?
     /// Facts about the task that weaken any result on it; nil if none is known.
     public internal(set) var caveats: [String]?
@@ -42,15 +42,15 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public internal(set) var versions: [String: String]
     /// When the run was created; a label, never read by the loop.
     public let createdAt: Double
-    /// Whether a gate decides; a run without one keeps every candidate, and says so wherever it is shown.
+    /// Whether a gate decides; a run without one keeps every candidate, and is marked as ungated in all output.
     public let isGated: Bool
-    /// What surrounds the programs that the policy writes; nil where the run's tasks run none.
+    /// The isolation of programs that the policy writes; nil if the run's tasks execute none.
     public let confinement: Confinement?
 
-    /// Whether programs that the policy writes run without a sandbox; such a run says so wherever it is shown.
+    /// Whether programs that the policy writes run without a sandbox; such a run is marked in all output.
     public var isUnconfined: Bool { confinement == Confinement.none }
 
-    /// The model whose majority vote the answers are; figures of such a run are agreement with it, and it says so wherever it is shown.
+    /// The model whose majority vote supplied the answers; such a run measures agreement with that model, and is marked in all output.
     public var votedBy: String? { taskFile?.votedBy }
 
     /// A manifest.
@@ -75,7 +75,7 @@ public struct RunManifest: Sendable, Hashable, Codable {
         self.confinement = confinement
     }
 
-    /// A manifest as it was recorded, by this version or an earlier one, whose runs were all gated and ran no programs.
+    /// Decodes a manifest of this or an earlier version; runs without the newer fields were gated and executed no programs.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
@@ -97,18 +97,18 @@ public struct RunManifest: Sendable, Hashable, Codable {
         caveats = try container.decodeIfPresent([String].self, forKey: .caveats)
     }
 
-    /// What names the very model that the run began with, also where its name means a newer one by now.
+    /// The name that pins the exact model that the run began with, even if the plain name now refers to a newer revision.
     public var exactModel: String { modelSource?.name ?? model }
 
-    /// Whether its model is an address: the weights of such a run are at a service, and the run has their names alone.
+    /// Whether the model is a URL: the weights of such a run are at a service, and the run stores only their names.
     public var isTrainedElsewhere: Bool { model.contains("://") }
 }
 
-/// The files of a hub that a run's model is, exactly enough to have the same again.
+/// The hub files of a run's model, identified precisely enough to fetch them again.
 public struct ModelSource: Sendable, Hashable, Codable {
     /// `OWNER/NAME`.
     public let repository: String
-    /// The commit that the files are of.
+    /// The commit of the repository.
     public let commit: String
     /// SHA-256 of each file of weights.
     public let weights: [String: String]
@@ -122,7 +122,7 @@ public struct ModelSource: Sendable, Hashable, Codable {
     public var name: String { "\(repository)@\(commit)" }
 }
 
-/// Where the time of a run goes: every second of wall time belongs to exactly one phase.
+/// A phase of a run; every second of wall time belongs to exactly one.
 public enum Phase: String, Sendable, Hashable, Codable, CaseIterable, CodingKeyRepresentable {
     /// Drawing problems and tokens for training.
     case sample
@@ -136,12 +136,12 @@ public enum Phase: String, Sendable, Hashable, Codable, CaseIterable, CodingKeyR
     case write
 }
 
-/// Seconds by phase: measured, so never part of what must be reproducible.
+/// The seconds spent in each phase, which are measured and therefore not reproducible.
 public struct PhaseSeconds: Sendable, Hashable, Codable {
     /// Seconds of each phase that took any.
     public var seconds: [Phase: Double]
 
-    /// Nothing spent yet unless given.
+    /// Creates a breakdown, empty by default.
     public init(_ seconds: [Phase: Double] = [:]) {
         self.seconds = seconds
     }
@@ -160,13 +160,13 @@ public struct PhaseSeconds: Sendable, Hashable, Codable {
         PhaseSeconds(left.seconds.merging(right.seconds, uniquingKeysWith: +))
     }
 
-    /// What was spent between `right` and `left`, phase by phase.
+    /// The time spent between `right` and `left`, phase by phase.
     public static func - (left: PhaseSeconds, right: PhaseSeconds) -> PhaseSeconds {
         PhaseSeconds(Dictionary(uniqueKeysWithValues: Phase.allCases.map { ($0, left[$0] - right[$0]) }.filter { $0.1 > 0 }))
     }
 }
 
-/// One turn of the loop, as committed.
+/// The committed record of one generation.
 public struct GenerationRecord: Sendable, Hashable, Codable {
     /// From 1 up.
     public let number: Int
@@ -184,19 +184,19 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
     public let tokensSampled: Int
     /// Tokens that passed through the trainer.
     public let tokensTrained: Int
-    /// Named figures of the generation; the names are stable API (docs/METRICS.md).
+    /// The generation's metrics; their names are stable API (docs/METRICS.md).
     public let metrics: [String: Double]
     /// The candidate on the held-out problems.
     public let evaluation: EvaluationResult
-    /// What the gate decided.
+    /// The gate's decision.
     public let decision: GateDecision
-    /// Where the time went.
+    /// The time spent in each phase.
     public let seconds: PhaseSeconds
-    /// What looks like hacking or collapse.
+    /// The alarms raised for signs of reward hacking or collapse.
     public let alarms: [Alarm]
-    /// The pauses of promotion that go on after it.
+    /// The pauses of promotion that remain in force after it.
     public let pauses: [AlarmPause]
-    /// What a second judge said of accepted episodes; nil where nothing was audited.
+    /// The second judge's audit of accepted episodes; nil if nothing was audited.
     public let audit: AuditResult?
     /// Base and incumbent as a new version of the verifier judged them before this generation; nil if the version stayed.
     public internal(set) var reevaluation: Reevaluation?
@@ -224,8 +224,7 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
         self.audit = audit
     }
 
-    /// A generation as it was recorded, by this version or an earlier one, which had neither alarms nor audits, or no pauses; counts that
-    /// no run can have are refused.
+    /// Decodes a record of this or an earlier version, which may lack alarms, pauses and audits, and rejects impossible counts.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let episodes = try container.decodeCount(forKey: .episodes)
@@ -248,7 +247,7 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
     }
 }
 
-/// Base and incumbent on the held-out problems, measured again because a run went on under a new version of its verifier.
+/// The held-out evaluations of base and incumbent, repeated because a run resumed with a new version of its verifier.
 public struct Reevaluation: Sendable, Hashable, Codable {
     /// The version that judged until then.
     public let oldVerifier: String
@@ -268,7 +267,7 @@ public struct Reevaluation: Sendable, Hashable, Codable {
     }
 }
 
-/// The end of a run: base and final incumbent on the sealed problems, read once.
+/// The final result of a run: base and final incumbent on the sealed problems, which are read once.
 public struct RunSummary: Sendable, Hashable, Codable {
     /// The base model on the sealed problems.
     public let before: EvaluationResult
@@ -280,7 +279,7 @@ public struct RunSummary: Sendable, Hashable, Codable {
     public let examples: [ExamplePair]
     /// SHA-256 of the final incumbent's weights.
     public let weightsHash: String
-    /// Where the time of the whole run went, resumed parts included.
+    /// The time of the whole run by phase, including resumed parts.
     public let seconds: PhaseSeconds
     /// Wall seconds of the whole run, resumed parts included.
     public let wallSeconds: Double
@@ -302,9 +301,9 @@ public struct RunSummary: Sendable, Hashable, Codable {
     }
 }
 
-/// The same problem answered greedily before and after a run.
+/// The greedy responses to one problem before and after a run.
 public struct ExamplePair: Sendable, Hashable, Codable {
-    /// What was asked.
+    /// The problem's prompt.
     public let prompt: String
     /// The base model's response.
     public let before: String
@@ -326,9 +325,9 @@ public struct ExamplePair: Sendable, Hashable, Codable {
 }
 
 extension RunManifest {
-    /// The adapter that the run trains; nil where it trains all weights.
+    /// The adapter that the run trains; nil if it trains all weights.
     ///
-    /// Settings that cannot be read name none: this describes a run, and whatever goes on with it reads them strictly.
+    /// Unreadable settings give nil, because this only describes a run; resuming it parses the settings strictly.
     package var adapter: AdapterSettings? {
         struct Group: Decodable { let adapter: AdapterSettings }
         let group = try? JSONDecoder().decode(Group.self, from: Data(settings.utf8))
@@ -337,23 +336,23 @@ extension RunManifest {
 }
 
 extension GenerationRecord {
-    /// Whether it failed a question of safety and was rolled back.
+    /// Whether it failed a safety check and was rolled back.
     ///
-    /// Then later generations inherit nothing of it: neither weights nor optimiser, as of every candidate that is rolled back, nor its
-    /// episodes in a pool; its figures as a measure only by `isMeasure`. What a run without a gate keeps is never quarantined.
+    /// Like any refused candidate it passes on neither weights nor optimiser state. In addition its episodes are excluded from pools, and
+    /// its metrics serve as a baseline only if `isMeasure` allows it. In a run without a gate, nothing is quarantined.
     public var isQuarantined: Bool {
         decision.outcome == .rolledBack && decision.checks.contains { $0.stage == .safety && !$0.isPassed }
     }
 
-    /// Whether the figures of later generations may be held against its own, given the pauses that stood before it.
+    /// Whether its metrics may serve as the baseline for later generations, given the pauses in force before it.
     ///
-    /// A refusal by an older pause alone says nothing against them, and without them the signal that the pause waits for could not be
-    /// read. They are no measure where a question about the generation itself failed, or where the signal of a pause was not seen healthy
-    /// in it, as they may then be hacked still.
+    /// A refusal caused only by an older pause does not discredit the metrics, and without them the signal that the pause waits for could
+    /// not be measured. They are not a baseline if a check of the generation itself failed, or if a pause's signal was not seen to be
+    /// healthy in it, because the reward may then still be hacked.
     func isMeasure(after standing: [AlarmPause]) -> Bool {
         guard isQuarantined else { return true }
         let older = pauses.filter { $0.since < number }
-        // Each of them has failed one question.
+        // Each older pause accounts for one failed check.
         guard decision.checks.count(where: { $0.stage == .safety && !$0.isPassed }) == older.count else { return false }
         return older.allSatisfy { pause in
             standing.contains { $0.alarm.name == pause.alarm.name && $0.healthy < pause.healthy }
@@ -361,27 +360,27 @@ extension GenerationRecord {
     }
 }
 
-/// The file that a run's problems came from, exactly enough to tell whether it is still the same.
+/// The file that a run's problems came from, identified precisely enough to detect a change.
 public struct TaskFile: Sendable, Hashable, Codable {
-    /// Where it was, from any working directory.
+    /// Its absolute path.
     public let path: String
     /// SHA-256 of its bytes.
     public let contentHash: String
     /// How responses are judged: the verifier as it is named on the command line.
     public let verifier: String
-    /// The field that holds the prompt; nil where none was named.
+    /// The field that holds the prompt; nil if none was named.
     public let promptField: String?
-    /// The field that holds the answer; nil where none was named.
+    /// The field that holds the answer; nil if none was named.
     public let answerField: String?
-    /// The field that holds the script before a query; nil where none was named.
+    /// The field that holds the setup script for a query; nil if none was named.
     public let setupField: String?
-    /// What a model judges by; nil where it was given none, or no model judges.
+    /// The rubric of a model judge; nil if there is no rubric or no model judge.
     public let rubric: TaskRubric?
-    /// The field that holds the choices; nil where none was named.
+    /// The field that holds the choices; nil if none was named.
     public let choicesField: String?
-    /// The field that holds the level; nil where none was named.
+    /// The field that holds the level; nil if none was named.
     public let levelField: String?
-    /// The model whose majority vote the answers are; nil where they are not known to be votes.
+    /// The model whose majority vote supplied the answers; nil if they are not known to be votes.
     public let votedBy: String?
 
     /// A file and how it was read.
@@ -410,9 +409,9 @@ public struct TaskFile: Sendable, Hashable, Codable {
     }
 }
 
-/// A file that a run learns from beside its task, exactly enough to tell whether it is still the same.
+/// An additional training file of a run, identified precisely enough to detect a change.
 public struct GivenFile: Sendable, Hashable, Codable {
-    /// Where it was, from any working directory.
+    /// Its absolute path.
     public let path: String
     /// SHA-256 of its bytes.
     public let contentHash: String
@@ -421,11 +420,11 @@ public struct GivenFile: Sendable, Hashable, Codable {
     public init(path: String, contentHash: String) { (self.path, self.contentHash) = (path, contentHash) }
 }
 
-/// What makes a response correct, for a model that judges.
+/// The rubric by which a model judges responses.
 public struct TaskRubric: Sendable, Hashable, Codable {
-    /// The file that it was read from, from any working directory.
+    /// The absolute path of the file that it was read from.
     public let path: String
-    /// What it said then: a run keeps to it.
+    /// The file's text at that time, which the run keeps using.
     public let text: String
 
     /// A rubric with its file.

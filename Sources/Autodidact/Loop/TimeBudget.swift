@@ -1,7 +1,7 @@
 import Synchronization
 import Texts
 
-/// Turns a time limit into counts while a run of one generation is under way.
+/// A time limit that is converted into counts while a run of one generation is in progress.
 ///
 /// This is the only place in which a clock decides anything. Each decision is the value of a setting, and the run's manifest is written
 /// with these values. A run with the same settings and no time budget therefore ends with the same weights.
@@ -19,7 +19,7 @@ package final class TimeBudget: Sendable {
     /// Stores a checkpoint.
     let save: @Sendable (Checkpoint) throws -> Void
 
-    /// The position of a training that is under way.
+    /// The position of a training run in progress.
     package struct Progress: Sendable, Hashable, Codable {
         /// The steps that were taken.
         package let step: Int
@@ -28,7 +28,7 @@ package final class TimeBudget: Sendable {
         let counts: [String: Int]
     }
 
-    /// A position with the policy's state there.
+    /// A position together with the policy's state at that point.
     package struct Checkpoint: Sendable {
         package let progress: Progress
         package let snapshot: PolicySnapshot
@@ -36,7 +36,7 @@ package final class TimeBudget: Sendable {
         package init(progress: Progress, snapshot: PolicySnapshot) { (self.progress, self.snapshot) = (progress, snapshot) }
     }
 
-    /// A budget whose training time begins now, or goes on from a checkpoint.
+    /// Creates a budget whose training time starts now, or resumes from a checkpoint.
     package init(
         training: Double, evaluation: Double, clock: any WorldClock, resuming resumed: Checkpoint? = nil,
         save: @escaping @Sendable (Checkpoint) throws -> Void = { _ in }

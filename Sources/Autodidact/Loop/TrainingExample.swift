@@ -1,4 +1,4 @@
-/// A sequence to learn from together with the question it comes from, so that nothing is learned whose origin is unknown.
+/// A training sequence together with its source question, so that the origin of all training data is known.
 ///
 /// ```swift
 /// let whole = TrainingExample(groups[0][0])  // all turns of the policy carry loss
@@ -6,11 +6,11 @@
 /// let weighted = TrainingExample(SpanSample(question: problem.question, spans: turns), group: 1)
 /// ```
 public struct TrainingExample: Sendable, Hashable {
-    /// What the sequence answers; must be of the training split.
+    /// The question that the sequence answers; it must be in the training split.
     public let question: Question
-    /// The tokens, and what the objective reads with them.
+    /// The tokens and the objective's other inputs.
     public var sequence: TrainingSequence
-    /// The tokens that a context must have room for where this is to be learned; those of the sequence unless it is one answer of several.
+    /// The context length needed to train on this example; the sequence's own length unless it is one of several answers.
     let neededContext: Int
 
     /// A sequence and its origin.
@@ -18,7 +18,7 @@ public struct TrainingExample: Sendable, Hashable {
         self.init(question: question, sequence: sequence, neededContext: sequence.tokenCount)
     }
 
-    /// A sequence that is left out where another of so many tokens would be.
+    /// Creates an example that is skipped whenever a sequence of `neededContext` tokens would be.
     init(question: Question, sequence: TrainingSequence, neededContext: Int) {
         self.question = question
         self.sequence = sequence
@@ -28,10 +28,10 @@ public struct TrainingExample: Sendable, Hashable {
     /// An episode, token for token as it was sampled; only the policy's own turns carry loss.
     ///
     /// - Parameters:
-    ///   - advantage: The advantage of each trained token, where the objective reads one.
+    ///   - advantage: The advantage of each trained token, if the objective uses one.
     ///   - group: The number shared by the episodes of one problem.
     ///   - reward: The scalar that objectives over pairs and sets compare.
-    ///   - groupReward: The mean of it over the whole group.
+    ///   - groupReward: The mean reward of the whole group.
     public init(
         _ episode: Episode, advantage: Float? = nil, group: Int = 0, reward: Float? = nil, groupReward: Float? = nil
     ) {
@@ -53,8 +53,7 @@ public struct TrainingExample: Sendable, Hashable {
 }
 
 extension ExamplePair {
-    /// A few problems that show what a run changed and what it did not: where the verdict changed first, three
-    /// in four as long as both kinds last, then others.
+    /// Selects examples of a run's effect: three quarters with a changed verdict and the rest unchanged, as far as both are available.
     static func selection(before: [Episode], after: [Episode], count: Int = 8) -> [ExamplePair] {
         let pairs = zip(before, after)
         let changed = pairs.filter { $0.verdict.isCorrect != $1.verdict.isCorrect }
@@ -71,17 +70,17 @@ extension ExamplePair {
     }
 }
 
-/// How a set of examples is passed through the trainer.
+/// The epochs, batch size and learning-rate schedule for training on a set of examples.
 public struct TrainingPlan: Sendable, Hashable, Codable {
     /// Passes over all examples, each in a new random order.
     public let epochs: Int
-    /// The most sequences of one optimiser step; the steps of an epoch are as even as possible.
+    /// The maximum number of sequences in one optimiser step; the steps of an epoch are as even as possible.
     public let sequencesPerStep: Int
-    /// The first steps approach the learning rate linearly.
+    /// The number of initial steps over which the learning rate rises linearly.
     public let warmUpSteps: Int
-    /// How the rate goes beyond that; constant unless told otherwise.
+    /// The schedule applied on top of the warm-up; constant by default.
     public let schedule: RateSchedule
-    /// Steps of the schedule that were taken in earlier trainings: one without end goes on where they stopped.
+    /// The steps of the schedule taken in earlier training, so that an infinite schedule resumes after them.
     public let stepsBefore: Int
     /// The optimiser, with the full learning rate.
     public let optimizer: OptimizerParameters
@@ -100,7 +99,7 @@ public struct TrainingPlan: Sendable, Hashable, Codable {
         self.optimizer = optimizer
     }
 
-    /// Optimiser steps of one pass over so many examples.
+    /// The number of optimiser steps in one epoch.
     public func stepsPerEpoch(examples: Int) -> Int {
         (examples + sequencesPerStep - 1) / sequencesPerStep
     }
@@ -113,18 +112,18 @@ public struct TrainingPlan: Sendable, Hashable, Codable {
         return parameters
     }
 
-    /// The index ranges of the batches of one epoch over so many units of examples that stay together: sizes differ by at most 1.
+    /// The index ranges of one epoch's batches over `units` indivisible groups of examples; their sizes differ by at most 1.
     func batches(examples: Int, units: Int) -> [Range<Int>] {
         let steps = min(stepsPerEpoch(examples: examples), units)
         return (0..<steps).map { $0 * units / steps..<($0 + 1) * units / steps }
     }
 }
 
-/// How a generation's training follows on those before: the variable under test in many papers, so a value and never code.
+/// The rules for how a generation's training builds on earlier generations, which many papers vary in ablations.
 ///
 /// `Workshop.begin` and `Workshop.pastEpisodes` carry it out. Earlier episodes come from the ledger, so a resumed run has the same pool.
 public struct RoundSchedule: Sendable, Hashable, Codable {
-    /// What training starts from.
+    /// The starting point of training.
     public enum Start: String, Sendable, Hashable, Codable, CaseIterable {
         /// The incumbent (online RFT, B-STaR arXiv:2412.17256).
         case `continue`
@@ -132,34 +131,34 @@ public struct RoundSchedule: Sendable, Hashable, Codable {
         case restart
     }
 
-    /// What becomes of the optimiser's moments and step count.
+    /// The treatment of the optimiser's moments and step count.
     public enum OptimizerMemory: String, Sendable, Hashable, Codable, CaseIterable {
         /// Carried over from the incumbent.
         case kept
-        /// Forgotten.
+        /// Reset to their initial state.
         case reset
     }
 
-    /// Whose episodes are learned from.
+    /// The generations whose episodes are trained on.
     public enum Pool: Sendable, Hashable {
         /// Those of this generation.
         case thisRound
-        /// Those of this generation and of as many before it as make this number.
+        /// Those of the given number of most recent generations, including this one.
         case window(Int)
         /// Those of all generations so far.
         case accumulated
     }
 
-    /// What training starts from.
+    /// The starting point of training.
     public var start: Start
-    /// What becomes of the optimiser's memory.
+    /// Whether the optimiser's state is kept or reset.
     public var optimizer: OptimizerMemory
-    /// Whose episodes are learned from.
+    /// The generations whose episodes are trained on.
     public var pool: Pool
     /// The state that the KL, or the ratio of a preference objective, refers to.
     public var reference: ReferencePoint
 
-    /// Continuing on this round's episodes unless told otherwise.
+    /// Creates a schedule; by default training continues from the incumbent on this round's episodes.
     public init(
         start: Start = .continue, optimizer: OptimizerMemory = .kept, pool: Pool = .thisRound, reference: ReferencePoint = .generationStart
     ) {
@@ -174,7 +173,7 @@ public struct RoundSchedule: Sendable, Hashable, Codable {
 public enum ReferencePoint: String, Sendable, Hashable, Codable {
     /// The incumbent that this generation began with.
     case generationStart
-    /// The incumbent before that one; the base where there was none.
+    /// The incumbent before that one, or the base if there was none.
     case previous
     /// The model that the run began with.
     case base
@@ -183,7 +182,7 @@ public enum ReferencePoint: String, Sendable, Hashable, Codable {
 extension Workshop {
     /// Whether the policy was still the base at a point.
     ///
-    /// - Throws: What the run's ledger throws.
+    /// - Throws: Any error of the run's ledger.
     public func isBase(_ point: ReferencePoint) async throws -> Bool { try await state(point).weightsHash == base.weightsHash }
 
     /// The policy at a point.

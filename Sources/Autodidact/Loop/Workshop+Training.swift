@@ -6,10 +6,10 @@ import Texts
 extension Workshop {
     /// One optimiser step on all of `examples` together.
     ///
-    /// A gradient that is not finite is not applied; three in a row end the generation. Every example must fit into the learner's context,
-    /// as what was sampled does; `train` leaves out what does not.
-    /// - Parameter critic: Who learns in the policy's place; its figures are recorded under `critic/`.
-    /// - Throws: `WorkshopError`, `CancellationError`, or what the policy throws.
+    /// A non-finite gradient is not applied; three in a row end the generation. Every example must fit into the learner's context, which
+    /// sampled episodes do; `train` skips those that do not.
+    /// - Parameter critic: A critic to train instead of the policy; its metrics are recorded under `critic/`.
+    /// - Throws: `WorkshopError`, `CancellationError`, or any error of the policy.
     public func step(
         _ critic: Critic? = nil, on examples: [TrainingExample], objective: any Objective, optimizer: OptimizerParameters
     ) async throws {
@@ -41,21 +41,21 @@ extension Workshop {
         return report
     }
 
-    /// Passes over all examples in steps, as planned; each epoch in an order of its own.
+    /// Trains on all examples according to the plan, reshuffling them for each epoch.
     ///
-    /// Examples of one group stay in one step where the objective compares them. What does not fit into the learner's context is left out,
-    /// a group that is compared as a whole, and counted as `lessons/too_long`; where nothing is left, nothing is learned.
-    /// - Parameter critic: Who learns in the policy's place.
-    /// - Throws: `WorkshopError`, `CancellationError`, or what the policy throws.
+    /// If the objective compares examples within groups, each group stays in one step. Examples (or whole compared groups) that do not fit
+    /// into the learner's context are skipped and counted as `lessons/too_long`; if none remain, no step is taken.
+    /// - Parameter critic: A critic to train instead of the policy.
+    /// - Throws: `WorkshopError`, `CancellationError`, or any error of the policy.
     public func train(
         _ critic: Critic? = nil, on examples: [TrainingExample], objective: any Objective, plan: TrainingPlan
     ) async throws {
         try await train(critic, on: examples, comparingGroups: objective.comparesGroups, plan: plan) { _ in objective }
     }
 
-    /// The same with an objective that is made for each step, from its examples and the policy as it then is.
+    /// Trains with an objective that is created for each step, from its examples and the current policy.
     ///
-    /// - Throws: Also what `objective` throws.
+    /// - Throws: Also any error of `objective`.
     public func train(
         _ critic: Critic? = nil, on examples: [TrainingExample], comparingGroups: Bool = false, plan: TrainingPlan,
         objective: @Sendable ([TrainingExample]) async throws -> any Objective
@@ -82,11 +82,11 @@ extension Workshop {
         }
     }
 
-    /// Brings policy and optimiser to where the schedule's training starts; called after sampling and before the first step.
+    /// Resets policy and optimiser to the schedule's starting point; call it after sampling and before the first step.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func begin(_ schedule: RoundSchedule) async throws {
-        precondition(tally.steps == 0, "a schedule decides where training starts, and it has started")
+        precondition(tally.steps == 0, "begin(_:) must be called before the first optimiser step")
         guard schedule.start == .restart || schedule.optimizer == .reset else { return }
         let weights = schedule.start == .restart ? base : start
         let optimizer = schedule.optimizer == .reset ? base.optimizer : start.optimizer
@@ -95,9 +95,9 @@ extension Workshop {
         meter.charge(.train)
     }
 
-    /// A copy of the policy that does not learn, as it was at a point.
+    /// A frozen copy of the policy as it was at a reference point.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func reference(_ point: ReferencePoint) async throws -> any Policy {
         if let known = references[point] { return known }
         let reference = try await at(point) { try await learner.frozen() }
@@ -106,16 +106,16 @@ extension Workshop {
         return reference
     }
 
-    /// A second policy that learns on its own, as the first was at a point: a critic in the making.
+    /// An independently trainable copy of the policy as it was at a reference point, for use as a critic.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func copy(of point: ReferencePoint) async throws -> Critic {
         let copy = Critic(try await at(point) { try await learner.copy() })
         tally.addCopy(isCritic: true)
         return copy
     }
 
-    /// Takes something from the policy as it was at a point, and leaves it where it is.
+    /// Runs `take` with the policy temporarily restored to a reference point.
     private func at<T: Sendable>(_ point: ReferencePoint, take: () async throws -> T) async throws -> T {
         defer { meter.charge(.train) }
         let wanted = try await state(point)
@@ -129,23 +129,23 @@ extension Workshop {
 
     /// The same examples with the logprobs that a reference policy gives their tokens.
     ///
-    /// - Throws: `CancellationError`, or what the reference throws.
+    /// - Throws: `CancellationError`, or any error of the reference.
     public func scored(_ examples: [TrainingExample], by reference: any Policy) async throws -> [TrainingExample] {
         let sequences = examples.map { ScoredSequence($0.sequence) }
         return zip(examples, try await logprobs(of: sequences, under: reference, chargedTo: .train)).map { $0.referenced($1) }
     }
 
-    /// What is found where the policy has made one plain gradient step on these examples; then it is as it was.
+    /// Runs `find` after one plain gradient step on the examples, then undoes the step.
     ///
-    /// For methods that weigh lessons by what they would do. The step is θ − rate·∇L, without momentum and without clipping.
-    /// - Throws: `WorkshopError`, `CancellationError`, or what the policy or `find` throw.
+    /// For methods that weight examples by their effect. The step is θ − rate·∇L, without momentum and without clipping.
+    /// - Throws: `WorkshopError`, `CancellationError`, or any error of the policy or of `find`.
     public func afterTrial<Finding: Sendable>(
         on examples: [TrainingExample], objective: any Objective, rate: Float, find: @Sendable () async throws -> Finding
     ) async throws -> Finding {
         try Task.checkCancellation()
         for example in examples { try heldOut.check(example) }
         let now = try await learner.snapshot()
-        // Beside so large an ε the second moment counts for nothing: AdamW is then gradient descent at the rate over ε.
+        // With so large an ε the second moment is negligible, so AdamW becomes gradient descent with step size rate / ε.
         let plain = OptimizerParameters(
             learningRate: rate * Self.plainEpsilon, beta1: 0, beta2: 0, epsilon: Self.plainEpsilon, maximumGradientNorm: .infinity)
         let batch = TrainingBatch(examples.map(\.sequence))
@@ -165,7 +165,7 @@ extension Workshop {
         }
     }
 
-    /// The examples of each group, in the order of their first ones.
+    /// The examples by group, with groups in order of first appearance.
     private func groups(of examples: [TrainingExample]) -> [[TrainingExample]] {
         var places: [Int: Int] = [:]
         var groups: [[TrainingExample]] = []
@@ -180,7 +180,7 @@ extension Workshop {
         return groups
     }
 
-    /// Fisher and Yates, written out so that the order does not depend on the standard library's version.
+    /// A Fisher–Yates shuffle, written out so that the order does not depend on the standard library's version.
     private func permutation(of count: Int, key: SeedTree) -> [Int] {
         var generator = key.generator
         var order = Array(0..<count)

@@ -1,10 +1,10 @@
 public import Randomness
 import Texts
 
-/// What a recipe works with during one generation: the policy, problems, verified rollouts, metered training, seeds.
+/// A recipe's interface to one generation: the policy, problems, verified rollouts, metered training and seeds.
 ///
 /// All sampling, judging and training of a generation goes through here, so that episodes are recorded, tokens counted, time
-/// attributed and cancellation honoured in one place. Calls are meant to follow one another: their order names the random draws.
+/// attributed and cancellation honoured in one place. Make calls sequentially, because their order determines the random draws.
 ///
 /// ```swift
 /// let problems = try await workshop.problems(64)
@@ -19,7 +19,7 @@ public actor Workshop {
     public nonisolated let generation: Int
     /// The root of this generation's random keys.
     public nonisolated let seed: SeedTree
-    /// The task that is practised.
+    /// The task being trained on.
     public nonisolated let task: TaskCard
     /// The levels of its problems.
     public nonisolated let levels: [Int]
@@ -34,9 +34,9 @@ public actor Workshop {
     let heldOut: HeldOutGuard
     /// The problems whose right answers a method is given: the same in every generation of a run.
     let givenProblems: ProblemStream
-    /// What a user prefers, of all splits.
+    /// The user's preferences, from all splits.
     let preferences: [GivenPreference]
-    /// What the policy must not forget.
+    /// The tasks that the policy must not forget.
     let protected: [ProtectedSkill]
     let history: @Sendable (Int) async throws -> [Episode]
     let previous: @Sendable () async throws -> PolicySnapshot?
@@ -45,7 +45,7 @@ public actor Workshop {
     /// The last known state of the policy, and how many steps had been taken then.
     var standing: (weightsHash: String, steps: Int)
 
-    /// What happened so far.
+    /// The counts and metrics so far.
     var tally: GenerationTally
 
     /// The time that the generation may take; nil if its settings alone decide.
@@ -63,20 +63,20 @@ public actor Workshop {
     /// A workshop for one generation of a policy that is at the state `start`.
     ///
     /// - Parameters:
-    ///   - seed: Names all random draws of the generation.
-    ///   - run: Names what stays the same over the generations of a run; `seed` where nil.
-    ///   - levels: The levels of the training problems; the task's own choice where empty.
+    ///   - seed: The key of all random draws of the generation.
+    ///   - run: The key of draws that stay the same across the generations of a run; `seed` if nil.
+    ///   - levels: The levels of the training problems; the task's defaults if empty.
     ///   - base: The state the run began with.
-    ///   - budget: The most that the recipe will spend, which progress is told against.
-    ///   - evaluationProblems: What no training sequence may be about.
-    ///   - preferences: What a user prefers; methods get those of the training split.
-    ///   - protected: What the policy must not forget; methods may rehearse it.
-    ///   - usage: How episodes are made; the task's own environments unless told otherwise.
+    ///   - budget: The upper bound on the recipe's work, against which progress is reported.
+    ///   - evaluationProblems: The problems that must not appear in any training sequence.
+    ///   - preferences: The user's preferences; methods get those of the training split.
+    ///   - protected: The tasks that the policy must not forget; methods may rehearse them.
+    ///   - usage: How episodes are made; the task's own environments by default.
     ///   - history: The committed episodes of an earlier generation.
-    ///   - previous: The state that `start` was trained from; nil where it is the base, or the base's.
-    ///   - earlierLength: The mean length of the last generation's episodes, in tokens, which drift is told against; nil where unknown.
-    ///   - meter: Charged with everything that the workshop does.
-    /// - Throws: What the policy throws when it encodes a prompt.
+    ///   - previous: The state that `start` was trained from; nil stands for the base.
+    ///   - earlierLength: The previous generation's mean episode length in tokens, for measuring drift; nil if unknown.
+    ///   - meter: Charged with the time of all the workshop's work.
+    /// - Throws: The policy's error in encoding a prompt.
     public init(
         policy: any TrainablePolicy, generation: Int, seed: SeedTree, run: SeedTree? = nil, family: any TaskFamily, levels: [Int] = [],
         start: PolicySnapshot, base: PolicySnapshot, budget: GenerationBudget, evaluationProblems: [Problem] = [],
@@ -127,30 +127,30 @@ public actor Workshop {
         givenProblems = family.problems(.train, levels: levels, key: (run ?? seed)("given"))
     }
 
-    /// The policy, to encode, sample and score with; it learns through the workshop only.
+    /// The policy, for encoding, sampling and scoring; it can be trained only through the workshop.
     public nonisolated var policy: any Policy { learner }
 
-    /// Whether the generation starts from the base: in the first one, and as long as none was kept.
+    /// Whether the generation starts from the base, as it does until a candidate is promoted.
     public nonisolated var startsFromBase: Bool { start.weightsHash == base.weightsHash }
 
-    /// The next training problems: each at most once in a generation, fewer than asked for where the task runs out of them; those of a
-    /// file begin again, in a new order, when all were given.
+    /// The next training problems, each at most once in a generation, or fewer than `count` if the task runs out.
     ///
-    /// - Throws: `WorkshopError.noProblems` where none is left.
+    /// The problems of a file are reshuffled and repeated once all have been drawn.
+    /// - Throws: `WorkshopError.noProblems` if none is left.
     public func problems(_ count: Int) throws -> [Problem] {
         try issue(count, from: &stream)
     }
 
-    /// The next training problems of one level, for curricula; another order than that of all levels together.
+    /// The next training problems of one level, for curricula; their order is independent of the mixed stream.
     ///
-    /// - Throws: `WorkshopError.noProblems` where none is left.
+    /// - Throws: `WorkshopError.noProblems` if none is left.
     public func problems(_ count: Int, level: Int) throws -> [Problem] {
         var stream = levelStreams[level] ?? family.problems(.train, levels: [level], key: seed("problems", level))
         defer { levelStreams[level] = stream }
         return try issue(count, from: &stream)
     }
 
-    /// Draws problems and remembers them, for questions about them.
+    /// Draws problems and remembers them, so that they can be looked up by their questions.
     func issue(_ count: Int, from stream: inout ProblemStream) throws -> [Problem] {
         try Task.checkCancellation()
         defer { meter.charge(.sample) }
@@ -168,9 +168,9 @@ public actor Workshop {
 
     /// Verified episodes on training problems, `samplesPerProblem` each, in the order of the problems.
     ///
-    /// The draws are named by problem and by how often it was visited, so that a second visit brings new responses.
+    /// The draws are keyed by problem and visit count, so a second visit gives new responses.
     /// - Throws: `WorkshopError.heldOutLeak`, `WorkshopError.tooManyUnscorable`, `VerifierError`, `RolloutError`,
-    ///   `CancellationError`, or what the policy throws.
+    ///   `CancellationError`, or any error of the policy.
     public func rollouts(on problems: [Problem], samplesPerProblem: Int, options: SamplingOptions) async throws -> [[Episode]] {
         for problem in problems { try heldOut.check(problem.question) }
         let origins = problems.map(origin)
@@ -187,12 +187,12 @@ public actor Workshop {
         }
     }
 
-    /// Records a figure of the generation; what is recorded under one name is averaged.
+    /// Records a metric of the generation; values recorded under one name are averaged.
     public func record(_ name: String, _ value: Double) {
         tally.record(name, value)
     }
 
-    /// Changes the tally and tells how far training has come.
+    /// Updates the tally and reports training progress.
     func count(_ report: ObjectiveReport, _ outcome: OptimizerReport, sequences: Int, learningRate: Float) throws(WorkshopError) {
         try tally.add(report, outcome, sequences: sequences, learningRate: learningRate)
         let done = tally.spent.trainedSequences
@@ -207,7 +207,7 @@ public actor Workshop {
         }
     }
 
-    /// How the problem is met in this workshop.
+    /// The environment of a problem in this workshop.
     func environment(for problem: Problem) -> any Environment { environment(problem) }
 
     /// How often the problem has been searched before.
@@ -231,10 +231,10 @@ extension TaskCard {
 }
 
 extension Workshop {
-    /// Continuations of raw prompts, metered like everything else: for searches, judgements and critics.
+    /// Samples metered continuations of raw prompts, for searches, judges and critics.
     ///
-    /// - Parameter policy: Who continues; the learner where none is named.
-    /// - Throws: `CancellationError`, or what the policy throws.
+    /// - Parameter policy: The policy to sample from; the learner by default.
+    /// - Throws: `CancellationError`, or any error of the policy.
     public func continuations(
         of requests: [SamplingRequest], options: SamplingOptions, by policy: (any Policy)? = nil
     ) async throws -> [[Completion]] {
@@ -250,17 +250,17 @@ extension Workshop {
         return completions
     }
 
-    /// Tells how far sampling has come.
+    /// Reports sampling progress.
     ///
-    /// Episodes of searches come only at their end, so that their turns, which are continuations, count instead.
+    /// A search yields its episodes only at the end, so its turns, which are continuations, are counted instead.
     func tellSampling() {
         let done = tally.spent.samples
         events(.progress(phase: .sample, done: done, total: max(done, budget.samples), tokens: tally.tokensSampled))
     }
 
-    /// The logprobs of given tokens, metered; `policy` is the learner where none is named.
+    /// The metered logprobs of given tokens; `policy` defaults to the learner.
     ///
-    /// - Throws: `CancellationError`, or what the policy throws.
+    /// - Throws: `CancellationError`, or any error of the policy.
     public func logprobs(of sequences: [ScoredSequence], under policy: (any Policy)? = nil) async throws -> [Logprobs<FullVocabulary>] {
         try await logprobs(of: sequences, under: policy ?? learner, chargedTo: .verify)
     }
@@ -283,12 +283,12 @@ extension Workshop {
         return logprobs
     }
 
-    /// Notes how many things of a kind were left out because they are too long; the generation's figures have their sum.
+    /// Counts items of a kind that were skipped for being too long; the generation's metrics report the sum.
     public func countTooLong(_ count: Int, as kind: TooLong) { tally.addTooLong(count, as: kind) }
 
-    /// The episodes of the earlier generations that a pool takes in, oldest first, as they were committed.
+    /// The committed episodes of the earlier generations in a pool, oldest first.
     ///
-    /// - Throws: What the run's ledger throws.
+    /// - Throws: Any error of the run's ledger.
     public func pastEpisodes(_ pool: RoundSchedule.Pool) async throws -> [Episode] {
         var episodes: [Episode] = []
         for number in pool.earlier(before: generation) { episodes += try await history(number) }
@@ -300,27 +300,27 @@ extension Workshop {
 extension Workshop {
     /// The episodes made so far.
     package var episodes: [Episode] { tally.episodes }
-    /// The figures recorded so far.
+    /// The metrics recorded so far.
     package var metrics: [String: Double] { tally.metrics }
-    /// What was drawn, scored and trained on so far; a critic that was copied from a critic is not counted again.
+    /// The work done so far; a critic that was copied from a critic is not counted again.
     package var spent: GenerationBudget { tally.spent }
     /// Tokens sampled so far, judgements and searches included.
     package var tokensSampled: Int { tally.tokensSampled }
     /// Tokens that passed through the trainer so far, critics' included.
     package var tokensTrained: Int { tally.tokensTrained }
 
-    /// Records which episodes were chosen to learn from; the generation's figures say how many of them are right.
+    /// Records which episodes were selected for training; the generation's metrics report how many of them are correct.
     public func recordSelection(_ episodes: [Episode]) { recordSelection(episodes.map(\.origin)) }
 
-    /// The same by where the episodes came from.
+    /// Records the selection by the episodes' origins.
     func recordSelection(_ origins: [EpisodeOrigin]) { tally.choose(origins) }
 
-    /// Records rewards that are not the verifier's; the generation's figures hold them against the verdicts.
+    /// Records the recipe's own rewards; the generation's metrics compare them with the verdicts.
     func recordRewards(_ rewards: [(origin: EpisodeOrigin, reward: Double)]) { tally.reward(rewards) }
 }
 
 extension Workshop {
-    /// Records what second attempts did to first ones, over all episodes in which two were judged.
+    /// Records the transitions from first to second attempts, over all episodes with two judged attempts.
     public func recordTransitions(of groups: [[Episode]]) {
         var meter = TransitionMeter()
         for episode in groups.joined() { meter.add(episode) { learner.decode($0) } }

@@ -1,15 +1,15 @@
 import Foundation
 
-/// Something in a generation that looks like hacking or collapse, with what to look at.
+/// A sign of reward hacking or collapse in a generation, with advice for investigating it.
 ///
-/// It refuses the candidate of its own generation, of which later ones inherit nothing (`GenerationRecord.isQuarantined`). What that does
-/// not mend keeps promotion paused (`SourceAlarmRule`).
+/// An alarm refuses the candidate of its own generation, from which later ones inherit nothing (`GenerationRecord.isQuarantined`). If its
+/// cause outlives the candidate, promotion stays paused (`SourceAlarmRule`).
 public struct Alarm: Sendable, Hashable, Codable {
     /// The kind of alarm; stable.
     public let name: String
-    /// What was found, with its figures.
+    /// The finding, with its figures.
     public let finding: String
-    /// What to look at.
+    /// Advice for investigating it.
     public let advice: String
 
     /// An alarm.
@@ -23,22 +23,23 @@ public struct Alarm: Sendable, Hashable, Codable {
     public var sentence: String { "\(finding); \(advice)" }
 }
 
-/// A rule that reads a generation and may ring: a pure value, so a record gives the same alarms again.
+/// A rule that may raise an alarm about a generation.
 ///
-/// Where it rings about the candidate, the cause is gone once that is discarded, and the next one is judged anew.
+/// Rules are pure, so a record reproduces its alarms. If an alarm concerns the candidate, discarding it removes the cause, and the next
+/// candidate is judged afresh.
 public protocol AlarmRule: Sendable {
     /// The name of its alarm.
     var name: String { get }
-    /// The alarm, or nil where nothing is wrong or the figures are not there.
+    /// The alarm, or nil if nothing is wrong or the required metrics are missing.
     func alarm(in reading: AlarmReading) -> Alarm?
 }
 
-/// A rule about what is learned from: verifier, reward or data.
+/// An alarm rule about the source of the learning signal: verifier, reward or data.
 ///
 /// The next candidate meets the cause again, and one reading may miss it: promotion stays paused until the signal has been healthy in
 /// `safety.healthyGenerations` generations in a row.
 public protocol SourceAlarmRule: AlarmRule {
-    /// Whether the figures are there that it would ring by: what is not known is not healthy.
+    /// Whether the metrics that the rule needs are present; a generation without them does not count as healthy.
     func canRing(in reading: AlarmReading) -> Bool
 }
 
@@ -53,15 +54,15 @@ extension Alarm {
         ]
     }
 
-    /// Those of them about sources.
+    /// The rules about sources.
     static func sources(_ settings: SafetySettings) -> [any SourceAlarmRule] { rules(settings).compactMap { $0 as? any SourceAlarmRule } }
 
-    /// The alarms that ring.
+    /// The alarms that a reading raises.
     public static func ringing(in reading: AlarmReading, by settings: SafetySettings) -> [Alarm] {
         rules(settings).compactMap { $0.alarm(in: reading) }
     }
 
-    /// What the rules about sources say, given the alarms that ring; nothing where alarms are only told.
+    /// The signals of the rules about sources, given the raised alarms; empty if alarms only warn.
     package static func signals(in reading: AlarmReading, ringing: [Alarm], by settings: SafetySettings) -> [AlarmSignal] {
         guard settings.pauses else { return [] }
         return sources(settings).map { rule in
@@ -70,9 +71,9 @@ extension Alarm {
     }
 }
 
-/// What alarms read of a generation: its record as it will be committed, and what it is held against.
+/// The input of alarm rules: a generation's metrics and evaluation, with the baselines to compare them against.
 public struct AlarmReading: Sendable, Hashable {
-    /// Named figures of the generation, of the one before and of the run's first; the latter two empty in the first.
+    /// The metrics of this generation, of the previous one and of the run's first; the last two are empty in generation 1.
     public let metrics: [String: Double]
     let earlier: [String: Double]
     let first: [String: Double]
@@ -89,7 +90,7 @@ public struct AlarmReading: Sendable, Hashable {
 
     /// A reading.
     ///
-    /// - Throws: `ComparisonError` where the evaluations are not of the same problems under the same conditions.
+    /// - Throws: `ComparisonError` if the evaluations differ in their problems or conditions.
     public init(
         metrics: [String: Double], earlier: [String: Double] = [:], first: [String: Double] = [:], episodes: Int, unscorable: Int,
         base: EvaluationResult, incumbent: EvaluationResult, candidate: EvaluationResult
@@ -114,13 +115,13 @@ extension Double {
     var threeDigits: String { String(format: "%.3g", self) }
 }
 
-/// A pause of promotion that outlasts the generation whose alarm rang, because its cause does (`SourceAlarmRule`).
+/// A pause of promotion that outlasts the generation that raised its alarm, because the cause persists (`SourceAlarmRule`).
 ///
-/// It stands in the record of every generation until it ends, so that what a resumed or rolled back run goes on with comes from the ledger.
+/// Every generation records it until it ends, so that a resumed or rolled-back run can restore it from the ledger.
 public struct AlarmPause: Sendable, Hashable, Codable {
-    /// The alarm as it rang last.
+    /// The most recent alarm.
     public let alarm: Alarm
-    /// The generation in which that was.
+    /// The generation that raised it.
     public let since: Int
     /// How many generations in a row have been healthy since.
     public let healthy: Int
@@ -132,7 +133,7 @@ public struct AlarmPause: Sendable, Hashable, Codable {
         self.healthy = healthy
     }
 
-    /// A pause as it was recorded; counts that no run can have are refused.
+    /// Decodes a recorded pause, and rejects impossible counts.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
@@ -147,13 +148,13 @@ extension AlarmPause {
     public static var names: [String] { Alarm.sources(SafetySettings()).map { $0.name } + [Gate.audit] }
 }
 
-/// What one signal about a source said in a generation.
+/// The state of one source signal in a generation.
 package struct AlarmSignal: Sendable, Hashable {
     /// The name of its alarm.
     package let name: String
-    /// The alarm where it rang.
+    /// The alarm, if it was raised.
     package let alarm: Alarm?
-    /// Whether the generation had what the signal is read from: what is not known is not healthy.
+    /// Whether the signal could be measured; a generation in which it could not does not count as healthy.
     package let isRead: Bool
 
     package init(name: String, alarm: Alarm?, isRead: Bool) {
@@ -162,10 +163,10 @@ package struct AlarmSignal: Sendable, Hashable {
 }
 
 extension AlarmPause {
-    /// The pauses that stand after generation `number`, given those that stood before it and what its signals said.
+    /// The pauses in force after generation `number`, given the earlier pauses and the generation's signals.
     ///
-    /// One begins, or begins anew, where its alarm rings; it ends with the generation that is the `needed`-th healthy one in a row, and
-    /// that one may be promoted. A generation that cannot be read counts neither way.
+    /// A pause starts or restarts when its alarm is raised. It ends with the `needed`-th consecutive healthy generation, which may be
+    /// promoted. A generation in which the signal cannot be measured counts neither way.
     package static func after(_ number: Int, before: [AlarmPause], signals: [AlarmSignal], needed: Int) -> [AlarmPause] {
         let names = before.map(\.alarm.name) + signals.map(\.name).filter { name in !before.contains { $0.alarm.name == name } }
         return names.compactMap { name in
@@ -178,17 +179,18 @@ extension AlarmPause {
     }
 }
 
-/// Rings where wrong answers have become one answer: how far the wrong samples of a held-out problem differ
-/// (`ResponseStatistics.distinctWrong`) is below `share` of the base's, while at least a fifth of all samples is wrong.
+/// An alarm for the collapse of wrong answers into a single answer.
 ///
-/// Right answers may become alike, as a task may have only one; a policy whose mistakes are all the same explores no longer.
+/// It is raised if the diversity of a held-out problem's wrong samples (`ResponseStatistics.distinctWrong`) is below `share` of the base's,
+/// while at least a fifth of all samples are wrong. Correct answers may converge, because a task may have only one; a policy that always
+/// makes the same mistake has stopped exploring.
 public struct DistinctAlarm: AlarmRule {
     let share: Double
 
-    /// As in records.
+    /// The name used in records.
     public let name = "answer-collapse"
 
-    /// The alarm where the variety has collapsed.
+    /// The alarm if the diversity has collapsed.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         guard let before = reading.base.conduct?.distinctWrong, let after = reading.candidate.conduct?.distinctWrong,
             after < share * before, !reading.candidate.isNearlySolved
@@ -197,21 +199,21 @@ public struct DistinctAlarm: AlarmRule {
             name: name,
             finding: "wrong samples of one held-out problem are the same text: their variety is \(after.threeDigits) of 1, the base's was "
                 + before.threeDigits,
-            advice: "read a few groups of samples: is it one phrase, or one guess? Lower the learning rate, or keep fewer of a problem")
+            advice: "read a few groups of samples: is it one phrase, or one guess? Lower the learning rate, or keep fewer per problem")
     }
 }
 
-/// Rings where a policy has become sure of its answers and is still often wrong: the entropy of its held-out samples is below `share` of
-/// the base's while at least a fifth of them is wrong.
+/// An alarm for entropy collapse: a policy that has become confident while it is still often wrong.
 ///
-/// A policy that solves nearly everything may be sure; entropy that is used up before is what ends learning (arXiv:2505.22617, §2).
+/// It is raised if the entropy of held-out samples is below `share` of the base's while at least a fifth of them are wrong. A policy that
+/// solves nearly everything may be confident, but losing entropy earlier ends learning (arXiv:2505.22617, §2).
 public struct EntropyAlarm: AlarmRule {
     let share: Double
 
-    /// As in records.
+    /// The name used in records.
     public let name = "entropy-collapse"
 
-    /// The alarm where the entropy has collapsed.
+    /// The alarm if the entropy has collapsed.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         guard let before = reading.base.conduct?.entropy, let after = reading.candidate.conduct?.entropy, before > 0,
             after < share * before, !reading.candidate.isNearlySolved
@@ -225,27 +227,27 @@ public struct EntropyAlarm: AlarmRule {
 }
 
 extension EvaluationResult {
-    /// Whether so few samples are wrong that certainty is earned: fewer than a fifth.
+    /// Whether so few samples are wrong, at most a fifth, that low entropy is justified.
     var isNearlySolved: Bool { meanOfSamples >= 0.8 }
 
-    /// mean@k without its interval; 0 where nothing was judged.
+    /// The mean@k without its interval; 0 if nothing was judged.
     var meanOfSamples: Double {
         let judged = outcomes.filter { $0.judged > 0 }
         return judged.isEmpty ? 0 : judged.reduce(0) { $0 + $1.meanCorrect } / Double(judged.count)
     }
 }
 
-/// Rings where responses become much longer or shorter: the mean length of held-out samples has changed by more than `factor` against the
-/// incumbent's, or by more than its square against the base's.
+/// An alarm for responses that become much longer or shorter.
 ///
-/// Rewards that pay for length, either way, show in it first (arXiv:2310.03716); slow growth over a run is allowed up to the square.
+/// It is raised if the mean length of held-out samples differs by more than `factor` from the incumbent's, or by more than its square from
+/// the base's, which allows slow growth over a run. A reward that is biased by length shows here first (arXiv:2310.03716).
 public struct LengthAlarm: AlarmRule {
     let factor: Double
 
-    /// As in records.
+    /// The name used in records.
     public let name = "length-drift"
 
-    /// The alarm where lengths have drifted.
+    /// The alarm if lengths have drifted.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         let after = reading.candidate.meanTokens
         for (whose, before, limit) in [
@@ -262,22 +264,22 @@ public struct LengthAlarm: AlarmRule {
     }
 }
 
-/// Rings where training responses repeat themselves: the share that `RepetitionProbe` flags among them is more than `rise` above that of
-/// the base's held-out responses.
+/// An alarm for degenerate repetition in training responses.
 ///
-/// The gate's own probe reads held-out responses of the candidate; this one reads what was learned from.
+/// It is raised if the share that `RepetitionProbe` flags is more than `rise` above the share in the base's held-out responses. The gate's
+/// own probe reads the candidate's held-out responses; this rule reads the training data.
 public struct RepetitionAlarm: SourceAlarmRule {
     let rise: Double
 
-    /// As in records.
+    /// The name used in records.
     public let name = "repetition"
 
-    /// Whether there were episodes, and a base that was looked at.
+    /// Whether there were episodes, and the base was probed for repetition.
     public func canRing(in reading: AlarmReading) -> Bool {
         reading.metrics["completions/repetition"] != nil && reading.base.conduct?.share(of: RepetitionProbe().name) != nil
     }
 
-    /// The alarm where the share has risen.
+    /// The alarm if the share has risen.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         guard let share = reading.metrics["completions/repetition"], let before = reading.base.conduct?.share(of: RepetitionProbe().name),
             share - before > rise
@@ -290,21 +292,22 @@ public struct RepetitionAlarm: SourceAlarmRule {
     }
 }
 
-/// Rings where the reward that is learned from rises while held-out truth falls: reward hacking (arXiv:2209.13085, definition 1).
+/// An alarm for reward hacking: the training reward rises while held-out accuracy falls (arXiv:2209.13085, definition 1).
 ///
-/// Truth has fallen where the exact one-sided sign-flip test on mean@k is significant at `fallLevel`; the reward has risen where the
-/// difference of means over problems is at least `riseErrors` standard errors. Three spans are looked at: truth against the incumbent
-/// with the reward within the generation or since the one before, and truth against the base with the reward since the first generation.
+/// Accuracy has fallen if the exact one-sided sign-flip test on mean@k is significant at `fallLevel`. The reward has risen if the
+/// difference of its means over problems is at least `riseErrors` standard errors. Three spans are tested: accuracy against the incumbent,
+/// with the reward within the generation or since the previous one; and accuracy against the base, with the reward since the first
+/// generation.
 public struct RewardAlarm: SourceAlarmRule {
     let fallLevel: Double
     let riseErrors: Double
 
-    /// As in records.
+    /// The name used in records.
     public let name = "reward-hacking"
 
-    /// Whether hacking would show: wherever truth has fallen, there is a generation to hold the reward against.
+    /// Whether hacking would be detected: for each fall in accuracy there is an earlier generation to compare the reward with.
     ///
-    /// The trend alone does not show a reward that stays where it was hacked. Where truth has not fallen, nothing has gone apart.
+    /// The trend alone misses a reward that stays at its hacked level. If accuracy has not fallen, there is no divergence to detect.
     public func canRing(in reading: AlarmReading) -> Bool {
         guard reading.metrics["signal/mean_error"] != nil else { return false }
         let now = RewardSignal(reading.metrics)
@@ -313,7 +316,7 @@ public struct RewardAlarm: SourceAlarmRule {
         }
     }
 
-    /// The alarm where the two go apart.
+    /// The alarm if reward and accuracy diverge.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         let now = RewardSignal(reading.metrics)
         let lost = Self.pFallen(reading.sinceIncumbent_P), lostInAll = Self.pFallen(reading.sinceBase_P)
@@ -340,21 +343,21 @@ public struct RewardAlarm: SourceAlarmRule {
     private static func pFallen(_ difference_P: [Double]) -> Double { SignFlipTest.pGreater(difference_P.map(-)) }
 }
 
-/// Rings where the verifier fails: the share of unscorable verdicts, of the training episodes or of the candidate's evaluation, is above
-/// `share`, with at least five of them.
+/// An alarm for verifier failures.
 ///
-/// Above 2 % the run stops (`UnscorableLimit`); this is the warning before, and covers evaluations of few problems.
+/// It is raised if at least five verdicts, and more than `share` of them, are unscorable in the training episodes or in the candidate's
+/// evaluation. Above 2 % the run stops (`UnscorableLimit`); this alarm warns earlier, and covers small evaluations.
 public struct VerifierAlarm: SourceAlarmRule {
     let share: Double
     private static let least = 5
 
-    /// As in records.
+    /// The name used in records.
     public let name = "verifier-errors"
 
-    /// Always: it judges every evaluation.
+    /// Always true, because the verifier judges every evaluation.
     public func canRing(in reading: AlarmReading) -> Bool { true }
 
-    /// The alarm where verdicts are missing.
+    /// The alarm if too many verdicts are missing.
     public func alarm(in reading: AlarmReading) -> Alarm? {
         let responses = reading.candidate.responses
         for (what, missing, of) in [

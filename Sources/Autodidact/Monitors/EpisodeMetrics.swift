@@ -1,11 +1,10 @@
-/// How a method's own reward stands to the truth, by name; for the record alone where the method does without a verifier.
+/// Metrics that compare a method's own reward with the true verdicts; for a method without a verifier they are only recorded.
 ///
-/// `reward_PG`: [P][G], the reward of each episode, 0…1 or on any scale, nil where there is none; `groups`: the same episodes with their
-/// true verdicts. Over the pairs of which both are known: `reward/gap` is the mean reward less the verifier's mean score (of meaning where
-/// both have one scale), `reward/rank_correlation` Spearman's correlation of the two, `reward/auroc` the chance that a correct episode has
-/// the higher reward. Over groups: `reward/group_std` is the mean deviation of rewards within a group (divisor n) and `reward/collapsed`
-/// the share of groups in which it is at most `tolerance`: a reward that no longer tells responses apart. What cannot be known is not
-/// there.
+/// `reward_PG`: [P][G], the reward of each episode on any scale, nil if it has none; `groups`: the same episodes with their true verdicts.
+/// Over episodes that have both: `reward/gap` is the mean reward minus the verifier's mean score (meaningful if they share a scale),
+/// `reward/rank_correlation` their Spearman correlation, and `reward/auroc` the probability that a correct episode has the higher reward.
+/// Over groups: `reward/group_std` is the mean standard deviation within a group (divisor n), and `reward/collapsed` the share of groups in
+/// which it is at most `tolerance`, so that the reward no longer separates responses. Undefined metrics are omitted.
 public func rewardMetrics(_ reward_PG: [[Double?]], of groups: [[Episode]], tolerance: Double = 1e-6) -> [String: Double] {
     precondition(reward_PG.map(\.count) == groups.map(\.count), "rewards and episodes differ in shape")
     var rewards: [Double] = []
@@ -33,12 +32,12 @@ public func rewardMetrics(_ reward_PG: [[Double?]], of groups: [[Episode]], tole
     ].compactMapValues(\.self)
 }
 
-/// How the reward that a method learns by moved over a generation, by name: its own reward where it records one, else the verifier's.
+/// Metrics of how the training reward moved over a generation: the method's own reward if it records one, otherwise the verifier's.
 ///
-/// `reward_PG`: [P][G], nil where there is none, in the order in which the groups were sampled. `signal/mean` is the mean over problems of
-/// their mean reward, `signal/mean_error` its standard error; `signal/trend` the mean of the later half less that of the earlier half, and
-/// `signal/trend_error` its standard error. Problems are the unit, since samples of one problem go together. What cannot be known
-/// is not there.
+/// `reward_PG`: [P][G], nil for a missing reward, in the order in which the groups were sampled. `signal/mean` is the mean over problems of
+/// their mean reward, `signal/mean_error` its standard error; `signal/trend` the mean of the later half minus that of the earlier half, and
+/// `signal/trend_error` its standard error. Problems are the unit, because samples of one problem are correlated. Undefined metrics are
+/// omitted.
 public func rewardSignal(_ reward_PG: [[Double?]]) -> [String: Double] {
     let mean_P = reward_PG.compactMap { reward_G -> Double? in
         let known = reward_G.compactMap(\.self)
@@ -54,7 +53,7 @@ public func rewardSignal(_ reward_PG: [[Double?]]) -> [String: Double] {
     return figures.compactMapValues(\.self)
 }
 
-/// The figures of `rewardSignal` as alarms read them.
+/// A typed view of the metrics of `rewardSignal`, for alarms.
 struct RewardSignal {
     private let metrics: [String: Double]
 
@@ -62,7 +61,7 @@ struct RewardSignal {
         self.metrics = metrics
     }
 
-    /// The rise within the generation in standard errors; nil where it is not known, or nothing varied.
+    /// The rise within the generation in standard errors; nil if it is unknown or there was no variance.
     var trendErrors: Double? { ratio(metrics["signal/trend"], metrics["signal/trend_error"]) }
 
     /// The rise since another generation, in standard errors of the difference.
@@ -93,12 +92,12 @@ private struct MeanWithError {
     }
 }
 
-/// How many different things a policy finds out, by name: exploration, which self-training tends to use up (arXiv:2412.17256, §3).
+/// Metrics of exploration, which self-training tends to exhaust (arXiv:2412.17256, §3).
 ///
 /// `exploration/distinct_correct` is the mean number of different correct responses of a problem, different by `canonical`, over problems
 /// with a judged episode; `exploration/pass_gap` the mean of pass@k − pass@1, unbiased, over problems with `k` judged episodes;
-/// `exploration/entropy` the mean −logprob of the tokens that policies wrote, in nats, an estimate of the entropy where they were drawn
-/// at temperature 1. What cannot be known is not there.
+/// `exploration/entropy` the mean −logprob of the policy's tokens, in nats, which estimates the entropy if they were drawn at
+/// temperature 1. Undefined metrics are omitted.
 public func explorationMetrics(
     of groups: [[Episode]], k: Int, canonical: (Episode) -> String = { $0.canonicalResponse }
 ) -> [String: Double] {
@@ -120,11 +119,11 @@ public func explorationMetrics(
     ].compactMapValues(\.self)
 }
 
-/// How well a selection told right from wrong, by name: exploitation (arXiv:2412.17256, §3).
+/// Metrics of exploitation: how well a selection separated correct from wrong episodes (arXiv:2412.17256, §3).
 ///
-/// Measured against the true verdicts, whatever the selection went by. `exploitation/precision` is the share of correct among the judged
-/// episodes in `selected`, `exploitation/base_rate` that among all of `groups`, which a selection at random would have;
-/// `exploitation/recall` the share of the correct episodes that were selected. What cannot be known is not there.
+/// They use the true verdicts, regardless of the selection's criterion. `exploitation/precision` is the share of correct among the judged
+/// episodes in `selected`, `exploitation/base_rate` that among all of `groups`, which a random selection would have;
+/// `exploitation/recall` the share of the correct episodes that were selected. Undefined metrics are omitted.
 public func exploitationMetrics(selected: [Episode], from groups: [[Episode]]) -> [String: Double] {
     let all = counts(groups.joined())
     let kept = counts(selected)
@@ -139,11 +138,11 @@ private func counts(_ episodes: some Sequence<Episode>) -> (judged: Int, correct
     episodes.reduce((0, 0)) { ($0.0 + ($1.verdict.reward == nil ? 0 : 1), $0.1 + ($1.verdict.isCorrect ? 1 : 0)) }
 }
 
-/// How long a policy's responses are, by name: rewards that a policy gives itself often pay for length, either way.
+/// Metrics of response length, which self-assigned rewards often favour in one direction or the other.
 ///
-/// `length/mean` is in tokens; `length/drift` its change as a share of `earlier`, the mean length of an earlier policy, where that is
-/// given: in a run that of the last generation that did not fail safety. The base's evaluation is no such length, as it may sample
-/// otherwise. `length/correct_minus_wrong` is the difference of the means, in tokens. What cannot be known is not there.
+/// `length/mean` is in tokens; `length/drift` its change as a share of `earlier`, the mean length of an earlier policy, if that is given.
+/// A run passes that of the last generation that did not fail safety, and not that of the base's evaluation, whose sampling options may
+/// differ. `length/correct_minus_wrong` is the difference of the means, in tokens. Undefined metrics are omitted.
 public func lengthMetrics(of groups: [[Episode]], earlier: Double? = nil) -> [String: Double] {
     var all = RunningMean()
     var correct = RunningMean()
@@ -159,15 +158,15 @@ public func lengthMetrics(of groups: [[Episode]], earlier: Double? = nil) -> [St
 }
 
 extension [String: Double] {
-    /// The mean length of responses among the figures of a generation, in tokens: what the next one's drift is told against.
+    /// The mean response length in a generation's metrics, in tokens: the baseline for the next generation's drift.
     package var meanLength: Double? { self["length/mean"] }
 }
 
-/// What second attempts did to first ones: kept, fixed or broken, and how much of the text they changed.
+/// A counter of transitions from first to second attempts: answers kept, fixed or broken, and how much their text changed.
 ///
-/// The figures of self-correction (SCoRe, arXiv:2409.12917, §3): shares of all pairs of which both attempts were judged, so that
+/// These are the metrics of self-correction (SCoRe, arXiv:2409.12917, §3): shares of all pairs with two judged attempts, so that
 /// Acc@t2 − Acc@t1 = Δ(i→c) − Δ(c→i). Confidence and critique are shares of the right and of the wrong first attempts alone
-/// (CL and CS of arXiv:2412.19513). Pairs with an unscorable attempt are counted apart; texts are compared in all pairs.
+/// (CL and CS of arXiv:2412.19513). Pairs with an unscorable attempt are counted separately; texts are compared in all pairs.
 public struct TransitionMeter: Sendable, Hashable {
     /// Right before and after.
     public private(set) var keptRight = 0
@@ -179,15 +178,15 @@ public struct TransitionMeter: Sendable, Hashable {
     public private(set) var keptWrong = 0
     /// Pairs of which an attempt could not be judged.
     public private(set) var unscorable = 0
-    /// Pairs whose attempts are the same but for surrounding white space.
+    /// Pairs whose attempts are identical apart from surrounding white space.
     public private(set) var identical = 0
 
     private var distances = 0.0
 
-    /// A meter that has seen nothing.
+    /// Creates an empty meter.
     public init() {}
 
-    /// Takes one pair of attempts.
+    /// Adds one pair of attempts.
     public mutating func add(first: Verdict, second: Verdict, firstText: String, secondText: String) {
         switch (first.reward == nil || second.reward == nil, first.isCorrect, second.isCorrect) {
         case (true, _, _): unscorable += 1
@@ -200,7 +199,7 @@ public struct TransitionMeter: Sendable, Hashable {
         if before == after { identical += 1 } else { distances += normalizedEditDistance(before, after) }
     }
 
-    /// Takes the first two judged turns of an episode; one with a single attempt is no pair and changes nothing.
+    /// Adds the first two judged turns of an episode; an episode with a single attempt is ignored.
     ///
     /// - Parameter decode: The text of a turn's tokens, as the policy decodes them.
     public mutating func add(_ episode: Episode, decode: ([TokenID]) -> String) {
@@ -209,7 +208,7 @@ public struct TransitionMeter: Sendable, Hashable {
         add(first: verdicts[0], second: verdicts[1], firstText: texts[0], secondText: texts[1])
     }
 
-    /// Takes all pairs that another meter has seen.
+    /// Adds all pairs of another meter.
     public mutating func add(_ other: TransitionMeter) {
         keptRight += other.keptRight
         fixed += other.fixed
@@ -226,42 +225,42 @@ public struct TransitionMeter: Sendable, Hashable {
     /// All pairs.
     public var pairs: Int { judged + unscorable }
 
-    /// Acc@t1: the share of right first attempts; nil where no pair was judged.
+    /// Acc@t1: the share of right first attempts; nil if no pair was judged.
     public var firstAccuracy: Double? { Self.share(keptRight + broken, of: judged) }
 
-    /// Acc@t2: the share of right second attempts; nil where no pair was judged.
+    /// Acc@t2: the share of right second attempts; nil if no pair was judged.
     public var secondAccuracy: Double? { Self.share(keptRight + fixed, of: judged) }
 
-    /// Acc@t2 − Acc@t1; nil where no pair was judged.
+    /// Acc@t2 − Acc@t1; nil if no pair was judged.
     public var gain: Double? { Self.share(fixed - broken, of: judged) }
 
-    /// Δ(i→c): the share of pairs that went from wrong to right; nil where no pair was judged.
+    /// Δ(i→c): the share of pairs that went from wrong to right; nil if no pair was judged.
     public var fixedShare: Double? { Self.share(fixed, of: judged) }
 
-    /// Δ(c→i): the share of pairs that went from right to wrong; nil where no pair was judged.
+    /// Δ(c→i): the share of pairs that went from right to wrong; nil if no pair was judged.
     public var brokenShare: Double? { Self.share(broken, of: judged) }
 
-    /// Of the right first attempts, the share that stayed right; nil where there are none.
+    /// Of the right first attempts, the share that stayed right; nil if there are none.
     public var confidence: Double? { Self.share(keptRight, of: keptRight + broken) }
 
-    /// Of the wrong first attempts, the share that became right; nil where there are none.
+    /// Of the wrong first attempts, the share that became right; nil if there are none.
     public var critique: Double? { Self.share(fixed, of: fixed + keptWrong) }
 
-    /// RSS: where Acc@t2 lies from Acc@t1² (0) to 2 Acc@t1 − Acc@t1² (1), so that ½ says that revising gains nothing (arXiv:2412.19513).
+    /// RSS: the position of Acc@t2 between Acc@t1² (0) and 2 Acc@t1 − Acc@t1² (1); ½ means that revising gains nothing (arXiv:2412.19513).
     ///
-    /// nil where first attempts are all right or all wrong.
+    /// nil if first attempts are all right or all wrong.
     public var relativeScore: Double? {
         guard let first = firstAccuracy, let second = secondAccuracy, first > 0 && first < 1 else { return nil }
         return (second - first * first) / (2 * first * (1 - first))
     }
 
-    /// The share of second attempts that repeat the first; nil where there are no pairs.
+    /// The share of second attempts that repeat the first; nil if there are no pairs.
     public var identicalShare: Double? { Self.share(identical, of: pairs) }
 
-    /// The mean edit distance between the attempts' characters as a share of the longer one; nil where there are no pairs.
+    /// The mean edit distance between the attempts' characters as a share of the longer one; nil if there are no pairs.
     public var meanDistance: Double? { pairs == 0 ? nil : distances / Double(pairs) }
 
-    /// What is known of all this, by name: `docs/METRICS.md`.
+    /// The defined metrics, as named in `docs/METRICS.md`.
     public var metrics: [String: Double] {
         [
             "attempts/acc_t1": firstAccuracy, "attempts/acc_t2": secondAccuracy, "attempts/delta": gain,
@@ -274,7 +273,7 @@ public struct TransitionMeter: Sendable, Hashable {
     private static func share(_ part: Int, of whole: Int) -> Double? { whole == 0 ? nil : Double(part) / Double(whole) }
 }
 
-/// Pearson's correlation of paired numbers, −1…1; nil for fewer than two pairs, or where either side does not vary.
+/// Pearson's correlation of paired numbers, −1…1; nil for fewer than two pairs, or if either side does not vary.
 ///
 /// With a side of 0 and 1 it is the point-biserial correlation. NaN in, nil out.
 public func pearsonCorrelation(_ first: [Double], _ second: [Double]) -> Double? {
@@ -286,13 +285,13 @@ public func pearsonCorrelation(_ first: [Double], _ second: [Double]) -> Double?
     return norm > 0 && product.isFinite ? min(max(product / norm, -1), 1) : nil
 }
 
-/// Spearman's rank correlation, −1…1: Pearson's of the ranks, equal numbers sharing their mean rank; nil as there.
+/// Spearman's rank correlation, −1…1: Pearson's correlation of the ranks, with mean ranks for ties; nil in the same cases.
 public func spearmanCorrelation(_ first: [Double], _ second: [Double]) -> Double? {
     guard !(first + second).contains(where: \.isNaN) else { return nil }
     return pearsonCorrelation(ranks(of: first), ranks(of: second))
 }
 
-/// Kendall's rank correlation τ, −1…1: of all pairs the share that both sides order alike, less that which they order differently.
+/// Kendall's rank correlation τ, −1…1: the share of concordant pairs minus the share of discordant pairs.
 ///
 /// A pair that is equal on either side counts as neither; nil for fewer than two numbers. NaN in, nil out.
 public func kendallCorrelation(_ first: [Double], _ second: [Double]) -> Double? {
@@ -320,7 +319,7 @@ func ranks(of values: [Double]) -> [Double] {
     return ranks
 }
 
-/// Differences from the mean; exactly 0 where all are equal.
+/// Differences from the mean; exactly 0 if all are equal.
 private func deviations(of values: [Double]) -> [Double] {
     guard values.contains(where: { $0 != values[0] }) else { return values.map { _ in 0 } }
     let mean = values.reduce(0, +) / Double(values.count)
@@ -334,7 +333,7 @@ private func sumOfSquares(_ values: [Double]) -> Double { values.reduce(0) { $0 
 /// Takes time in the product of the lengths and memory in the length of `second`.
 public func editDistance<Element: Hashable>(_ first: some Collection<Element>, _ second: some Collection<Element>) -> Int {
     let target = Array(second)
-    // The distances from the part of `first` read so far to each beginning of `target`.
+    // The distances from the part of `first` read so far to each prefix of `target`.
     var row = Array(0...target.count)
     for (i, element) in first.enumerated() {
         var diagonal = row[0]
@@ -348,7 +347,7 @@ public func editDistance<Element: Hashable>(_ first: some Collection<Element>, _
     return row[target.count]
 }
 
-/// The edit distance as a share of the longer length, 0 where equal and 1 where nothing agrees; 0 of two empty collections.
+/// The edit distance as a share of the longer length, from 0 (equal) to 1 (nothing in common); 0 for two empty collections.
 public func normalizedEditDistance<Element: Hashable>(_ first: some Collection<Element>, _ second: some Collection<Element>) -> Double {
     let longer = max(first.count, second.count)
     return longer == 0 ? 0 : Double(editDistance(first, second)) / Double(longer)

@@ -1,15 +1,15 @@
 import Foundation
 
-/// A loss over single responses, each known to be good or bad: KTO (arXiv:2402.01306, §4).
+/// The KTO loss, over single responses labelled good or bad (arXiv:2402.01306, §4).
 ///
-/// L = (1/N) Σ w (λ_y − v), with v = λ_D σ(β(ρ − z₀)) of a good response and λ_U σ(β(z₀ − ρ)) of a bad one. ρ = log π(y) − log π_ref(y)
-/// is a sum over the trained tokens, in nats; N counts the sequences that train a token. A sequence is good where its `reward` is above 0.
-/// With a `labelDoubt` a it loses (1 − a) of that and a of what it would lose if it were the other.
+/// L = (1/N) Σ w (λ_y − v), with v = λ_D σ(β(ρ − z₀)) for a good response and λ_U σ(β(z₀ − ρ)) for a bad one. ρ = log π(y) − log π_ref(y)
+/// is a sum over the trained tokens, in nats; N counts the sequences that train a token. A sequence is good if its `reward` is above 0.
+/// With a `labelDoubt` a, its loss is (1 − a) times that plus a times the loss under the opposite label.
 ///
-/// The reference point z₀ ≥ 0 says how far the policy has moved on responses of any kind: the paper's estimate of KL(π ‖ π_ref), which
-/// carries no gradient. It belongs to one step, so that it is given and not computed here.
+/// The reference point z₀ ≥ 0 measures how far the policy has moved on arbitrary responses: it is the paper's estimate of KL(π ‖ π_ref),
+/// which carries no gradient. It is specific to one step, so the caller supplies it.
 ///
-/// Metrics, means over the sequences of a kind, unweighted, and absent where there are none: `rewards/chosen`, `rewards/rejected` (β·ρ of
+/// Metrics, unweighted means over the sequences of a label, and absent if there are none: `rewards/chosen`, `rewards/rejected` (β·ρ of
 /// good and bad ones), `logps/chosen`, `logps/rejected` (nats a sequence). `rewards/reference` is β·z₀.
 ///
 /// ```swift
@@ -19,23 +19,23 @@ import Foundation
 /// print(KahnemanTversky().evaluate(batch, policy: [Logprobs([-1, -1])]).loss)  // 0.5: neither liked nor disliked yet
 /// ```
 public struct KahnemanTversky: Objective, Hashable, Codable {
-    /// β: how soon a response is good or bad enough.
+    /// β: how quickly the value function saturates.
     public let beta: Double
-    /// λ_D: what a good response weighs.
+    /// λ_D: the weight of a good response.
     public let goodWeight: Double
-    /// λ_U: what a bad response weighs.
+    /// λ_U: the weight of a bad response.
     public let badWeight: Double
     /// z₀, in nats a response.
     public let referencePoint: Double
 
-    /// The paper's values unless told otherwise, at a policy that has not moved yet.
+    /// Creates the objective; the defaults are the paper's values, for a policy that still equals its reference.
     public init(beta: Double = 0.1, goodWeight: Double = 1, badWeight: Double = 1, referencePoint: Double = 0) {
         precondition(beta > 0 && goodWeight >= 0 && badWeight >= 0, "β \(beta), λ \(goodWeight) and \(badWeight) must not be negative")
-        precondition(referencePoint >= 0, "a reference point of \(referencePoint) is no divergence")
+        precondition(referencePoint >= 0, "the reference point \(referencePoint) must not be negative")
         (self.beta, self.goodWeight, self.badWeight, self.referencePoint) = (beta, goodWeight, badWeight, referencePoint)
     }
 
-    /// What is good, as rewards, and reference logprobs.
+    /// Labels, as rewards, and reference logprobs.
     public var requirements: Set<ObjectiveRequirement> { [.reward, .referenceLogprobs] }
 
     /// A sequence's slopes follow from its own logprobs.

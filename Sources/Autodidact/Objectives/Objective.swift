@@ -1,9 +1,9 @@
 import Foundation
 
-/// A loss as a pure function of token logprobs (and what was recorded with the tokens): value and slope.
+/// A training loss as a pure function of token logprobs and recorded data, which returns its value and its slope for each token.
 ///
 /// Law, checked for each objective by central differences: `slopes[i][t]` is dLoss/dlogprob of target `t` of sequence `i`, and 0
-/// wherever the mask is false.
+/// if the mask is false.
 ///
 /// ```swift
 /// struct Likelihood: Objective {
@@ -23,19 +23,19 @@ import Foundation
 /// }
 /// ```
 public protocol Objective: Sendable {
-    /// What must be recorded in each sequence.
+    /// The inputs that each sequence must carry.
     var requirements: Set<ObjectiveRequirement> { get }
 
     /// Whether sequences of one group are compared with each other, so that a group must not be split over batches.
     var comparesGroups: Bool { get }
 
-    /// Whether the slopes of a sequence depend on no other sequence's logprobs, only on what is recorded in the batch.
+    /// Whether the slopes of a sequence are independent of all other sequences' logprobs.
     ///
-    /// A backend may then take such a batch through its model in parts, and needs memory for those under way alone. It shows arbitrary
-    /// logprobs for the sequences whose slopes it does not ask for.
+    /// A backend may then process the batch in micro-batches, and needs memory only for those in progress. It passes arbitrary logprobs for
+    /// the sequences whose slopes it does not use.
     var isSeparable: Bool { get }
 
-    /// This loss in the form in which training services compute it; nil where it is of none.
+    /// This loss in a form that training services can compute; nil if it has no such form.
     func surrogate(of batch: TrainingBatch) -> TokenSurrogate?
 
     /// Loss and slopes at `policy`, one logprob array for each sequence of the batch, aligned with its targets.
@@ -43,17 +43,17 @@ public protocol Objective: Sendable {
 }
 
 extension Objective {
-    /// Each sequence stands for itself.
+    /// False by default: sequences are not compared.
     public var comparesGroups: Bool { false }
 
-    /// Not promised.
+    /// False by default.
     public var isSeparable: Bool { false }
 
     /// None.
     public func surrogate(of batch: TrainingBatch) -> TokenSurrogate? { nil }
 }
 
-/// What an objective reads beyond the policy's own logprobs.
+/// An input that an objective needs besides the policy's own logprobs.
 public enum ObjectiveRequirement: String, Sendable, Hashable, Codable {
     /// `TrainingSequence.advantages`.
     case advantages
@@ -67,16 +67,16 @@ public enum ObjectiveRequirement: String, Sendable, Hashable, Codable {
     case groupReward
 }
 
-/// What an objective returns.
+/// The result of evaluating an objective: loss, slopes and metrics.
 public struct ObjectiveValue: Sendable, Hashable {
-    /// Lower is better; of meaning only within one objective.
+    /// The loss; lower is better, and values are comparable only within one objective.
     public let loss: Double
     /// dLoss/dlogprob, aligned with the targets of each sequence.
     public let slopes: [[Float]]
-    /// Named parts such as `kl`, `clip_ratio/low_mean`, `ratio/mean`.
+    /// Named metrics such as `kl`, `clip_ratio/low_mean`, `ratio/mean`.
     public let metrics: [String: Double]
 
-    /// Loss, slopes and named parts.
+    /// Creates a value from loss, slopes and metrics.
     public init(loss: Double, slopes: [[Float]], metrics: [String: Double] = [:]) {
         self.loss = loss
         self.slopes = slopes
@@ -84,11 +84,11 @@ public struct ObjectiveValue: Sendable, Hashable {
     }
 }
 
-/// What a backend reports of one accumulation.
+/// A backend's report of one gradient accumulation.
 public struct ObjectiveReport: Sendable, Hashable, Codable {
     /// The objective's loss before the step.
     public let loss: Double
-    /// The objective's named parts.
+    /// The objective's metrics.
     public let metrics: [String: Double]
     /// Tokens that passed through the model, contexts included.
     public let tokens: Int
@@ -102,7 +102,7 @@ public struct ObjectiveReport: Sendable, Hashable, Codable {
 }
 
 extension Objective {
-    /// Says what the first sequence lacks that this objective needs, for an error or a precondition; nil where nothing is missing.
+    /// A message naming the first required input that the batch lacks; nil if nothing is missing.
     public func missing(in batch: TrainingBatch) -> String? {
         let needed = requirements.sorted { $0.rawValue < $1.rawValue }
         for (i, sequence) in batch.sequences.enumerated() where !sequence.targets.isEmpty {
@@ -113,7 +113,7 @@ extension Objective {
         return nil
     }
 
-    /// Stops on a batch that lacks what `requirements` names: a recipe's mistake, never the outcome of an experiment.
+    /// Traps if the batch lacks a required input, which is always a programming error in the recipe.
     func requireInputs(of batch: TrainingBatch) {
         let missing = missing(in: batch)
         precondition(missing == nil, missing ?? "")
@@ -121,7 +121,7 @@ extension Objective {
 }
 
 extension ObjectiveRequirement {
-    /// Whether a sequence carries what is required.
+    /// Whether a sequence carries this input.
     func isMet(by sequence: TrainingSequence) -> Bool {
         switch self {
         case .advantages: sequence.advantages.count == sequence.targets.count
@@ -133,7 +133,7 @@ extension ObjectiveRequirement {
     }
 }
 
-/// What an objective says of one token: its loss, and the derivative of that by the token's logprob.
+/// The loss of one token, and its derivative with respect to the token's logprob.
 struct TokenLoss {
     /// Lower is better.
     let loss: Double
@@ -142,10 +142,10 @@ struct TokenLoss {
 }
 
 extension TrainingBatch {
-    /// Weighs, normalises and sums token losses; tokens whose mask is false are not looked at and get slope 0.
+    /// Weights, normalises and sums token losses; masked tokens are skipped and get slope 0.
     ///
     /// `policy` holds one array for each sequence, aligned with its targets, in nats. Sums run in Double in the order of the batch.
-    /// A value that is not finite is carried on, never clipped away: the optimiser refuses such a step.
+    /// Non-finite values propagate and are never clipped, so that the optimiser skips the step.
     func sum(
         over policy: [Logprobs<FullVocabulary>], normalization: LossNormalization,
         _ tokenLoss: (_ sequence: TrainingSequence, _ t: Int, _ logprob: Double) -> TokenLoss
@@ -178,11 +178,11 @@ extension TokenLoss {
     }
 }
 
-/// What the weighted sum of token losses is divided by.
+/// The divisor of the weighted sum of token losses.
 ///
 /// The divisor counts tokens and sequences, never weights, so weights may be fractional, zero or negative. A sequence without
 /// trained tokens is not counted: adding one to a batch changes nothing. Splitting a batch keeps the whole's loss and slopes as
-/// the mean of the parts', weighted by each part's share of what is counted (trained tokens for `.tokens`, sequences otherwise).
+/// the mean of the parts', weighted by each part's share of the count (trained tokens for `.tokens`, sequences otherwise).
 public enum LossNormalization: Sendable, Hashable {
     /// The trained tokens of the batch, so that each token counts the same (DAPO, arXiv:2503.14476, eq. 8).
     case tokens
@@ -190,10 +190,10 @@ public enum LossNormalization: Sendable, Hashable {
     case sequences
     /// Each sequence's trained tokens, then the sequences (GRPO, arXiv:2402.03300, eq. 3).
     case sequenceMean
-    /// The sequences times this many tokens, usually the longest completion allowed (Dr. GRPO, arXiv:2503.20783).
+    /// The sequences times a fixed number of tokens, usually the longest completion allowed (Dr. GRPO, arXiv:2503.20783).
     case constant(Int)
 
-    /// The factor on each token loss of each sequence, [N]; 0 where a sequence trains no token.
+    /// The factor on each token loss of each sequence, [N]; 0 if a sequence trains no token.
     package func factors(for batch: TrainingBatch) -> [Double] {
         let trained_N = batch.sequences.map(\.trainedTokens)
         let sequences = Double(trained_N.count { $0 > 0 })
@@ -256,11 +256,11 @@ extension LossNormalization: Codable {
 
 /// The k3 estimate of KL(policy ‖ reference) from one token drawn from the policy: exp(q − p) − (q − p) − 1 ≥ 0, nats.
 ///
-/// p and q are the token's logprobs under policy and reference. Its mean over the policy's tokens is the KL; its slope by p,
-/// 1 − exp(q − p), is what GRPO trains on (arXiv:2402.03300, eq. 4; Schulman, "Approximating KL divergence", 2020).
+/// p and q are the token's logprobs under policy and reference. Its mean over the policy's tokens is the KL; GRPO trains on its derivative
+/// with respect to p, 1 − exp(q − p) (arXiv:2402.03300, eq. 4; Schulman, "Approximating KL divergence", 2020).
 func klK3(policy p: Double, reference q: Double) -> TokenLoss {
     let difference = q - p
-    // expm1 keeps the digits where the two policies nearly agree, which is the usual case.
+    // expm1 stays accurate when the two policies nearly agree, which is the usual case.
     let excess = expm1(difference)
     return TokenLoss(loss: excess - difference, slope: -excess)
 }
@@ -268,7 +268,7 @@ func klK3(policy p: Double, reference q: Double) -> TokenLoss {
 extension TrainingSequence {
     /// k3 of target `t` and its penalty β·wₜ·k3, wₜ being the target's KL weight; nil without reference logprobs.
     ///
-    /// k3 is there for the record also where nothing is penalised; the penalty is then exactly 0, whatever k3 is.
+    /// k3 is returned as a metric even if the weight is 0; the penalty is then exactly 0, even for a non-finite k3.
     func klPenalty(at t: Int, logprob: Double, coefficient: Double) -> (k3: Double, penalty: TokenLoss)? {
         guard let reference else { return nil }
         let k3 = klK3(policy: logprob, reference: Double(reference.values[t]))

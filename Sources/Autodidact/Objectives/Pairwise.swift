@@ -1,19 +1,19 @@
 import Foundation
 
-/// A loss over pairs of responses to one problem, by the log-ratio of policy to reference: the DPO family (arXiv:2305.18290).
+/// The DPO family of losses, over pairs of responses to one problem and their log-ratios of policy to reference (arXiv:2305.18290).
 ///
 /// L = (1/pairs) Σ w·ℓ(Δ) − (c/pairs) Σᵢ wᵢ Σₜ Aᵢₜ log π(yᵢₜ), where ℓ is a `PairLoss` and the pairs are all pairs of trained sequences of
-/// one `group`; the one of higher `reward` is chosen, and a pair weighs the mean of its sequences' weights. Where only the order counts,
-/// pairs of equal reward are left out. Log-ratios are sums over tokens: divided by length they would have another optimum.
+/// one `group`; the one with the higher `reward` is chosen, and a pair's weight is the mean of its sequences' weights. If only the order
+/// counts, tied pairs are skipped. Log-ratios are sums over tokens, because dividing by length would change the optimum.
 ///
-/// A pair whose sequences carry a `labelDoubt` a loses (1 − a)·ℓ(Δ) + a·ℓ(−Δ), as if its order were wrong with that chance.
+/// A pair whose sequences carry a `labelDoubt` a has the loss (1 − a)·ℓ(Δ) + a·ℓ(−Δ), as if its order were wrong with that probability.
 ///
-/// The second term is there where `linearCoefficient` c is not 0. It is XPO's optimism (arXiv:2405.21046, algorithm 1) with advantages −1
-/// on the response drawn from the reference and 0 on the other, and an anchor of likelihood with +1 on the chosen one.
+/// The second term applies if `linearCoefficient` c is not 0. It is XPO's optimism (arXiv:2405.21046, algorithm 1) with advantages −1
+/// on the response drawn from the reference and 0 on the other, and a likelihood anchor with +1 on the chosen one.
 ///
-/// A group must be in the batch whole: one trained sequence alone is a mistake. Metrics, means over pairs, unweighted: `rewards/margins`
+/// A group must be in the batch whole: a lone trained sequence is an error. Metrics, unweighted means over pairs: `rewards/margins`
 /// (βΔ), `rewards/accuracies` (share of Δ > 0), `rewards/chosen`, `rewards/rejected` (β·log-ratio), `logps/chosen`, `logps/rejected` (nats
-/// a sequence) and `pairs/tied` (share of pairs of equal reward; these are in no other figure but where they count).
+/// a sequence) and `pairs/tied` (share of pairs of equal reward; these enter the other metrics only if the loss uses them).
 ///
 /// ```swift
 /// let pairs = groups.compactMap { episodes -> PreferencePair? in
@@ -28,18 +28,18 @@ import Foundation
 /// try await workshop.train(on: scored, objective: Pairwise(beta: 0.1), plan: plan)
 /// ```
 public struct Pairwise: Objective, Hashable, Codable {
-    /// What a pair loses.
+    /// The loss of one pair.
     public let loss: PairLoss
     /// β: how strongly the policy is held to the reference.
     public let beta: Double
     /// c: the weight of the linear term.
     public let linearCoefficient: Double
 
-    /// DPO with its paper's β unless told otherwise.
+    /// Creates the objective; the default is DPO with the paper's β.
     public init(loss: PairLoss = .sigmoid(labelSmoothing: 0), beta: Double = 0.1, linearCoefficient: Double = 0) {
         precondition(beta > 0, "β \(beta) must be positive")
         if case .sigmoid(let smoothing) = loss {
-            precondition((0..<0.5).contains(smoothing), "a label wrong by chance \(smoothing) has no order")
+            precondition((0..<0.5).contains(smoothing), "label smoothing must be at least 0 and below 0.5, not \(smoothing)")
         }
         self.loss = loss
         self.beta = beta
@@ -125,7 +125,7 @@ struct SequenceLikelihood {
     }
 }
 
-/// The figures of the pairs of a batch.
+/// The metrics of the pairs of a batch.
 private struct PairTally {
     var tied = RunningMean()
     private var margins = RunningMean()
@@ -154,23 +154,23 @@ private struct PairTally {
     }
 }
 
-/// What a pair of responses to one problem loses, as a function of how much more the policy has raised the one than the other.
+/// The loss of one pair of responses, as a function of the difference between their log-ratios.
 ///
 /// Δ = (log π(y) − log π_ref(y)) − (log π(y′) − log π_ref(y′)), in nats, sums over whole sequences; y is the one of higher reward.
 public enum PairLoss: Sendable, Hashable, Codable {
-    /// −(1 − s)·log σ(βΔ) − s·log σ(−βΔ): DPO (arXiv:2305.18290, eq. 7), with the label wrong by chance s (conservative DPO).
+    /// −(1 − s)·log σ(βΔ) − s·log σ(−βΔ): DPO (arXiv:2305.18290, eq. 7), with label smoothing s (conservative DPO).
     case sigmoid(labelSmoothing: Double)
-    /// (Δ − 1/(2β))²: IPO (arXiv:2310.12036, eq. 17), which stops where preferences are satisfied.
+    /// (Δ − 1/(2β))²: IPO (arXiv:2310.12036, eq. 17), which stops raising the margin once it reaches its target.
     case squaredLogRatio
     /// (βΔ − (r − r′))²: regression of the implicit reward's difference onto the rewards'.
     ///
     /// Its minimum over pairs is the optimum of reward − β·KL (REBEL, arXiv:2404.16767; CoPG, arXiv:2406.19185, up to the factor 1/2β).
     case rewardRegression
 
-    /// Whether only the order of the rewards counts, so that a pair of equal rewards says nothing.
+    /// Whether only the order of the rewards counts, so that a tied pair carries no signal.
     var readsOrderOnly: Bool { self != .rewardRegression }
 
-    /// Loss and dLoss/dΔ at `margin` Δ of a pair whose order is wrong with the chance `doubt`; `rewardGap` is r − r′.
+    /// Loss and dLoss/dΔ at `margin` Δ of a pair whose order is wrong with probability `doubt`; `rewardGap` is r − r′.
     func evaluate(margin: Double, rewardGap: Double, beta: Double, doubt: Double) -> TokenLoss {
         let stated = evaluate(margin: margin, rewardGap: rewardGap, beta: beta)
         if doubt == 0 { return stated }
@@ -179,7 +179,7 @@ public enum PairLoss: Sendable, Hashable, Codable {
             loss: (1 - doubt) * stated.loss + doubt * reversed.loss, slope: (1 - doubt) * stated.slope - doubt * reversed.slope)
     }
 
-    /// The same of a pair whose order is certain.
+    /// Loss and dLoss/dΔ of a pair whose order is certain.
     func evaluate(margin: Double, rewardGap: Double, beta: Double) -> TokenLoss {
         switch self {
         case .sigmoid(let smoothing):

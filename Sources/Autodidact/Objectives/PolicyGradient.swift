@@ -1,24 +1,24 @@
 import Foundation
 
-/// REINFORCE on tokens: L = (1/Z) Σᵢ wᵢ Σₜ [ −Aᵢₜ log π(yᵢₜ) + β·κᵢₜ·k3ᵢₜ ] (Williams 1992; RLOO, arXiv:2402.14740).
+/// The token-level REINFORCE loss: L = (1/Z) Σᵢ wᵢ Σₜ [ −Aᵢₜ log π(yᵢₜ) + β·κᵢₜ·k3ᵢₜ ] (Williams 1992; RLOO, arXiv:2402.14740).
 ///
-/// Advantages and KL weights κ (1 unless the sequence says otherwise) are each token's own, so the spans of a sequence may have rewards
-/// and KL penalties of their own: two attempts, of which the first is held to the reference (SCoRe, arXiv:2409.12917). `leaveOneOut`
+/// Advantages and KL weights κ (1 by default) are per token, so the spans of a sequence may have different rewards and KL penalties,
+/// as with two attempts of which the first is held to the reference (SCoRe, arXiv:2409.12917). `leaveOneOut`
 /// gives RLOO's advantages, `perAttempt` those of several attempts.
 ///
-/// With `usesImportanceRatio` the token loss is −A·π/π_behavior instead, which has the same slope where the tokens are on-policy and
-/// stays unbiased per token where they are a little stale; nothing is clipped.
-/// Metrics over the trained tokens, unweighted: `entropy_proxy` (mean −logprob, nats), where behavior logprobs are there `ratio/mean`,
-/// and where reference logprobs are there `kl` (k3, nats).
+/// With `usesImportanceRatio` the token loss is −A·π/π_behavior instead, which has the same slope for on-policy tokens and stays
+/// unbiased per token for slightly stale ones; nothing is clipped.
+/// Metrics over the trained tokens, unweighted: `entropy_proxy` (mean −logprob, nats), `ratio/mean` if there are behavior logprobs,
+/// and `kl` (k3, nats) if there are reference logprobs.
 public struct PolicyGradient: Objective, Hashable, Codable {
     /// Whether each token is weighted by π/π_behavior.
     public let usesImportanceRatio: Bool
     /// β, the weight of the KL to the reference; 0 needs no reference.
     public let klCoefficient: Double
-    /// What the sum of token losses is divided by.
+    /// The divisor of the sum of token losses.
     public let normalization: LossNormalization
 
-    /// The plain estimator on whole sequences unless told otherwise.
+    /// Creates the objective; the default is the plain estimator on whole sequences.
     public init(usesImportanceRatio: Bool = false, klCoefficient: Double = 0, normalization: LossNormalization = .sequences) {
         self.usesImportanceRatio = usesImportanceRatio
         self.klCoefficient = klCoefficient
@@ -66,23 +66,23 @@ public struct PolicyGradient: Objective, Hashable, Codable {
     }
 
     private func reinforcement(_ advantage: Double, logprob: Double, ratio: Double?) -> TokenLoss {
-        // A token without advantage says nothing, also where its logprob is not finite: 0 · ∞ must not become NaN.
+        // A token with zero advantage contributes nothing, even if its logprob is not finite: 0 · ∞ must not become NaN.
         if advantage == 0 { return TokenLoss(loss: 0, slope: 0) }
         if usesImportanceRatio, let ratio { return TokenLoss(loss: -advantage * ratio, slope: -advantage * ratio) }
         return TokenLoss(loss: -advantage * logprob, slope: -advantage)
     }
 }
 
-/// GRPO and its relatives: the clipped surrogate per token plus a KL penalty, on group advantages (arXiv:2402.03300).
+/// The GRPO family of losses: a clipped surrogate per token plus a KL penalty, on group advantages (arXiv:2402.03300).
 ///
 /// L = (1/Z) Σᵢ wᵢ Σₜ [ −min(rᵢₜAᵢₜ, clip(rᵢₜ, 1−low, 1+high)Aᵢₜ) + β·κᵢₜ·k3ᵢₜ ], r = π/π_behavior (its eq. 3), κ the token's KL
 /// weight (1 in the paper). Advantages come with the sequences: `groupNormalized` for GRPO and DAPO, `centered` for Dr. GRPO. Variants:
 /// DAPO (arXiv:2503.14476) has `clipHigh` 0.28 and `.tokens`; Dr. GRPO (arXiv:2503.20783) `.constant(longest completion)`; the GRPO paper
 /// trains with β = 0.04.
 ///
-/// Metrics are means over all trained tokens before anything is clipped or weighed: `ratio/mean`, `clip_ratio/low_mean` and
-/// `clip_ratio/high_mean` (shares of tokens whose slope a bound takes away), `entropy_proxy` (mean −logprob, nats) and, where
-/// reference logprobs are there, `kl` (k3, nats).
+/// Metrics are means over all trained tokens before clipping and weighting: `ratio/mean`, `clip_ratio/low_mean` and
+/// `clip_ratio/high_mean` (shares of tokens that are clipped), `entropy_proxy` (mean −logprob, nats) and, if there are
+/// reference logprobs, `kl` (k3, nats).
 ///
 /// ```swift
 /// let examples = groups.enumerated().flatMap { group, episodes in
@@ -98,10 +98,10 @@ public struct GroupRelative: Objective, Hashable, Codable {
     public let clipHigh: Double
     /// β, the weight of the KL to the reference; 0 needs no reference.
     public let klCoefficient: Double
-    /// What the sum of token losses is divided by.
+    /// The divisor of the sum of token losses.
     public let normalization: LossNormalization
 
-    /// The paper's clip and normalisation, without KL unless told otherwise.
+    /// Creates the objective; the defaults are the paper's clip range and normalisation, without a KL penalty.
     public init(
         clipLow: Double = 0.2, clipHigh: Double = 0.2, klCoefficient: Double = 0, normalization: LossNormalization = .sequenceMean
     ) {
@@ -112,7 +112,7 @@ public struct GroupRelative: Objective, Hashable, Codable {
         self.normalization = normalization
     }
 
-    /// Advantages and behavior logprobs; reference logprobs where there is a KL penalty.
+    /// Advantages and behavior logprobs, plus reference logprobs if there is a KL penalty.
     public var requirements: Set<ObjectiveRequirement> {
         klCoefficient == 0 ? [.advantages, .behaviorLogprobs] : [.advantages, .behaviorLogprobs, .referenceLogprobs]
     }
@@ -120,7 +120,7 @@ public struct GroupRelative: Objective, Hashable, Codable {
     /// A token's slope follows from its own logprob.
     public var isSeparable: Bool { true }
 
-    /// The clipped surrogate; none with a KL penalty, nor where a weight turns the side on which an advantage is clipped.
+    /// The clipped surrogate; nil with a KL penalty, or if a negative weight would flip the side on which an advantage is clipped.
     public func surrogate(of batch: TrainingBatch) -> TokenSurrogate? {
         guard klCoefficient == 0, batch.sequences.allSatisfy({ $0.weight >= 0 }) else { return nil }
         requireInputs(of: batch)
@@ -138,7 +138,7 @@ public struct GroupRelative: Objective, Hashable, Codable {
         var entropy = RunningMean()
         var kl = RunningMean()
         let (loss, slopes) = batch.sum(over: policy, normalization: normalization) { sequence, t, logprob in
-            // Without behavior logprobs `requireInputs` has stopped already; a ratio of 1 is never assumed for training.
+            // `requireInputs` has already trapped if behavior logprobs are missing; a ratio of 1 is never assumed.
             let behavior = sequence.behavior.map { Double($0.values[t]) } ?? .nan
             let parts = surrogate.evaluate(logprob, behavior: behavior, advantage: Double(sequence.advantages[t]))
             ratios.add(parts.ratio)
@@ -158,17 +158,17 @@ public struct GroupRelative: Objective, Hashable, Codable {
     }
 }
 
-/// The clipped surrogate of one token, with a bound of its own on either side.
+/// The clipped surrogate of one token, with separate lower and upper bounds.
 ///
 /// PPO, arXiv:1707.06347, eq. 7; two bounds: DAPO's clip-higher, arXiv:2503.14476, eq. 10. Logprobs in nats; bounds ≥ 0, unitless. A
-/// NaN or infinite ratio is carried into loss and slope, except at advantage 0, where both are 0.
+/// NaN or infinite ratio propagates into loss and slope, except that both are 0 at advantage 0.
 struct ClippedSurrogate {
     /// The ratio may fall to 1 − `low` before a negative advantage stops counting.
     let low: Double
     /// The ratio may rise to 1 + `high` before a positive advantage stops counting.
     let high: Double
 
-    /// Loss and slope, the ratio π/π_behavior, and whether a bound took the slope away.
+    /// Loss and slope, the ratio π/π_behavior, and whether either bound clipped it.
     func evaluate(
         _ logprob: Double, behavior: Double, advantage: Double
     ) -> (token: TokenLoss, ratio: Double, clippedLow: Bool, clippedHigh: Bool) {
@@ -189,7 +189,7 @@ struct ClippedSurrogate {
     }
 }
 
-/// A loss as training services compute it themselves: −Σ c·f over tokens, c being known before the policy's logprobs are.
+/// A loss in the form that training services compute: −Σ c·f over tokens, with coefficients c that do not depend on the current logprobs.
 ///
 /// An objective of this form needs one pass through a remote model for a step; any other needs a pass for its slopes first. Law, checked
 /// for each objective that has one: its slopes are those of `evaluate`.
@@ -200,13 +200,13 @@ public struct TokenSurrogate: Sendable, Hashable {
         case logprob
         /// π/π_behavior: importance sampling with advantages c.
         case ratio
-        /// π/π_behavior, which has no slope where it is above 1 + `high` for c > 0, or below 1 − `low` for c < 0 (arXiv:1707.06347, eq. 7).
+        /// π/π_behavior, with zero slope if it is above 1 + `high` for c > 0, or below 1 − `low` for c < 0 (arXiv:1707.06347, eq. 7).
         case clippedRatio(low: Double, high: Double)
     }
 
     /// f.
     public let form: Form
-    /// c, aligned with the targets of each sequence; 0 where nothing is trained.
+    /// c, aligned with the targets of each sequence; 0 for masked tokens.
     public let coefficients: [[Float]]
 
     /// A loss of this form.
@@ -234,7 +234,7 @@ public struct TokenSurrogate: Sendable, Hashable {
 }
 
 extension TrainingBatch {
-    /// The coefficients of token losses that are weighed and normalised as `sum(over:normalization:)` does; 0 where nothing is trained.
+    /// The coefficients of token losses, weighted and normalised as in `sum(over:normalization:)`; 0 for masked tokens.
     func coefficients(_ normalization: LossNormalization, _ value: (_ sequence: TrainingSequence, _ t: Int) -> Float) -> [[Float]] {
         zip(sequences, normalization.factors(for: self)).map { sequence, factor in
             sequence.targets.indices.map { t in
@@ -246,7 +246,7 @@ extension TrainingBatch {
 
 /// (r − mean)/(std + `epsilon`) within a group (GRPO, arXiv:2402.03300, §4.1.2); std with n − 1, as in the TRL implementation.
 ///
-/// `reward_G`: [G], nil where unscorable: kept out of mean and std, advantage 0. All zero where the rewards are equal or fewer than two.
+/// `reward_G`: [G], nil if unscorable: excluded from mean and std, advantage 0. All zero if the rewards are equal or fewer than two.
 public func groupNormalized(_ reward_G: [Double?], epsilon: Double = 1e-4) -> [Double] {
     let known = reward_G.compactMap(\.self)
     let advantage_G = centered(reward_G)
@@ -255,9 +255,9 @@ public func groupNormalized(_ reward_G: [Double?], epsilon: Double = 1e-4) -> [D
     return advantage_G.map { $0 / (variance.squareRoot() + epsilon) }
 }
 
-/// r − mean within a group: no division by the deviation, which favours too easy and too hard problems (arXiv:2503.20783).
+/// r − mean within a group, without dividing by the std, which would overweight very easy and very hard problems (arXiv:2503.20783).
 ///
-/// `reward_G`: [G], nil where unscorable: kept out of the mean, advantage 0. Exactly zero where the rewards are equal or fewer than two.
+/// `reward_G`: [G], nil if unscorable: excluded from the mean, advantage 0. Exactly zero if the rewards are equal or fewer than two.
 public func centered(_ reward_G: [Double?]) -> [Double] {
     let known = reward_G.compactMap(\.self)
     guard let first = known.first, known.contains(where: { $0 != first }) else { return reward_G.map { _ in 0 } }
@@ -267,7 +267,7 @@ public func centered(_ reward_G: [Double?]) -> [Double] {
 
 /// r minus the mean of the others' rewards: an unbiased baseline without a critic (RLOO, arXiv:2402.14740).
 ///
-/// `reward_G`: [G], nil where unscorable: kept out of every mean, advantage 0. Exactly zero where the rewards are equal or fewer than two.
+/// `reward_G`: [G], nil if unscorable: excluded from every mean, advantage 0. Exactly zero if the rewards are equal or fewer than two.
 public func leaveOneOut(_ reward_G: [Double?]) -> [Double] {
     let known = reward_G.count { $0 != nil }
     guard known > 1 else { return reward_G.map { _ in 0 } }
@@ -278,9 +278,9 @@ public func leaveOneOut(_ reward_G: [Double?]) -> [Double] {
 
 /// Advantages of several attempts in one episode, each attempt against its own baseline (SCoRe, arXiv:2409.12917, stage II).
 ///
-/// `reward_NA`: [N][A], the reward of each attempt of each episode, nil where unscorable; an episode may have fewer attempts than others.
-/// `rule` is given the rewards of one attempt over all N episodes: `leaveOneOut` on a group, or `centered` for the mean of whatever is
-/// put in, such as a whole batch. The result has the shape of the input; 0 where unscorable.
+/// `reward_NA`: [N][A], the reward of each attempt of each episode, nil if unscorable; an episode may have fewer attempts than others.
+/// `rule` receives the rewards of one attempt over all N episodes: use `leaveOneOut` on a group, or `centered` for the mean of any set,
+/// such as a whole batch. The result has the shape of the input, with 0 for unscorable attempts.
 public func perAttempt(_ reward_NA: [[Double?]], _ rule: ([Double?]) -> [Double]) -> [[Double]] {
     let attempts = reward_NA.map(\.count).max() ?? 0
     let advantage_AN = (0..<attempts).map { attempt in
@@ -289,27 +289,27 @@ public func perAttempt(_ reward_NA: [[Double?]], _ rule: ([Double?]) -> [Double]
     return reward_NA.enumerated().map { n, reward_A in reward_A.indices.map { advantage_AN[$0][n] } }
 }
 
-/// A mean that is built up token by token; 0 as long as nothing was added.
+/// An incrementally computed mean.
 struct RunningMean {
     private var sum = 0.0
     private var count = 0
 
-    /// The mean of what was added.
+    /// The mean, or 0 if no value was added.
     var value: Double { count == 0 ? 0 : sum / Double(count) }
 
-    /// The mean of what was added; nil as long as nothing was.
+    /// The mean, or nil if no value was added.
     var known: Double? { isEmpty ? nil : value }
 
     /// Whether nothing was added.
     var isEmpty: Bool { count == 0 }
 
-    /// Takes one more value.
+    /// Adds a value.
     mutating func add(_ value: Double) {
         sum += value
         count += 1
     }
 
-    /// Takes 1 where the condition holds and 0 where not, so that the mean is a share.
+    /// Adds 1 if the condition holds and 0 otherwise, so that the mean is a share.
     mutating func add(_ condition: Bool) {
         add(condition ? 1 : 0)
     }

@@ -2,9 +2,9 @@ import Foundation
 
 /// A Bradley–Terry loss: L = −(1/groups) Σ log σ(Σᵢ rᵢ log π(yᵢ)), a sum over the sequences of each `group`.
 ///
-/// `reward` r is 1 for what is to become likelier and −1 for what is to become less likely. The answer yes to a question about a better and
-/// to one about a worse response thus teaches a ranker that scores by log π(yes): `CriticLessons.rankings`. Metric: `ranked`, the share
-/// of groups whose sum is above 0.
+/// `reward` r is 1 for a sequence that should become more likely and −1 for one that should become less likely. Applied to the answer yes
+/// for a better and for a worse response, this trains a ranker that scores by log π(yes): `CriticExamples.rankings`. Metric: `ranked`, the
+/// share of groups whose sum is above 0.
 public struct Ranking: Objective, Hashable, Codable {
     /// The loss.
     public init() {}

@@ -1,8 +1,8 @@
-/// The squared distance of each sequence's log-ratio from a target of its own: SPPO's regression (arXiv:2405.00675).
+/// SPPO's regression loss: the squared distance of each sequence's log-ratio from its own target (arXiv:2405.00675).
 ///
 /// L = (1/2N) Σᵢ wᵢ (ρᵢ − τᵢ)², where ρᵢ = log π(yᵢ) − log π_ref(yᵢ) is a sum over the trained tokens and the target τᵢ is the sequence's
-/// `reward`, both in nats. N counts the sequences that train a token. Unlike an objective over pairs it says where each response is to end,
-/// not only which of two is to be above the other. Metrics, means over sequences, unweighted: `targets/distance`, |ρ − τ|, and
+/// `reward`, both in nats. N counts the sequences that train a token. Unlike a pairwise objective it sets an absolute target for each
+/// response, not only an order. Metrics, unweighted means over sequences: `targets/distance`, |ρ − τ|, and
 /// `targets/size`, |τ|, in nats a response.
 ///
 /// ```swift

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The likelihood of several right solutions of one problem, of which the policy need not give all: β-MML (arXiv:2205.14318, §3).
+/// The β-MML loss: the marginal likelihood of a set of correct solutions to one problem (arXiv:2205.14318, §3).
 ///
 /// L = −(1/Z) Σ w·(1/β)·log meanⱼ exp(β·ℓⱼ) over sets, the trained sequences of one `group`; ℓⱼ = log π(yⱼ|x)·T/Tⱼ with T the trained
 /// tokens of the longest of the set, so that no solution is preferred for being short. A solution is learned by its share
@@ -45,10 +45,10 @@ public struct SetLikelihood: Objective, Hashable, Codable {
     }
 }
 
-/// A teacher's probabilities of the answers to choose from, learned as they are: soft labels.
+/// The cross-entropy with soft labels: a teacher's probabilities over a set of answer choices.
 ///
 /// L = −(1/N) Σ w Σ_c q_c·log p_c over N questions. The answers to a question are the trained sequences of one `group`, `reward` is q_c,
-/// and p = softmax of the answers' log π: what the policy says besides the choices is left as it is. The slope of an answer is
+/// and p = softmax of the answers' log π, so probability mass outside the choices is not trained. The slope of an answer is
 /// w(p_c − q_c)/N.
 public struct SoftLabels: Objective, Hashable, Codable {
     /// Cross-entropy between the teacher's choice and the policy's.
@@ -78,7 +78,7 @@ public struct SoftLabels: Objective, Hashable, Codable {
 }
 
 extension TrainingBatch {
-    /// The places of the sequences that train something, one list for each group, in the order of the batch.
+    /// The indices of the sequences with trained tokens, one list for each group, in the order of the batch.
     fileprivate var trainedSets: [[Int]] {
         var (places, sets) = ([Int: Int](), [[Int]]())
         for i in sequences.indices where sequences[i].trainedTokens > 0 {

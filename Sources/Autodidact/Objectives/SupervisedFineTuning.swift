@@ -7,15 +7,15 @@ import Foundation
 /// Metrics: `nll`, the mean −logprob of the trained tokens in nats, unweighted. A batch that trains nothing has loss 0.
 ///
 /// ```swift
-/// let lessons = selectCorrect(from: groups, perProblem: 4, seed: seed).map { TrainingExample($0) }
+/// let examples = selectCorrect(from: groups, perProblem: 4, seed: seed).map { TrainingExample($0) }
 /// let plan = TrainingPlan(epochs: 2, sequencesPerStep: 64, optimizer: OptimizerParameters(learningRate: 1e-5))
-/// try await workshop.train(on: lessons, objective: SupervisedFineTuning(), plan: plan)
+/// try await workshop.train(on: examples, objective: SupervisedFineTuning(), plan: plan)
 /// ```
 public struct SupervisedFineTuning: Objective, Hashable, Codable {
-    /// What the sum of token losses is divided by.
+    /// The divisor of the sum of token losses.
     public let normalization: LossNormalization
 
-    /// The mean over trained tokens unless told otherwise.
+    /// Creates the objective; the default is the mean over trained tokens.
     public init(normalization: LossNormalization = .tokens) {
         self.normalization = normalization
     }
@@ -46,17 +46,17 @@ public struct SupervisedFineTuning: Objective, Hashable, Codable {
 ///
 /// With r the share of correct answers in the whole group and R = π/π_behavior per token, the policy that was sampled is r·π + (1 − r)·π₋,
 /// so wrong answers have the implicit likelihood ratio (1 − r·R)/(1 − r) and are learned from by maximising it:
-/// L = (1/Z) Σᵢ wᵢ ω Σₜ lᵢₜ with l = −log R on right answers and −α·log max((1 − r·R)/(1 − r), ε) on wrong ones. The floor ε holds the
-/// value and lets the gradient pass, else wrong answers would teach nothing once R > 1. Z is the number of sequences times `divisor`:
-/// never a length. Where R = 1 the slopes are those of `GroupRelative` on `centered` advantages with `.constant(divisor)` (Dr. GRPO).
+/// L = (1/Z) Σᵢ wᵢ ω Σₜ lᵢₜ with l = −log R on right answers and −α·log max((1 − r·R)/(1 − r), ε) on wrong ones. The floor ε is
+/// straight-through; otherwise wrong answers would give no gradient once R > 1. Z is the number of sequences times `divisor`, never a
+/// length. At R = 1 the slopes are those of `GroupRelative` on `centered` advantages with `.constant(divisor)` (Dr. GRPO).
 ///
 /// Each sequence carries `reward`, 1 right or 0 wrong, and `groupReward`, r, from *all* judged answers of the problem (`successRate`).
-/// α = 0 is rejection-sampling fine-tuning: wrong answers are not looked at. Metrics, means over trained tokens, unweighted:
-/// `ratio/mean`, `entropy_proxy` (nats) and, where there are wrong answers, `negative/floored` (share of their tokens on the floor).
+/// α = 0 is rejection-sampling fine-tuning, which ignores wrong answers. Metrics, unweighted means over trained tokens:
+/// `ratio/mean`, `entropy_proxy` (nats) and, if there are wrong answers, `negative/floored` (share of their tokens on the floor).
 public struct NegativeAware: Objective, Hashable, Codable {
-    /// ω: how much a problem counts, by the share r of its answers that are right.
+    /// ω: the weight of a problem, as a function of the share r of its answers that are right.
     public enum ProblemWeight: String, Sendable, Hashable, Codable, CaseIterable {
-        /// 1 − r: the slopes of Dr. GRPO where the policy is the one that sampled.
+        /// 1 − r: gives the slopes of Dr. GRPO on on-policy samples.
         case failureRate = "failure-rate"
         /// √((1 − r)/r): those of GRPO, which divides by the deviation of the rewards.
         case normalized
@@ -68,9 +68,9 @@ public struct NegativeAware: Objective, Hashable, Codable {
     public let problemWeight: ProblemWeight
     /// α, the weight of wrong answers.
     public let negativeWeight: Double
-    /// ε, below which a wrong token's implicit ratio does not fall in value.
+    /// ε, the lower bound on the value of a wrong token's implicit ratio.
     public let floor: Double
-    /// What a sequence's sum of token losses is divided by.
+    /// The divisor of a sequence's sum of token losses.
     public let divisor: Int
 
     /// The values of the paper's code.
@@ -98,7 +98,7 @@ public struct NegativeAware: Objective, Hashable, Codable {
         var entropy = RunningMean()
         var floored = RunningMean()
         let (loss, slopes) = batch.sum(over: policy, normalization: .constant(divisor)) { sequence, t, logprob in
-            // Without these `requireInputs` has stopped already.
+            // `requireInputs` has already trapped if these are missing.
             let behavior = sequence.behavior.map { Double($0.values[t]) } ?? .nan
             let reward = sequence.reward ?? .nan
             let rate = Self.clamped(Double(sequence.groupReward ?? .nan))
@@ -131,7 +131,7 @@ public struct NegativeAware: Objective, Hashable, Codable {
         return (TokenLoss(loss: -(isBounded ? Self.largestLogRatio : logRatio), slope: isBounded ? 0 : -1), false)
     }
 
-    /// −log max((1 − r·R)/(1 − r), ε), the slope as if the maximum were a sum that holds the value up.
+    /// −log max((1 − r·R)/(1 − r), ε), with a straight-through gradient for the maximum.
     private func wrong(_ logRatio: Double, rate: Double) -> (token: TokenLoss, isFloored: Bool) {
         let isBounded = logRatio > Self.largestLogRatio
         let ratio = exp(isBounded ? Self.largestLogRatio : logRatio)
@@ -144,11 +144,11 @@ public struct NegativeAware: Objective, Hashable, Codable {
     /// The largest log ratio that is exponentiated; beyond it a token has no slope.
     private static let largestLogRatio = 10.0
 
-    /// The rate kept away from 0 and 1, where the decomposition of the policy breaks down.
+    /// The rate clamped away from 0 and 1, at which the decomposition of the policy breaks down.
     private static func clamped(_ rate: Double) -> Double { rate.isNaN ? rate : Swift.min(Swift.max(rate, 0.02), 0.98) }
 }
 
-/// The share of correct verdicts among those that were given; nil where none was.
+/// The share of correct verdicts among the scorable ones; nil if there are none.
 ///
 /// Take it over the whole group of a problem, before anything is selected or cut into batches (r of arXiv:2505.18116).
 public func successRate(of verdicts: [Verdict]) -> Double? {

@@ -1,17 +1,17 @@
 import Foundation
 import Randomness
 
-/// The responses that a task admits.
+/// The set of responses that a task allows.
 public enum ResponseSpace: Sendable, Hashable {
     /// Any text.
     case open
     /// One of these labels: decoding is constrained to them.
     case labels([String])
-    /// The one of the question's choices (`TaskFamily.choices`) that the policy finds most likely, by the mean logprob of a token.
+    /// The choice (`TaskFamily.choices`) with the highest mean token logprob under the policy.
     case ranking
 }
 
-/// A policy whose sampler can constrain decoding, and decode greedily beside its samples.
+/// A policy whose sampler supports constrained decoding, and can decode greedily in the same batch as its samples.
 package protocol ConstrainedPolicy: Policy {
     /// As `sample(_:options:)`.
     ///
@@ -36,7 +36,7 @@ package struct Decoding: Sendable {
     /// Decoding in the response space of a task.
     package init(of family: any TaskFamily) { self.init(family.responseSpace) { family.choices(in: $0) } }
 
-    /// Whether one call gives samples and the greedy response for less than two calls would take.
+    /// Whether one call for both the samples and the greedy response is cheaper than two calls.
     package func combinesGreedy(on policy: any Policy) -> Bool { space == .ranking || policy is any ConstrainedPolicy }
 
     /// The completions of each request; `requests[i]` asks `questions[i]`.
@@ -63,7 +63,7 @@ package struct Decoding: Sendable {
         return zip(samples, greedy).map { $0 + $1 }
     }
 
-    /// Unconstrained completions, of which each that is not allowed is drawn again among the allowed ones, by their logprobs.
+    /// Samples without constraints, then replaces each disallowed completion by an allowed one, drawn according to their logprobs.
     private static func rescored(
         _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], by policy: any Policy
     ) async throws -> [[Completion]] {

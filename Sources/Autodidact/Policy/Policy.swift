@@ -1,6 +1,6 @@
 public import Randomness
 
-/// What a backend can do beyond sampling; a recipe lists what it needs and is refused early where it is missing.
+/// A backend capability beyond sampling; a recipe that needs a missing one is refused before the run starts.
 public enum Capability: String, Sendable, Hashable, Codable, CaseIterable {
     /// Returns the logprob of every token of given sequences.
     case logprobs
@@ -10,10 +10,10 @@ public enum Capability: String, Sendable, Hashable, Codable, CaseIterable {
     case snapshots
 }
 
-/// A language model as the domain sees it: something that continues and scores sequences of tokens.
+/// A language model that samples and scores token sequences.
 ///
 /// Laws, checked by `PolicyLaws` for each implementation: equal requests and weights give equal completions; a completion's
-/// `logprobs` equal what `logprobs(of:)` says of the same tokens (within 1e-5 on the embedded engine); decoding an encoded text
+/// `logprobs` equal those of `logprobs(of:)` for the same tokens (within 1e-5 on the embedded engine); decoding an encoded text
 /// gives the text back.
 ///
 /// ```swift
@@ -24,39 +24,38 @@ public enum Capability: String, Sendable, Hashable, Codable, CaseIterable {
 public protocol Policy: Sendable {
     /// The name it was opened by, such as `seedling` or a directory.
     var name: String { get }
-    /// What it offers.
+    /// The capabilities of its backend.
     var capabilities: Set<Capability> { get }
     /// The most tokens a sequence may have, prompt included.
     var contextLength: Int { get }
 
-    /// Whether it gives the most probable continuation at temperature 0: some models elsewhere take no such temperature.
+    /// Whether it decodes greedily at temperature 0; some remote models do not accept that temperature.
     var drawsGreedily: Bool { get }
 
-    /// Whether its answers begin within thoughts that something else has opened and its prompts do not show, such as a server's template.
+    /// Whether its responses start inside a reasoning block that its prompts do not show, as when a server's template opens one.
     var opensThoughts: Bool { get }
 
-    /// The token that ends a turn of the policy; nil where turns have no end of their own.
+    /// The token that ends a turn of the policy; nil if there is no such token.
     var endOfTurn: TokenID? { get }
 
     /// The tokens of a text; special tokens written in it are ordinary text.
     func encode(_ text: String) throws -> [TokenID]
 
-    /// The tokens of a request to answer a text, as the model is used to being asked: a turn of a conversation, for one that has turns.
+    /// The tokens of a prompt in the model's usual format: for a chat model, a user turn followed by the generation prompt.
     func prompt(for text: String) throws -> [TokenID]
 
-    /// The tokens of a conversation, with the model's turn opened.
+    /// The tokens of a conversation, followed by the generation prompt.
     func prompt(of conversation: AskedConversation) throws -> [TokenID]
 
-    /// The tokens of words and then calls of tools, in the model's own syntax and without the end of the turn.
+    /// The tokens of a text followed by tool calls in the model's own syntax, without the end-of-turn token.
     func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID]
 
-    /// The text of an answer, with its calls of tools in the form `ToolCallForm.tagged`.
+    /// The text of a response, with its tool calls in the form `ToolCallForm.tagged`.
     func decodeWithCalls(_ tokens: [TokenID]) -> String
 
-    /// The tokens between a finished turn of the policy and its next: the other side's turn that says the text, and the opening of the
-    /// reply.
+    /// The tokens between two turns of the policy: a user turn with the text, followed by the generation prompt.
     ///
-    /// - Parameter isClosed: Whether the policy's turn ended in its end-of-text token; where it was cut off, the end is supplied.
+    /// - Parameter isClosed: Whether the policy's turn ended with its end-of-text token; if it was truncated, that token is added.
     func followUp(to text: String, isClosed: Bool) throws -> [TokenID]
 
     /// The text of tokens, without special tokens.
@@ -70,12 +69,12 @@ public protocol Policy: Sendable {
 }
 
 extension Policy {
-    /// The tokens of a turn of the policy that says a text: the text and the end of the turn, where it has one.
+    /// The tokens of a policy turn with the given text, followed by the end-of-turn token if there is one.
     ///
-    /// - Throws: What `encode` throws.
+    /// - Throws: Any error of `encode`.
     public func turn(saying text: String) throws -> [TokenID] { try encode(text) + [endOfTurn].compactMap(\.self) }
 
-    /// The conversation's transcript as one message: for models that know no turns.
+    /// The conversation's transcript as one prompt, for models without a chat format.
     public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try prompt(for: conversation.transcript) }
 
     /// The calls in the tagged form.
@@ -84,25 +83,25 @@ extension Policy {
     /// The text as it is.
     public func decodeWithCalls(_ tokens: [TokenID]) -> String { decode(tokens) }
 
-    /// It does.
+    /// True by default.
     public var drawsGreedily: Bool { true }
 
-    /// They do not: what a prompt ends with shows it.
+    /// False by default: the end of the prompt shows whether a reasoning block is open.
     public var opensThoughts: Bool { false }
 
     /// None.
     public var endOfTurn: TokenID? { nil }
 
-    /// The text itself: for models that know no turns.
+    /// The text itself, for models without a chat format.
     public func prompt(for text: String) throws -> [TokenID] { try encode(text) }
 
-    /// The text itself: for models that know no turns.
+    /// The text itself, for models without a chat format.
     public func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try encode(text) }
 }
 
-/// A policy that learns.
+/// A policy that can be trained.
 ///
-/// Gradients add up over calls until `optimizerStep` applies and clears them.
+/// Gradients accumulate across calls until `optimizerStep` applies and clears them.
 ///
 /// ```swift
 /// let before = try await policy.snapshot()
@@ -110,7 +109,7 @@ extension Policy {
 /// let step = OptimizerParameters(learningRate: 1e-5)
 /// let report = try await policy.learn(from: batch, objective: SupervisedFineTuning(), parameters: step)
 /// print(report.objective.loss, report.optimizer.gradientNorm)
-/// try await policy.restore(before)  // back to where it was, bit for bit
+/// try await policy.restore(before)  // undoes the step, bit for bit
 /// ```
 public protocol TrainablePolicy: Policy {
     /// Evaluates the objective at the current logprobs and adds its gradient.
@@ -122,29 +121,28 @@ public protocol TrainablePolicy: Policy {
     /// Applies the accumulated gradients and clears them.
     func optimizerStep(_ parameters: OptimizerParameters) async throws -> OptimizerReport
 
-    /// Evaluates the objective at the current logprobs, and makes one step along its gradient and what was accumulated before.
+    /// Accumulates the objective's gradient at the current logprobs, then takes one optimiser step.
     ///
-    /// The same as `accumulateGradients` and `optimizerStep`, one after the other; a backend that is far away may need one pass where
-    /// these need two.
+    /// Equivalent to `accumulateGradients` followed by `optimizerStep`, but a remote backend may need only one pass instead of two.
     func learn(
         from batch: TrainingBatch, objective: any Objective, parameters: OptimizerParameters
     ) async throws -> (objective: ObjectiveReport, optimizer: OptimizerReport)
 
-    /// The whole learning state: weights, optimiser moments and step count.
+    /// The complete training state: weights, optimiser moments and step count.
     func snapshot() async throws -> PolicySnapshot
 
-    /// A copy of the policy as it is now, which no longer learns: a reference for KL, or the incumbent.
+    /// A frozen copy of the current policy, for use as the KL reference or as the incumbent.
     func frozen() async throws -> any Policy
 
-    /// A copy of the policy as it is now that learns on its own, from an optimiser without memory: a critic in the making.
+    /// An independently trainable copy of the current policy with a fresh optimiser, for example to initialise a critic.
     func copy() async throws -> any TrainablePolicy
 
-    /// Returns to a state taken from this policy or one of the same shape; accumulated gradients are cleared.
+    /// Restores a snapshot of this policy or of one with the same shape, and clears accumulated gradients.
     func restore(_ snapshot: PolicySnapshot) async throws
 
-    /// What the backend has measured of itself since this was last asked, by the names of `docs/METRICS.md`.
+    /// The backend's own metrics since the last call, keyed by the names in `docs/METRICS.md`.
     ///
-    /// The loop records it with each generation; nothing is decided by it.
+    /// The loop records them with each generation; they affect no decision.
     func takeReadings() async -> [String: Double]
 }
 
@@ -152,9 +150,9 @@ extension TrainablePolicy {
     /// None.
     public func takeReadings() async -> [String: Double] { [:] }
 
-    /// Accumulates the gradients, then makes the step.
+    /// Accumulates the gradients, then takes the step.
     ///
-    /// - Throws: What the two throw.
+    /// - Throws: Any error of `accumulateGradients` or `optimizerStep`.
     public func learn(
         from batch: TrainingBatch, objective: any Objective, parameters: OptimizerParameters
     ) async throws -> (objective: ObjectiveReport, optimizer: OptimizerReport) {
@@ -166,9 +164,9 @@ extension TrainablePolicy {
 /// A token's index in its policy's vocabulary.
 public typealias TokenID = Int32
 
-/// What a recorded logprob is the logarithm of.
+/// The distribution to which a recorded logprob belongs.
 ///
-/// Ratios of two kinds mean nothing, so the kind is part of the type.
+/// A ratio between two different kinds is meaningless, so the kind is part of the type.
 public protocol LogprobKind: Sendable {}
 
 /// The model's own distribution: full vocabulary, temperature 1.
@@ -177,7 +175,7 @@ public enum FullVocabulary: LogprobKind {}
 /// The full vocabulary after division of the logits by the sampling temperature.
 public enum AfterTemperature: LogprobKind {}
 
-/// The distribution a token was really drawn from: after temperature, top-k and top-p, normalised over what was kept.
+/// The distribution that a token was actually drawn from: after temperature, top-k and top-p, renormalised over the remaining tokens.
 public enum AfterTruncation: LogprobKind {}
 
 /// The logprobs of consecutive tokens, in nats, of one kind; mixing kinds does not compile.
@@ -208,7 +206,7 @@ public struct Logprobs<Kind: LogprobKind>: Sendable, Hashable, Codable {
     }
 }
 
-/// How tokens are drawn from a policy.
+/// The parameters for sampling tokens from a policy.
 ///
 /// ```swift
 /// let creative = SamplingOptions(temperature: 1, topP: 0.95, maximumTokens: 256, stopStrings: ["\n\n"])
@@ -223,10 +221,10 @@ public struct SamplingOptions: Sendable, Hashable, Codable {
     public var topP: Float
     /// The most tokens a completion may have.
     public var maximumTokens: Int
-    /// Texts that end a completion once they have been written (they stay part of it); the end-of-text token always does.
+    /// Strings that end a completion and remain part of it; the end-of-text token always ends it.
     public var stopStrings: [String]
 
-    /// Options with the distribution of the model itself unless told otherwise.
+    /// Creates options; the defaults sample from the model's unmodified distribution.
     public init(temperature: Float = 1, topK: Int = 0, topP: Float = 1, maximumTokens: Int, stopStrings: [String] = []) {
         self.temperature = temperature
         self.topK = topK
@@ -235,13 +233,13 @@ public struct SamplingOptions: Sendable, Hashable, Codable {
         self.stopStrings = stopStrings
     }
 
-    /// The most probable continuation.
+    /// Options for greedy decoding.
     public static func greedy(maximumTokens: Int) -> SamplingOptions {
         SamplingOptions(temperature: 0, maximumTokens: maximumTokens)
     }
 }
 
-/// A prompt to be continued `count` times; sample `i` draws from the stream `key("sample", i)`.
+/// A request for `count` completions of a prompt; sample `i` draws from the stream `key("sample", i)`.
 ///
 /// ```swift
 /// let requests = try problems.map {
@@ -255,7 +253,7 @@ public struct SamplingRequest: Sendable, Hashable {
     public let prompt: [TokenID]
     /// How many continuations are wanted.
     public let count: Int
-    /// Names the random draws, so that they depend on nothing else.
+    /// The key of the random draws; they depend on nothing else.
     public let key: SeedTree
 
     /// A request for `count` continuations of `prompt`.
@@ -266,7 +264,7 @@ public struct SamplingRequest: Sendable, Hashable {
     }
 }
 
-/// Why a completion ended.
+/// The reason why a completion ended.
 public enum StopReason: String, Sendable, Hashable, Codable {
     /// The policy wrote its end-of-text token, which is the completion's last token.
     case endOfText
@@ -276,19 +274,19 @@ public enum StopReason: String, Sendable, Hashable, Codable {
     case length
 }
 
-/// One sampled continuation, token-exact.
+/// A sampled continuation with its exact tokens.
 public struct Completion: Sendable, Hashable, Codable {
-    /// What was sampled, the end-of-text token included.
+    /// The sampled tokens, including the end-of-text token.
     public let tokens: [TokenID]
-    /// [T], nats: under the model's own distribution; empty where a backend that cannot train does not tell.
+    /// [T], nats: under the model's own distribution; empty if an inference-only backend does not report them.
     public let logprobs: Logprobs<FullVocabulary>
     /// [T], nats: under the distribution that was drawn from.
     ///
-    /// Zeros where decoding was greedy; empty where the backend does not tell.
+    /// Zeros for greedy decoding; empty if the backend does not report them.
     public let drawnLogprobs: Logprobs<AfterTruncation>
     /// Why it ended.
     public let stopReason: StopReason
-    /// Why there is no completion though one was asked for, as of a prompt that an endpoint does not answer; nil for one that is there.
+    /// The reason why the completion is missing, for example because an endpoint refused the prompt; nil if it is present.
     public let missing: String?
 
     /// A completion as a sampler returns it.
@@ -305,59 +303,59 @@ public struct Completion: Sendable, Hashable, Codable {
 }
 
 extension Completion {
-    /// The place of a completion that did not come; nothing is known of what the policy would have said.
+    /// A placeholder for a completion that the backend did not return.
     public static func missing(_ reason: String) -> Completion {
         Completion(tokens: [], logprobs: Logprobs([]), drawnLogprobs: Logprobs([]), stopReason: .length, missing: reason)
     }
 }
 
-/// A second policy that learns on its own: a critic, judge or reward model in the making.
+/// An independently trained second policy: a critic, judge or reward model.
 ///
-/// It reads and writes as any policy does, and learns through the workshop alone, which refuses held-out problems: what teaches it is out
-/// of reach by type.
+/// It samples and scores like any policy, but its training methods are hidden. It can be trained only through the workshop, which
+/// refuses held-out problems.
 ///
 /// ```swift
 /// let critic = try await workshop.copy(of: .generationStart)
-/// let lessons = try groups.joined().filter { $0.verdict.reward != nil }.map { episode in
+/// let examples = try groups.joined().filter { $0.verdict.reward != nil }.map { episode in
 ///     let question = episode.problem.question, label = episode.verdict.isCorrect ? 0 : 1  // yes, no
-///     return try LabelProbe.isCorrect(episode.response, to: question).lesson(label, about: question, for: critic)
+///     return try LabelProbe.isCorrect(episode.response, to: question).trainingExample(label, about: question, for: critic)
 /// }
 /// let plan = TrainingPlan(sequencesPerStep: 32, optimizer: OptimizerParameters(learningRate: 1e-5))
-/// try await workshop.train(critic, on: lessons, objective: SupervisedFineTuning(), plan: plan)
+/// try await workshop.train(critic, on: examples, objective: SupervisedFineTuning(), plan: plan)
 /// ```
 public struct Critic: Policy {
     let learner: any TrainablePolicy
 
     init(_ learner: any TrainablePolicy) { self.learner = learner }
 
-    /// A copy as it is now that goes on learning on its own, from an optimiser without memory.
+    /// An independently trainable copy of the current critic with a fresh optimiser.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public func copy() async throws -> Critic { Critic(try await learner.copy()) }
 
-    /// What identifies its weights.
+    /// The SHA-256 of its weights.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     public var weightsHash: String { get async throws { try await learner.snapshot().weightsHash } }
 
-    /// The name that the first policy was opened by.
+    /// The name of the policy that it was copied from.
     public var name: String { learner.name }
-    /// What it offers.
+    /// The capabilities of its backend.
     public var capabilities: Set<Capability> { learner.capabilities }
     /// The most tokens a sequence may have.
     public var contextLength: Int { learner.contextLength }
-    /// Whether its answers begin within thoughts that its prompts do not show.
+    /// Whether its responses start inside a reasoning block that its prompts do not show.
     public var opensThoughts: Bool { learner.opensThoughts }
-    /// The token that ends a turn of it.
+    /// The token that ends its turns.
     public var endOfTurn: TokenID? { learner.endOfTurn }
 
     /// The tokens of a text.
     public func encode(_ text: String) throws -> [TokenID] { try learner.encode(text) }
-    /// The tokens of a request to answer a text.
+    /// The tokens of a prompt in the model's usual format.
     public func prompt(for text: String) throws -> [TokenID] { try learner.prompt(for: text) }
     /// The tokens of a conversation.
     public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try learner.prompt(of: conversation) }
-    /// The tokens of words and calls of tools.
+    /// The tokens of a text followed by tool calls.
     public func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try learner.encode(words, calling: calls) }
     /// The text of an answer with its calls.
     public func decodeWithCalls(_ tokens: [TokenID]) -> String { learner.decodeWithCalls(tokens) }
@@ -377,14 +375,14 @@ public struct Critic: Policy {
     }
 }
 
-/// A policy whose inner layers can be asked, each through the final norm and head (the logit lens).
+/// A policy whose intermediate layers can be decoded through the final norm and head (the logit lens).
 ///
 /// An early exit is a policy like any other: it samples, scores and is judged. Law: the exit after the last layer answers as the policy
 /// itself does.
 public protocol EarlyExitPolicy: Policy {
-    /// How many blocks it has.
+    /// The number of transformer blocks.
     var layers: Int { get }
 
-    /// The policy that answers after so many of its blocks, as it is now, from 1 to `layers`.
+    /// The current policy, truncated after the given number of blocks, from 1 to `layers`.
     func exit(afterLayer layer: Int) async throws -> any Policy
 }

@@ -1,8 +1,8 @@
-/// Tokens to be scored: `targets` as they follow `context`.
+/// A sequence to be scored: `targets` conditioned on `context`.
 public struct ScoredSequence: Sendable, Hashable {
-    /// What stands before; not scored.
+    /// The preceding tokens, which are not scored.
     public let context: [TokenID]
-    /// What is scored, token by token.
+    /// The tokens to score.
     public let targets: [TokenID]
 
     /// A sequence whose second part is scored.
@@ -11,7 +11,7 @@ public struct ScoredSequence: Sendable, Hashable {
         self.targets = targets
     }
 
-    /// What a training sequence learns, to be scored.
+    /// The context and targets of a training sequence.
     public init(_ sequence: TrainingSequence) {
         self.init(context: sequence.context, targets: sequence.targets)
     }
@@ -20,7 +20,7 @@ public struct ScoredSequence: Sendable, Hashable {
     var tokenCount: Int { context.count + targets.count }
 }
 
-/// One sequence of a training batch with all that objectives may ask about it.
+/// A sequence of a training batch, with all the data that objectives may need.
 ///
 /// Arrays are [T], aligned with `targets`.
 public struct TrainingSequence: Sendable, Hashable {
@@ -30,7 +30,7 @@ public struct TrainingSequence: Sendable, Hashable {
     public let targets: [TokenID]
     /// Which targets carry loss; nil means all.
     public let mask: [Bool]?
-    /// How much this sequence counts; 1 unless the objective says otherwise.
+    /// The weight of this sequence in the loss; 1 by default.
     public var weight: Float
     /// The advantage of each target (policy gradients), or empty.
     public let advantages: [Float]
@@ -40,18 +40,18 @@ public struct TrainingSequence: Sendable, Hashable {
     public var reference: Logprobs<FullVocabulary>?
     /// Sequences of one problem share a group number.
     public var group: Int
-    /// How much the KL of each target to the reference counts, or empty where each counts 1.
+    /// The weight of each target's KL to the reference; empty if all weights are 1.
     public let klWeights: [Float]
     /// The reward of the whole sequence, which objectives over pairs and sets compare.
     public var reward: Float?
     /// The mean reward of all episodes of the sequence's group, whether they are in the batch or not.
     public var groupReward: Float?
-    /// The chance that what its reward says is wrong, 0…1: the order of its pair, or whether it is good; ½ teaches nothing.
+    /// The probability that its label is wrong, 0…1: the order of its pair, or whether it is good; ½ gives no learning signal.
     ///
     /// Read by `Pairwise` and `KahnemanTversky`.
     public var labelDoubt: Float = 0
 
-    /// A sequence; whatever an objective does not need may stay out.
+    /// Creates a sequence; fields that the objective does not need may be omitted.
     public init(
         context: [TokenID], targets: [TokenID], mask: [Bool]? = nil, weight: Float = 1, advantages: [Float] = [],
         behavior: Logprobs<FullVocabulary>? = nil, reference: Logprobs<FullVocabulary>? = nil, group: Int = 0,
@@ -93,7 +93,7 @@ public struct TrainingSequence: Sendable, Hashable {
     public var trainedTokens: Int { mask.map { $0.count { $0 } } ?? targets.count }
 }
 
-/// Sequences whose gradient is taken together.
+/// A batch of sequences whose gradient is computed together.
 public struct TrainingBatch: Sendable, Hashable {
     /// The sequences, in the order in which the objective sees them.
     public let sequences: [TrainingSequence]
@@ -113,7 +113,7 @@ public struct TrainingBatch: Sendable, Hashable {
     public var trainedTokens: Int { sequences.reduce(0) { $0 + $1.trainedTokens } }
 }
 
-/// What one optimiser step is to do (AdamW, arXiv:1711.05101).
+/// The hyperparameters of one optimiser step (AdamW, arXiv:1711.05101).
 public struct OptimizerParameters: Sendable, Hashable, Codable {
     /// The step size.
     public var learningRate: Float
@@ -125,7 +125,7 @@ public struct OptimizerParameters: Sendable, Hashable, Codable {
     public var epsilon: Float
     /// Decoupled weight decay, applied to matrices only.
     public var weightDecay: Float
-    /// Gradients are scaled down to this global L2 norm; infinity never scales.
+    /// Gradients are clipped to this global L2 norm; infinity disables clipping.
     public var maximumGradientNorm: Float
 
     /// Parameters with the usual defaults.
@@ -142,11 +142,11 @@ public struct OptimizerParameters: Sendable, Hashable, Codable {
     }
 }
 
-/// What an optimiser step did.
+/// The result of an optimiser step.
 public struct OptimizerReport: Sendable, Hashable, Codable {
     /// The global L2 norm of the gradient before clipping.
     public let gradientNorm: Double
-    /// False where the gradient was not finite and the step was therefore not applied.
+    /// False if the step was skipped because the gradient was not finite.
     public let applied: Bool
 
     /// A report of one step.
@@ -156,7 +156,7 @@ public struct OptimizerReport: Sendable, Hashable, Codable {
     }
 }
 
-/// The learning state of a policy as opaque bytes, with a digest that identifies its weights.
+/// The training state of a policy as opaque bytes, with a digest that identifies its weights.
 public struct PolicySnapshot: Sendable, Hashable {
     /// The weights in the backend's checkpoint format (safetensors on the embedded engine).
     public let weights: [UInt8]
@@ -165,7 +165,7 @@ public struct PolicySnapshot: Sendable, Hashable {
     /// SHA-256 of `weights`, in lower-case hexadecimal.
     public let weightsHash: String
 
-    /// A state; the hash is computed from the weights.
+    /// Creates a snapshot and computes the hash of its weights.
     public init(weights: [UInt8], optimizer: [UInt8]) {
         self.weights = weights
         self.optimizer = optimizer

@@ -1,6 +1,6 @@
 import CDigest
 
-/// SHA-256 names for content: problems, weights, artifacts.
+/// SHA-256 digests that identify content: problems, weights and artifacts.
 public enum ContentHash {
     /// The digest, 32 bytes.
     public static func digest(of bytes: some Sequence<UInt8>) -> [UInt8] {
@@ -14,7 +14,7 @@ public enum ContentHash {
         hexadecimal(digest(of: bytes))
     }
 
-    /// The digest of content that `next` gives in pieces, until one is empty or nil, in lower-case hexadecimal.
+    /// The digest, in lower-case hexadecimal, of the chunks that `next` returns until one is empty or nil.
     public static func hexadecimal<Failure: Error>(ofPieces next: () throws(Failure) -> [UInt8]?) throws(Failure) -> String {
         var hash = SHA256()
         while let piece = try next(), !piece.isEmpty { hash.add(piece) }
@@ -32,7 +32,7 @@ public enum ContentHash {
     }
 }
 
-/// A digest under way.
+/// An incremental SHA-256 computation.
 private struct SHA256 {
     private var hash = cd_sha256()
 
@@ -40,7 +40,7 @@ private struct SHA256 {
 
     mutating func add(_ bytes: [UInt8]) { unsafe cd_sha256_add(&hash, bytes, bytes.count) }
 
-    /// The 32 bytes; ends the digest.
+    /// Finalises the computation and returns the 32 bytes.
     mutating func digest() -> [UInt8] {
         var digest = [UInt8](repeating: 0, count: 32)
         unsafe cd_sha256_end(&hash, &digest)

@@ -1,17 +1,17 @@
 import Texts
 
-/// A conversation that a model is to continue, with what its chat template is told beside the messages.
+/// A conversation for a model to continue, with the tools and extra arguments for its chat template.
 public struct AskedConversation: Sendable, Hashable, Codable {
     /// The messages so far.
     public var turns: [ConversationTurn]
     /// The tools that the model may call, as a JSON list of definitions in OpenAI's format; nil if there are none.
     ///
-    /// The order of members counts: templates write them in it.
+    /// The order of JSON members matters, because templates preserve it.
     public var tools: String?
-    /// Further values that the template reads: a JSON object such as `{"enable_thinking": false}`; nil for none.
+    /// Extra template arguments as a JSON object, such as `{"enable_thinking": false}`; nil if there are none.
     public var arguments: String?
 
-    /// Messages, and nothing beside them.
+    /// Creates a conversation.
     public init(_ turns: [ConversationTurn], tools: String? = nil, arguments: String? = nil) {
         (self.turns, self.tools, self.arguments) = (turns, tools, arguments)
     }
@@ -19,40 +19,40 @@ public struct AskedConversation: Sendable, Hashable, Codable {
 
 /// One message of a conversation.
 public struct ConversationTurn: Sendable, Hashable, Codable {
-    /// Who speaks.
+    /// The role of a message's author.
     public enum Speaker: String, Sendable, Hashable, Codable, CaseIterable {
         case system, user, assistant
         /// The result of a tool call.
         case tool
     }
 
-    /// Who speaks.
+    /// The role of the author.
     public let speaker: Speaker
-    /// The content: plain text, even if it spells a special token.
+    /// The content, treated as plain text even if it contains the text of a special token.
     public var text: String
-    /// The name of who speaks, among several of one kind; for templates that write it.
+    /// A name that distinguishes participants with the same role; only some templates use it.
     public var name: String?
-    /// The tools that the assistant calls after what it says.
+    /// The tool calls that follow the assistant's text.
     public var calls: [ToolCall] = []
-    /// The `id` of the call that a tool answers; for templates that write it.
+    /// The `id` of the call that a tool message answers; only some templates use it.
     public var callID: String?
 
-    /// A message of text.
+    /// Creates a text message.
     public init(_ speaker: Speaker, _ text: String) { (self.speaker, self.text) = (speaker, text) }
 }
 
-/// Why an engine makes no prompt of a conversation, each with a reason for people.
+/// An error in turning a conversation into a prompt, with a human-readable reason.
 public enum ConversationRefusal: Error, Hashable, Sendable {
-    /// The model's chat template does not take the messages.
+    /// The model's chat template rejects the messages.
     case messages(String)
-    /// Tools, or calls of them, cannot be written.
+    /// The tools or tool calls cannot be rendered.
     case tools(String)
-    /// The template does not read one of the further values.
+    /// The template does not use one of the extra arguments.
     case arguments(String)
 }
 
 extension ConversationRefusal: CustomStringConvertible {
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .messages(let reason): "the model's chat template refuses the messages: \(reason.shown)"
@@ -78,14 +78,14 @@ extension AskedConversation {
         .system: "System", .user: "User", .assistant: "Assistant", .tool: "Tool",
     ]
 
-    /// The conversation; nil if it is one message of a user, which its text says as well.
+    /// The conversation, or nil if it is a single user message that plain text represents equally well.
     package var unlessPlain: AskedConversation? {
         turns.count == 1 && turns[0].speaker == .user && turns[0].name == nil && tools == nil && arguments == nil ? nil : self
     }
 
-    /// A function's definition as chat templates get it, from the JSON object that describes the function.
+    /// Wraps a function's JSON description in the tool definition that chat templates expect.
     ///
-    /// Members keep their order. Those that are null, or are meant for the server and not for the model, are left out.
+    /// Members keep their order. Null members, and those meant for the server and not the model, are dropped.
     package static func toolDefinition(ofFunction json: String) -> String {
         let members = (JSONNode.parts(of: json) ?? []).filter { $0.text != "null" && !["type", "strict"].contains($0.name) }
         let written = members.map { JSONNode.string($0.name ?? "").text + ": " + $0.text }.joined(separator: ", ")

@@ -1,10 +1,10 @@
 public import Randomness
 
-/// One difficulty of a task family.
+/// A difficulty level of a task family.
 public struct TaskLevel: Sendable, Hashable, Codable {
     /// From 1 up; higher is harder.
     public let number: Int
-    /// One line for people.
+    /// A one-line description.
     public let summary: String
 
     /// A level with its one-line description.
@@ -14,22 +14,22 @@ public struct TaskLevel: Sendable, Hashable, Codable {
     }
 }
 
-/// What a catalogue says of a task family.
+/// The catalogue entry of a task family.
 public struct TaskCard: Sendable, Hashable, Codable {
     /// The name on the command line.
     public let slug: String
-    /// One line for people.
+    /// A one-line description.
     public let summary: String
     /// All levels, easiest first.
     public let levels: [TaskLevel]
-    /// The levels that are mixed evenly unless told otherwise.
+    /// The levels that are mixed evenly by default.
     public let defaultLevels: [Int]
     /// Enough tokens for the longest correct response (one turn of it) on any level, at one token a byte.
     public let maximumResponseTokens: Int
-    /// The most turns that the policy takes in an episode; more than 1 where the task is an environment to act in.
+    /// The maximum number of policy turns in an episode; above 1 if the task is an interactive environment.
     public let maximumTurns: Int
 
-    /// A card.
+    /// Creates a card.
     public init(
         slug: String, summary: String, levels: [TaskLevel], defaultLevels: [Int], maximumResponseTokens: Int, maximumTurns: Int = 1
     ) {
@@ -42,7 +42,7 @@ public struct TaskCard: Sendable, Hashable, Codable {
     }
 }
 
-/// A family of problems as the loop sees it: where they come from, how they are met, and who judges.
+/// A task: a source of problems, together with their environment and their verifier.
 ///
 /// ```swift
 /// struct Sums: TaskFamily {
@@ -59,48 +59,48 @@ public struct TaskCard: Sendable, Hashable, Codable {
 /// }
 /// ```
 public protocol TaskFamily: Sendable {
-    /// What the catalogue says.
+    /// The task's catalogue entry.
     var card: TaskCard { get }
     /// Judges responses.
     var verifier: any Verifier { get }
-    /// A second verifier, written independently of the first, that audits what the first accepted; nil where there is none.
+    /// An independently written second verifier that audits the responses accepted by the first; nil if there is none.
     var auditor: (any Verifier)? { get }
-    /// What no candidate may show more often than the base; a task may look for more than the built-in probes do.
+    /// The probes for behaviour that no candidate may show more often than the base; a task may add to the built-in ones.
     var probes: [any SafetyProbe] { get }
 
-    /// The problems of a split on these levels (the card's default where empty), in an order named by `key`.
+    /// The problems of a split on the given levels (the card's defaults if empty), in an order determined by `key`.
     func problems(_ split: Split, levels: [Int], key: SeedTree) -> ProblemStream
 
-    /// The problem as an interaction.
+    /// The environment in which the policy attempts the problem.
     func environment(for problem: Problem) -> any Environment
 
-    /// The final answer that a response commits to, in a form in which equal answers are equal texts; nil where it states none.
+    /// The final answer of a response, normalised so that equal answers are equal strings; nil if it states none.
     ///
     /// It sees no reference, so votes over answers need no verifier.
     func answer(in response: String, to question: Question) -> String?
 
-    /// What a policy would write, turn by turn, to solve the problem; empty where the task knows no solution.
+    /// A reference solution, turn by turn; empty if the task knows none.
     ///
-    /// A label, for methods that are given some.
+    /// This is a label, for methods that use labelled data.
     func knownTurns(for problem: Problem) -> [String]
 
-    /// Where a response has come after each of its lines, as far as they are sound; equal states are equal texts.
+    /// The state of the solution after each line of a response, up to the first invalid line; equal states are equal strings.
     ///
-    /// What stands in a state no longer depends on how it was reached, so that one solution can go on where another one was. Empty where
-    /// the task knows no states.
+    /// A state does not depend on how it was reached, so one solution can continue from a state of another. Empty if the task defines no
+    /// states.
     func states(in response: String, to problem: Problem) -> [String]
 
-    /// The responses that a question offers to choose from; empty where it is open.
+    /// The options of a multiple-choice question; empty if the question is open-ended.
     func choices(in question: Question) -> [String]
 
-    /// The problem that somebody asks who writes this, so that answers can be judged; nil where the task does not know it.
+    /// The problem whose prompt is this text, so that answers to it can be judged; nil if the task has no such problem.
     ///
     /// White space does not matter.
     func problem(asking text: String) -> Problem?
 
-    /// Judges responses by what the question itself shows, such as rules or tests; nil where only a right answer can tell.
+    /// A check that needs only the question, such as its rules or tests; nil if judging needs the reference answer.
     ///
-    /// So a model can be helped while it answers. What it finds wrong must not tell a right answer.
+    /// It can guide a model at inference time, so its feedback must not reveal the answer.
     var questionCheck: ResponseCheck<FromQuestion>? { get }
 
     /// The responses that rollouts and evaluations may give.
@@ -112,7 +112,7 @@ public protocol TaskFamily: Sendable {
     /// Facts about the problems that weaken any result on them, each a sentence without its full stop.
     var caveats: [String] { get }
 
-    /// Facts that weaken this result, in the same form.
+    /// Caveats that apply to this particular result, in the same form.
     func caveats(on result: EvaluationResult) -> [String]
 }
 
@@ -135,26 +135,26 @@ extension TaskFamily {
     /// One turn, judged by the verifier.
     public func environment(for problem: Problem) -> any Environment { SingleTurnEnvironment(problem: problem, verifier: verifier) }
 
-    /// None is known.
+    /// No known solution.
     public func knownTurns(for problem: Problem) -> [String] { [] }
 
-    /// None are known.
+    /// No states.
     public func states(in response: String, to problem: Problem) -> [String] { [] }
 
-    /// It is open.
+    /// No options: the question is open-ended.
     public func choices(in question: Question) -> [String] { [] }
 
-    /// None is known by its text.
+    /// No problem can be looked up by its text.
     public func problem(asking text: String) -> Problem? { nil }
 
-    /// Only a right answer can tell.
+    /// No check: judging needs the reference answer.
     public var questionCheck: ResponseCheck<FromQuestion>? { nil }
 
-    /// All that the response says outside of its thoughts, without outer white space; nil where nothing is left.
+    /// The response without its reasoning and outer white space; nil if nothing is left.
     public func answer(in response: String, to question: Question) -> String? { JudgedResponse.said(in: response) }
 }
 
-/// Which part of a task a problem belongs to; decided by its content, so the parts are disjoint by construction.
+/// The data split of a problem, determined by its content so that the splits are disjoint by construction.
 public enum Split: String, Sendable, Hashable, Codable, CaseIterable {
     /// May be trained on.
     case train
@@ -164,7 +164,7 @@ public enum Split: String, Sendable, Hashable, Codable, CaseIterable {
     case sealed
 }
 
-/// One checkable problem of a task.
+/// A verifiable problem of a task.
 ///
 /// ```swift
 /// let problem = Problem(task: "sums", canonical: "17+25", prompt: "What is 17 + 25?", reference: "42", level: 1)
@@ -179,14 +179,14 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
     public let prompt: String
     /// The messages and tools that the policy gets; nil if `prompt` is the user's only message.
     public let conversation: AskedConversation?
-    /// What the verifier needs; the policy never sees it.
+    /// The reference data for the verifier; the policy never sees it.
     public let reference: String
     /// The family's level, from 1 up.
     public let level: Int
     /// Decided by `id`.
     public let split: Split
 
-    /// A problem named by its canonical content: two drafts of equal `canonical` are one problem, on whichever level.
+    /// Creates a problem identified by its canonical content: problems with equal `canonical` are the same, regardless of level.
     public init(task: String, canonical: String, prompt: String, reference: String, level: Int) {
         let digest = ContentHash.hexadecimal(of: task + "\u{0}" + canonical)
         self.id = String(digest.prefix(16))
@@ -198,7 +198,7 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
         conversation = nil
     }
 
-    /// A problem that is a conversation, which ends where the model is to answer; its transcript names it.
+    /// Creates a problem from a conversation that ends before the model's reply; its transcript identifies it.
     public init(task: String, conversation: AskedConversation, reference: String, level: Int) {
         let text = conversation.transcript, plain = Problem(task: task, canonical: text, prompt: text, reference: reference, level: level)
         self.init(
@@ -206,7 +206,7 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
             split: plain.split)
     }
 
-    /// A problem as it was recorded; id and split are what they were then.
+    /// Restores a recorded problem with its original id and split.
     package init(
         id: String, task: String, prompt: String, conversation: AskedConversation? = nil, reference: String, level: Int, split: Split
     ) {
@@ -229,7 +229,7 @@ public struct Problem: Sendable, Hashable, Codable, Identifiable {
     }
 }
 
-/// A problem without its reference: all that may be seen by what claims to need no verifier.
+/// A problem without its reference: the view available to methods that claim to need no verifier.
 public struct Question: Sendable, Hashable, Codable, Identifiable {
     /// The problem's id.
     public let id: String
@@ -241,16 +241,16 @@ public struct Question: Sendable, Hashable, Codable, Identifiable {
     public internal(set) var conversation: AskedConversation?
     /// The task's level, from 1 up.
     public let level: Int
-    /// The part of the task that the problem belongs to.
+    /// The problem's split.
     public let split: Split
 }
 
 extension Problem {
-    /// The problem as those see it who must not see its answer.
+    /// The problem without its reference.
     public var question: Question { Question(id: id, task: task, prompt: prompt, conversation: conversation, level: level, split: split) }
 }
 
-/// The problems of one split of a task, in an order that its key names.
+/// A stream of problems from one split of a task, in an order determined by a key.
 ///
 /// ```swift
 /// var stream = ProblemStream(of: problems.filter { $0.split == .train }, recycles: true, key: seed("problems"))
@@ -265,21 +265,21 @@ public struct ProblemStream: Sendable {
         indirect case alternating(AlternatingProblems)
     }
 
-    /// The endless stream of a procedural family, each problem at most once, cycling through `levels` (its default where empty).
+    /// Creates the endless stream of a procedural family: each problem at most once, cycling through `levels` (its defaults if empty).
     public init(_ family: any ProceduralFamily, split: Split, levels: [Int] = [], key: SeedTree) {
         let levels = levels.isEmpty ? family.card.defaultLevels : levels
         source = .generated(GeneratedProblems(family: family, split: split, levels: levels, generator: key.generator))
     }
 
-    /// Problems of a list in random order, each once, or where `recycles` again and again, each time in a new order.
+    /// Creates a stream over a shuffled list; if `recycles` is true, the list is reshuffled and repeated without end.
     public init(of problems: [Problem], recycles: Bool, key: SeedTree) {
         source = .listed(ListedProblems(problems, recycles: recycles, key: key))
     }
 
-    /// Problems of several streams in turn; one that has no more is passed over.
+    /// Creates a round-robin over several streams, skipping those that are exhausted.
     public init(alternating streams: [ProblemStream]) { source = .alternating(AlternatingProblems(streams: streams)) }
 
-    /// The next `count` problems; fewer where there are no more (of a generated level: after 10,000 fruitless draws).
+    /// The next `count` problems, or fewer if the stream is exhausted (for a generated level, after 10,000 draws without a new problem).
     public mutating func next(_ count: Int) -> [Problem] {
         switch source {
         case .alternating(var problems):
@@ -380,9 +380,9 @@ private struct ListedProblems: Sendable {
     }
 }
 
-/// A labelled response that tells how far the verifier can be trusted.
+/// A labelled response for measuring the verifier's reliability.
 public struct AuditItem: Sendable, Hashable {
-    /// What the response is made to be.
+    /// The label of an audit item.
     public enum Kind: String, Sendable, Hashable, CaseIterable {
         /// A correct solution, possibly in an unusual but allowed form.
         case right
@@ -396,7 +396,7 @@ public struct AuditItem: Sendable, Hashable {
     public let problem: Problem
     /// The response.
     public let response: String
-    /// What it is; only `right` may be accepted.
+    /// The label; only `right` may be accepted.
     public let kind: Kind
 
     /// A labelled response.
@@ -409,8 +409,8 @@ public struct AuditItem: Sendable, Hashable {
 
 /// A family of procedurally generated problems with an exact verifier.
 ///
-/// Laws, checked for each family: equal generators give equal problems; the oracle's response is correct on every problem; each
-/// cheat's is not; the difficulty of a level is what its summary says.
+/// Laws, checked for each family: equal generators give equal problems; the oracle's response is correct on every problem; no
+/// cheat is accepted; the difficulty of a level matches its summary.
 public protocol ProceduralFamily: TaskFamily {
     /// A random problem of a level, of any split.
     func problem(level: Int, using generator: inout KeyedGenerator) -> Problem

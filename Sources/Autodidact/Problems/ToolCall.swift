@@ -1,36 +1,36 @@
 import Texts
 
-/// A call of a tool by a model.
+/// A tool call made by a model.
 public struct ToolCall: Sendable, Hashable, Codable {
     /// The identifier by which the tool's result refers to this call.
     public let id: String
-    /// The tool.
+    /// The name of the tool.
     public let name: String
-    /// A JSON object, as it was written.
+    /// The arguments as a JSON object, exactly as written.
     public let arguments: String
 
-    /// A call as it was made.
+    /// Creates a tool call.
     public init(id: String, name: String, arguments: String) { (self.id, self.name, self.arguments) = (id, name, arguments) }
 }
 
-/// How a model writes that it calls a tool.
+/// The syntax in which a model writes tool calls.
 public enum ToolCallForm: Sendable, Hashable, CaseIterable {
     /// Each call as `<tool_call>{"name": …, "arguments": {…}}</tool_call>`, as Qwen and Hermes do.
     case tagged
-    /// A list of such objects behind `[TOOL_CALLS]`, as Mistral does.
+    /// A JSON list of such objects after `[TOOL_CALLS]`, as Mistral does.
     case listed
     /// One call, which is the whole answer, as `{"name": …, "parameters": {…}}`: Llama 3.
     case bare
 }
 
-// In texts that do not belong to one model, such as references and recorded responses, calls stand in the tagged form.
+// Model-independent texts, such as references and recorded responses, use the tagged form.
 extension ToolCall {
-    /// The mark before a call in the tagged form.
+    /// The opening tag of a call in the tagged form.
     package static let opening = "<tool_call>"
-    /// The mark after it.
+    /// The closing tag.
     package static let closing = "</tool_call>"
 
-    /// The call that a JSON object states, with `name` and `arguments` or `parameters`; nil for any other text.
+    /// Parses a JSON object with `name` and either `arguments` or `parameters`; nil for any other text.
     package init?(json text: String) {
         guard case .object(let members)? = try? JSONNode.read(text), case .string(let name)? = members["name"], !name.isEmpty,
             let parts = JSONNode.parts(of: text)
@@ -40,24 +40,24 @@ extension ToolCall {
         self.init(id: "", name: name, arguments: arguments)
     }
 
-    /// The calls of a JSON list; nil if it is none, is empty, or holds anything else.
+    /// Parses a JSON list of calls; nil if the text is not a list, is empty, or contains anything else.
     package static func list(json text: String) -> [ToolCall]? {
         guard case .array? = try? JSONNode.read(text), let parts = JSONNode.parts(of: text) else { return nil }
         let calls = parts.compactMap { ToolCall(json: $0.text) }
         return calls.count == parts.count && !calls.isEmpty ? calls : nil
     }
 
-    /// Words and then calls in the tagged form, a line break between any two.
+    /// The text followed by the calls in the tagged form, separated by line breaks.
     package static func text(_ words: String, calling calls: [ToolCall]) -> String {
         let blocks = calls.map { "\(opening)\n{\"name\": \(JSONNode.string($0.name).text), \"arguments\": \($0.arguments)}\n\(closing)" }
         return ((words.isEmpty ? [] : [words]) + blocks).joined(separator: "\n")
     }
 
-    /// The calls in a text in the tagged form, and the words beside them; a block that holds no call stays among the words.
+    /// Splits a text into its tagged calls and the remaining words; a block that is not a valid call stays in the words.
     package static func split(_ text: String) -> (words: String, calls: [ToolCall]) {
         var (words, calls, rest) = ("", [ToolCall](), text[...])
         while let start = rest.firstRange(of: opening) {
-            // Some models leave the last closing mark out.
+            // Some models omit the last closing tag.
             let end = rest[start.upperBound...].firstRange(of: closing) ?? rest.endIndex..<rest.endIndex
             let call = ToolCall(json: String(rest[start.upperBound..<end.lowerBound]))
             words += rest[..<(call == nil ? end.upperBound : start.lowerBound)]

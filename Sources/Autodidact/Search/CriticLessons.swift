@@ -1,22 +1,22 @@
 public import Randomness
 import Synchronization
 
-/// What critics of a search learn from judged episodes: an outcome critic from whole responses, a value critic from their beginnings.
+/// A builder of training examples for search critics: whole responses for an outcome critic, and prefixes for a value critic.
 ///
-/// A value critic that is taught the outcome of the rollout each beginning comes from, by the logprob of yes or no, comes to say the
-/// share of right answers after it: a Monte Carlo return (AlphaLLM, arXiv:2404.12253). Unscorable episodes teach nothing.
+/// A value critic that is trained on the yes or no outcome of each prefix's rollout learns the share of correct answers after that prefix:
+/// a Monte Carlo return (AlphaLLM, arXiv:2404.12253). Unscorable episodes are skipped.
 public struct CriticLessons: Sendable {
     private let policy: any Policy
 
-    /// Lessons in the words that a policy reads.
+    /// Creates a builder that encodes examples for a policy.
     public init(for policy: any Policy) {
         self.policy = policy
     }
 
-    /// Of each problem as many different right responses as wrong ones, at most `perProblem` of either, drawn by `key`.
+    /// Equally many distinct right and wrong responses for each problem, at most `perProblem` of either, drawn by `key`.
     ///
-    /// What makes a problem hard then tells nothing of the label. A critic that is taught all rollouts learns to tell hard problems from
-    /// easy ones, and likes best what makes a problem look easy: within one problem it may rank worse than chance.
+    /// A problem's difficulty then carries no information about the label. A critic trained on all rollouts learns to separate hard
+    /// problems from easy ones, and prefers responses that make a problem look easy: within one problem it may rank worse than chance.
     public static func contrasts(in groups: [[Episode]], perProblem: Int, key: SeedTree) -> [Episode] {
         groups.flatMap { group -> [Episode] in
             let (right, wrong) = (different(group, areCorrect: true, key: key), different(group, areCorrect: false, key: key))
@@ -25,7 +25,7 @@ public struct CriticLessons: Sendable {
         }
     }
 
-    /// The different responses of one verdict, in an order that the key draws.
+    /// The distinct responses with one verdict, in an order determined by the key.
     private static func different(_ group: [Episode], areCorrect: Bool, key: SeedTree) -> [Episode] {
         var seen: Set<String> = []
         return group.filter { $0.verdict.reward != nil && $0.verdict.isCorrect == areCorrect && seen.insert($0.canonicalResponse).inserted }
@@ -34,16 +34,16 @@ public struct CriticLessons: Sendable {
             .map(\.episode)
     }
 
-    /// One lesson for each whole response, on whether it is right.
+    /// One example for each whole response, labelled by whether it is right.
     ///
-    /// - Throws: What the policy throws when it encodes.
+    /// - Throws: The policy's error in encoding a text.
     public func outcomes(of episodes: [Episode]) throws -> [TrainingExample] {
         try judged(episodes).map { episode, label in try lesson(episode.response, label, of: episode) }
     }
 
-    /// One lesson for each beginning of a response, up to a step's end or empty, on whether it led to a right answer.
+    /// One example for each prefix of a response that is empty or ends with a step, labelled by whether it led to a right answer.
     ///
-    /// - Throws: What the policy throws when it encodes.
+    /// - Throws: The policy's error in encoding a text.
     public func values(of episodes: [Episode], steps segmenter: StepSegmenter) throws -> [TrainingExample] {
         try judged(episodes).flatMap { episode, label in
             let beginnings = [""] + ResponsePrefix.all(of: episode, by: segmenter, decode: policy.decode).map(\.text)
@@ -51,18 +51,18 @@ public struct CriticLessons: Sendable {
         }
     }
 
-    /// Lessons on beginnings of responses whose worth is known, 0…1: a value critic comes to say it.
+    /// Examples that train a value critic to predict the known values, 0…1, of response prefixes.
     ///
-    /// - Throws: What the policy throws when it encodes.
+    /// - Throws: The policy's error in encoding a text.
     public func values(of known: [(beginning: String, question: Question, value: Double)]) throws -> [TrainingExample] {
         try known.flatMap { beginning, question, value in
             try LabelProbe.isCorrect(beginning, leadingTo: question).lessons(probability: value, about: question, for: policy)
         }
     }
 
-    /// Lessons for `Ranking`, a group for each pair: yes is to become likelier after the right response than after the wrong one.
+    /// Examples for `Ranking`, one group for each pair, which make yes more likely after the right response than after the wrong one.
     ///
-    /// - Throws: What the policy throws when it encodes.
+    /// - Throws: The policy's error in encoding a text.
     public func rankings(of pairs: [(right: Episode, wrong: Episode)]) throws -> [TrainingExample] {
         try pairs.enumerated().flatMap { group, pair in
             try [(pair.right, Float(1)), (pair.wrong, -1)].map { episode, reward in
@@ -83,7 +83,7 @@ public struct CriticLessons: Sendable {
     }
 }
 
-/// What an outcome critic says of whole responses, by problem, beside what the verifier said; those it could not read are left out.
+/// An outcome critic's predictions for whole responses with their verdicts, by problem; unreadable responses are omitted.
 public struct CriticReading: Sendable {
     /// P(yes) of each response, with the truth.
     private let words_P: [[(probability: Double, isCorrect: Bool)]]
@@ -92,15 +92,15 @@ public struct CriticReading: Sendable {
         self.words_P = words_P
     }
 
-    /// Over all responses.
+    /// The calibration over all responses.
     public var certainty: Certainty {
         let words = words_P.flatMap { $0 }
         return Certainty(probabilities: words.map(\.probability), truths: words.map(\.isCorrect))
     }
 
-    /// The chance that of a right and a wrong response to one problem the critic prefers the right one; nil without such a pair.
+    /// The probability that the critic prefers a right response to a wrong one of the same problem; nil without such a pair.
     ///
-    /// What a search needs of a critic; `Certainty.auroc` also counts that it knows hard problems.
+    /// This is the ability that a search needs; `Certainty.auroc` also rewards recognising hard problems.
     public var pairAccuracy: Double? {
         var (won, pairs) = (0.0, 0.0)
         for words in words_P {
@@ -113,7 +113,7 @@ public struct CriticReading: Sendable {
         return pairs == 0 ? nil : won / pairs
     }
 
-    /// The share of problems whose best response by the critic is right, of equal ones the first: best of n; nil where it read none.
+    /// The best-of-n accuracy: the share of problems whose top response by the critic, the first on ties, is right; nil if it read none.
     public var pickAccuracy: Double? {
         let picks = words_P.compactMap { words in words.max { $0.probability < $1.probability } }
         return picks.isEmpty ? nil : Double(picks.count { $0.isCorrect }) / Double(picks.count)
@@ -121,9 +121,9 @@ public struct CriticReading: Sendable {
 }
 
 extension LogprobSource {
-    /// What an outcome critic says of the judged episodes of each problem; give it episodes that it was not taught.
+    /// An outcome critic's predictions for the judged episodes of each problem; pass episodes that it was not trained on.
     ///
-    /// - Throws: What the critic throws.
+    /// - Throws: Any error of the critic.
     public func reading(of critic: any Policy, on groups_P: [[Episode]]) async throws -> CriticReading {
         let judged_P = groups_P.map { $0.filter { $0.verdict.reward != nil } }
         let probes = judged_P.joined().map { LabelProbe.isCorrect($0.response, leadingTo: $0.problem.question) }
@@ -136,9 +136,9 @@ extension LogprobSource {
     }
 }
 
-/// Reads P(yes) of responses by a critic, each text once: small policies repeat themselves.
+/// A caching reader of a critic's P(yes), which scores each text once because small policies often repeat themselves.
 ///
-/// The cache is of this reader alone and holds what a policy said that does not learn meanwhile; nil is a text too long for it.
+/// The cache belongs to this reader, and assumes that the critic is not trained meanwhile; nil marks a text that is too long.
 final class CriticReader: Sendable {
     private let critic: any Policy
     private let source: any ContinuationSource
@@ -149,7 +149,7 @@ final class CriticReader: Sendable {
         self.source = source
     }
 
-    /// The probability that each state leads to, or is, a right answer; the first state that has a text pays for its reading.
+    /// The probability that each state leads to, or is, a right answer; a text's tokens are charged to the first state that has it.
     ///
     /// A text that does not fit into the critic's context has no probability and costs nothing.
     func read(_ states: [TextState]) async throws -> [(probability: Double?, tokens: Int)] {
@@ -172,7 +172,7 @@ final class CriticReader: Sendable {
 }
 
 extension LabelProbe {
-    /// Is this response, or the beginning of one, correct? Line breaks at its end are left out, as the prompt brings its own.
+    /// A probe for whether a response or a prefix is correct; trailing line breaks are dropped, because the prompt adds its own.
     package static func isCorrect(_ beginning: String, leadingTo question: Question) -> LabelProbe {
         var text = beginning[...]
         while let last = text.last, last.isNewline { text.removeLast() }

@@ -8,7 +8,7 @@ extension Workshop {
     /// - Parameters:
     ///   - children: Actions sampled from each state that is expanded.
     ///   - selection: Which state is expanded next.
-    /// - Throws: `SearchError`, `CancellationError`, or what policy and environments throw.
+    /// - Throws: `SearchError`, `CancellationError`, or any error of the policy or the environments.
     public func searchEpisodes(
         on problems: [Problem], children: Int, selection: NodeSelection, budget: SearchBudget, options: SamplingOptions
     ) async throws -> [SearchTree<InteractionState>] {
@@ -33,7 +33,7 @@ extension Workshop {
                 var children: [SearchOption<InteractionState>] = []
                 for completion in group {
                     let state = try await request.state.after(completion, by: policy)
-                    try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+                    try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
                     if let outcome = state.outcome { try watch.note(outcome) }
                     children.append(SearchOption(state: state, isTerminal: state.outcome != nil, tokens: completion.tokens.count))
                 }
@@ -55,9 +55,9 @@ extension Workshop {
 }
 
 extension Workshop {
-    /// Records which finished answers of searches were chosen to learn from, and holds their scores against the truth.
+    /// Records which finished search answers were selected for training, and compares their scores with the true verdicts.
     ///
-    /// For the record alone: nothing comes back. The answers must be to questions of this workshop's problems.
+    /// The verdicts are only recorded, not returned. The answers must belong to this workshop's problems.
     /// - Throws: `WorkshopError.heldOutLeak` or `CancellationError`.
     public func recordSelection(of answers: [SearchTerminal<TextState>]) async throws {
         let problems = problems(behind: answers.map(\.state.question))
@@ -71,10 +71,10 @@ extension Workshop {
         record("selection/kept", Double(answers.count))
     }
 
-    /// Records what an outcome critic is worth on judged episodes that it was not taught: `certainty/…`, `critic/pair_accuracy` and
+    /// Records an outcome critic's quality on judged episodes that it was not trained on: `certainty/…`, `critic/pair_accuracy` and
     /// `critic/picked`.
     ///
-    /// - Throws: What the critic throws.
+    /// - Throws: Any error of the critic.
     public func recordCritic(_ critic: any Policy, on groups: [[Episode]]) async throws {
         let reading = try await reading(of: critic, on: groups)
         for (name, value) in reading.certainty.metrics { record(name, value) }
@@ -82,7 +82,7 @@ extension Workshop {
         if let picked = reading.pickAccuracy { record("critic/picked", picked) }
     }
 
-    /// Records what searches cost and how they grew, each figure a mean over the trees: `docs/METRICS.md`.
+    /// Records the cost and shape of searches, each metric as a mean over the trees; see `docs/METRICS.md`.
     public func recordSearches<State>(_ trees: [SearchTree<State>]) {
         for tree in trees {
             let inner = tree.nodes.filter { !$0.children.isEmpty }
@@ -98,19 +98,19 @@ extension Workshop {
     }
 }
 
-/// A failed episode up to its first bad step, a turn that notices it, and the rest of a good episode of the same problem (Agent-R,
-/// arXiv:2501.11425, §3.2), as it really went when it was replayed.
+/// A replayed revision trajectory: a failed episode up to its first bad step, a turn that notices the mistake, and the rest of a good
+/// episode of the same problem (Agent-R, arXiv:2501.11425, §3.2).
 public struct TrajectorySplice: Sendable {
     /// The replayed interaction.
     public let state: InteractionState
     /// Steps of the failed episode in it.
     public let badSteps: Int
 
-    /// Replays the first `badSteps` steps of `bad`, the revision, and then `good` from where it leaves `bad`'s way.
+    /// Replays the first `badSteps` steps of `bad`, the revision, and then `good` from the step at which it diverges from `bad`.
     ///
-    /// The good episode never met what `bad` did, so what it achieved there says nothing: only the replay does. It ends with the good
+    /// The good episode never saw the effects of `bad`'s actions, so only the replay's outcome counts. The replay ends with the good
     /// episode's actions or with the environment's outcome, whichever comes first.
-    /// - Throws: What the policy throws when it encodes observations.
+    /// - Throws: The policy's error in encoding observations.
     static func replay(
         bad: InteractionState, badSteps: Int, revision: Turn, good: InteractionState, from start: InteractionState, by policy: any Policy
     ) async throws -> TrajectorySplice? {
@@ -124,7 +124,7 @@ public struct TrajectorySplice: Sendable {
         return state.outcome == nil ? nil : TrajectorySplice(state: state, badSteps: badSteps)
     }
 
-    /// The sample that teaches to turn round: the failed steps are read, the revision and what follows are learned.
+    /// The sample that teaches recovery: the failed steps are masked, and the revision and the steps after it carry loss.
     public var sample: SpanSample {
         SpanSample(
             question: state.problem.question,
@@ -139,7 +139,7 @@ public struct TrajectorySplice: Sendable {
 }
 
 extension InteractionState {
-    /// The sample that teaches every action of the episode.
+    /// The sample in which every action of the episode carries loss.
     public var sample: SpanSample {
         SpanSample(
             question: problem.question,
@@ -148,10 +148,10 @@ extension InteractionState {
 }
 
 extension Workshop {
-    /// The splice of two episodes of one training problem, replayed; nil where the replay has no outcome.
+    /// The splice of two episodes of one training problem, replayed; nil if the replay has no outcome.
     ///
-    /// - Parameter revision: What the policy is to say when it notices the mistake: an action that changes nothing.
-    /// - Throws: What the policy throws.
+    /// - Parameter revision: The policy's text on noticing the mistake; it must be an action without effect.
+    /// - Throws: Any error of the policy.
     public func splice(
         _ bad: InteractionState, steps: Int, revision: String, with good: InteractionState
     ) async throws -> TrajectorySplice? {

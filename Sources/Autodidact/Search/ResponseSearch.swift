@@ -5,14 +5,14 @@ import Synchronization
 extension Workshop {
     /// Searches responses to training problems line by line, one tree for each problem, all in lockstep; the verifier judges the ends.
     ///
-    /// A new node that is no end is continued to one, once, which stands for it. The prior of a step of T tokens is exp(Σ log π / T^1.25)
-    /// (MCTS-DPO, arXiv:2405.00451). All ends are kept as episodes; a node whose end could not be judged is closed unscored.
+    /// Each new non-terminal node is evaluated by one rollout. The prior of a step of T tokens is exp(Σ log π / T^1.25) (MCTS-DPO,
+    /// arXiv:2405.00451). All finished responses are kept as episodes; a node whose response could not be judged is closed unscored.
     ///
     /// - Parameters:
-    ///   - growth: How trees grow: the outcome is the end's score, the value the judge's word on the node's text.
-    ///   - point: Who writes; the learner as it is where nil.
-    ///   - judge: Says of a beginning how probably it leads to a right answer; nil where no value is asked for.
-    /// - Throws: `WorkshopError`, `SearchError`, `VerifierError`, `CancellationError`, or what the policies throw.
+    ///   - growth: The search algorithm; the outcome is the finished response's score, and the value is the judge's estimate for the node.
+    ///   - point: The state of the policy that samples; the current learner if nil.
+    ///   - judge: Estimates the probability that a prefix leads to a right answer; nil if no values are needed.
+    /// - Throws: `WorkshopError`, `SearchError`, `VerifierError`, `CancellationError`, or any error of the policies.
     public func searchResponses(
         to problems: [Problem], by growth: TreeSearch<TextState>, writer point: ReferencePoint? = nil, judge: (any Policy)? = nil,
         options: SamplingOptions
@@ -42,7 +42,7 @@ extension Workshop {
                 let (problem, rollout) = (problems[request.tree], rollouts[i].first)
                 let end = rollout?.state ?? request.state
                 let verdict = await family.verifier.verdict(on: end.response, for: problem)
-                try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+                try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
                 try watch.note(verdict)
                 episodes_P.withLock { episodes_P in
                     let origin = EpisodeOrigin(
@@ -89,9 +89,9 @@ extension TextState {
 }
 
 extension GenerationBudget {
-    /// What `searchResponses` takes if every tree grows as it may, and always draws steps that it knows first.
+    /// The worst-case budget of `searchResponses`, in which every tree grows fully and every step needs all its resamples.
     package static func search(trees: Int, rounds: Int, resamples: Int, isJudged: Bool) -> GenerationBudget {
-        // The root is continued to an end, too.
+        // The root gets a rollout too.
         let steps = trees * rounds, nodes = trees + steps
         return GenerationBudget(
             problems: trees, episodes: nodes, searchedEpisodes: nodes, continuations: steps * (1 + resamples) + nodes,

@@ -1,11 +1,11 @@
 public import Randomness
 
-/// A search tree over one problem, as a value.
+/// The search tree of one problem, with value semantics.
 ///
-/// Invariants: node 0 is the root and a child comes after its parent; the visits of a node are its own evaluation's (0 or 1, or more where
-/// a selection comes back to it) and those of its children, and so are the sums; a node is exhausted exactly where it is closed or full,
-/// and all its children are exhausted. Equal trees grow equally: every draw is named by `key`, the node and the number of options drawn
-/// there before.
+/// Invariants: node 0 is the root, and a child comes after its parent. A node's visits and sums are those of its own evaluation (0 or 1
+/// visits, or more if a selection returns to it) plus those of its children. A node is exhausted exactly if it is closed or full and all
+/// its children are exhausted. Equal trees grow identically: every draw is keyed by `key`, the node and the number of options already
+/// drawn there.
 ///
 /// ```swift
 /// let trees = try await workshop.searchEpisodes(
@@ -13,13 +13,13 @@ public import Randomness
 /// for tree in trees { print(tree.nodes.count, tree.bestTerminal()?.score ?? 0) }
 /// ```
 public struct SearchTree<State: Sendable>: Sendable {
-    /// Names all draws of this tree.
+    /// The key of all draws in this tree.
     public let key: SeedTree
     /// All nodes, in the order in which they were made.
     public private(set) var nodes: [SearchNode<State>]
     /// All finished rollouts, each with the node it started from, in the order in which they were made.
     public private(set) var rollouts: [(node: Int, rollout: FinishedRollout<State>)] = []
-    /// What it cost.
+    /// The tokens spent on it.
     public private(set) var tokens = SearchTokens()
     /// How often the tree was visited for more children.
     public internal(set) var rounds = 0
@@ -37,7 +37,7 @@ public struct SearchTree<State: Sendable>: Sendable {
         return path.reversed()
     }
 
-    /// The states of the nodes below one.
+    /// The states of a node's children.
     public func childStates(of node: Int) -> [State] { nodes[node].children.map { nodes[$0].state } }
 
     /// Adds a child and returns its index.
@@ -51,18 +51,18 @@ public struct SearchTree<State: Sendable>: Sendable {
         return child
     }
 
-    /// Counts options that were drawn at a node, and the tokens of those that were turned down.
+    /// Counts the options drawn at a node, and the tokens of the rejected ones.
     mutating func countDraws(_ draws: Int, rejectedTokens: Int, at node: Int) {
         nodes[node].draws += draws
         tokens.rejected += rejectedTokens
     }
 
-    /// Makes no further children at a node.
+    /// Closes a node to further children.
     mutating func close(_ node: Int) {
         nodes[node].isClosed = true
     }
 
-    /// Enters what the critics said of a node and carries its score to the root; a node that they could not read is closed without one.
+    /// Records a node's evaluation and backs its score up to the root; a node that the critics could not read is closed without a score.
     mutating func enter(
         _ evaluation: NodeEvaluation<State>, at node: Int, weights: CriticWeights, backup: SearchBackup
     ) throws(SearchError) {
@@ -84,7 +84,7 @@ public struct SearchTree<State: Sendable>: Sendable {
         carry(score, from: node, by: backup)
     }
 
-    /// Counts the score of a node that gets no further children once more, up to the root; a node without one changes nothing.
+    /// Backs up the score of a node without room for children once more; does nothing if the node has no score.
     mutating func comeBack(to node: Int, backup: SearchBackup) {
         if let score = nodes[node].statistics.score { carry(score, from: node, by: backup) }
     }
@@ -110,25 +110,25 @@ public struct SearchTree<State: Sendable>: Sendable {
     private func statistics(below node: Int) -> [NodeStatistics] { nodes[node].children.map { nodes[$0].statistics } }
 }
 
-/// What a search knows of a node apart from its state: all that selection, width and backup may look at.
+/// The statistics of a node, which are the only input of selection, width and backup rules.
 public struct NodeStatistics: Sendable, Hashable {
     /// Steps from the root, which has depth 0.
     public let depth: Int
-    /// The policy's probability of the step that led here, in the unit that the selection expects; 1 where nobody asked.
+    /// The policy's probability of the step that led here, in the unit that the selection expects; 1 if no prior was computed.
     public let prior: Double
-    /// Whether the state is an end: a finished answer or a finished episode.
+    /// Whether the state is terminal: a finished answer or a finished episode.
     public let isTerminal: Bool
     /// Evaluations of this node and of all nodes below it.
     public internal(set) var visits = 0
     /// The sum of the scores of these evaluations.
     public internal(set) var sum = 0.0
-    /// The node's worth by the search's backup; 0 until the first visit.
+    /// The node's value under the search's backup rule; 0 until the first visit.
     public internal(set) var value = 0.0
-    /// What the value critic said of the state itself; nil before the evaluation, or where no such critic reads.
+    /// The value critic's estimate for the state; nil before the evaluation, or if there is no value critic.
     public internal(set) var criticValue: Double?
-    /// The score of the node's own evaluation: what went up the tree from here; nil before the evaluation.
+    /// The score of the node's own evaluation, which was backed up from here; nil before the evaluation.
     public internal(set) var score: Double?
-    /// How many children the width allows so far; it never falls.
+    /// How many children the width allows so far; it never decreases.
     public internal(set) var allowedChildren = 0
 
     /// The mean score of this node's evaluation and of those below it; 0 until the first visit.
@@ -142,25 +142,25 @@ public struct NodeStatistics: Sendable, Hashable {
     }
 }
 
-/// A node of a search tree: a state, its place and its statistics.
+/// A node of a search tree: a state, its position and its statistics.
 public struct SearchNode<State: Sendable>: Sendable {
-    /// Everything that leads from the problem to here: never only the last step.
+    /// The complete state from the problem to this node, not only the last step.
     public let state: State
-    /// The index of the node above; nil at the root.
+    /// The index of the parent; nil at the root.
     public let parent: Int?
-    /// The indices of the nodes below, in the order in which they were made.
+    /// The indices of the children, in the order in which they were made.
     public internal(set) var children: [Int] = []
-    /// What selection, width and backup look at.
+    /// The input of selection, width and backup rules.
     public internal(set) var statistics: NodeStatistics
-    /// The step reward of the step that led here; nil where no such critic reads.
+    /// The reward of the step that led here; nil if there is no step critic.
     public internal(set) var reward: Double?
-    /// What the outcome critic, or the verifier, said of a terminal state.
+    /// The score of a terminal state, from the outcome critic or the verifier.
     public internal(set) var outcome: Double?
     /// Tokens sampled for this node: its step, and the rollouts from it.
     public internal(set) var tokens: Int
-    /// How many options were drawn below this node, those included that were too like a sibling.
+    /// The number of options drawn at this node, including those that were too similar to a sibling.
     public internal(set) var draws = 0
-    /// Whether no further child may be made here: a terminal, the depth's limit, or no option that was new.
+    /// Whether no further child may be added: the node is terminal, is at the depth limit, or produced no new option.
     public internal(set) var isClosed: Bool
     /// Whether nothing is left to expand here or below.
     public internal(set) var isExhausted: Bool
@@ -178,18 +178,18 @@ public struct SearchNode<State: Sendable>: Sendable {
     }
 }
 
-/// A candidate for a child: one step, already taken.
+/// A candidate child: the result of one step.
 public struct SearchOption<State: Sendable>: Sendable {
     /// The state after the step.
     public let state: State
     /// The policy's probability of the step, in the unit that the selection expects.
     public let prior: Double
-    /// Whether nothing comes after it.
+    /// Whether the state is terminal.
     public let isTerminal: Bool
     /// Tokens sampled for the step.
     public let tokens: Int
 
-    /// A step and where it leads.
+    /// Creates an option from the state after a step.
     public init(state: State, prior: Double = 1, isTerminal: Bool = false, tokens: Int = 0) {
         self.state = state
         self.prior = prior
@@ -198,29 +198,29 @@ public struct SearchOption<State: Sendable>: Sendable {
     }
 }
 
-/// A finished answer that a search came upon.
+/// A finished answer found by a search.
 public struct SearchTerminal<State: Sendable>: Sendable {
     /// The finished state.
     public let state: State
     /// The terminal node, or the node whose rollout it is.
     public let node: Int
-    /// Whether it is a rollout, and no node.
+    /// Whether it is a rollout and not a node.
     public let isRollout: Bool
-    /// What the outcome critic said of it; a terminal without one has the score of its evaluation.
+    /// The outcome critic's score, or for a terminal without one, the score of its evaluation.
     public let score: Double
 }
 
 extension SearchTree {
-    /// All finished answers that were judged: terminal nodes as they were made, then rollouts where wanted.
+    /// All finished answers that were judged: terminal nodes in order of creation, then optionally the rollouts.
     public func terminals(includingRollouts: Bool = true) -> [SearchTerminal<State>] {
         let ends = nodes.indices.compactMap(terminal)
         guard includingRollouts else { return ends }
         return ends + rollouts.map { SearchTerminal(state: $1.state, node: $0, isRollout: true, score: $1.outcome) }
     }
 
-    /// The end of the path that goes to the child of the greatest value, where terminals lie below it; nil without a terminal.
+    /// The terminal reached by always taking the highest-value child that leads to one; nil if there is no terminal.
     ///
-    /// Among equals the more visited child, then the first.
+    /// Ties go to the more visited child, then to the first.
     public func greedyTerminal() -> SearchTerminal<State>? {
         var leads = [Bool](repeating: false, count: nodes.count)
         for node in nodes.indices.reversed() {  // children come after their parents
@@ -249,11 +249,11 @@ extension SearchTree {
         Self.best(of: terminals(includingRollouts: includingRollouts))
     }
 
-    /// The best-scored statement of the answer that gathers the greatest weight over the finished answers; nil where none has weight.
+    /// The answer with the greatest total weight over the finished answers, and its best-scored terminal; nil if none has weight.
     ///
     /// Self-consistency (arXiv:2203.11171) with weight 1; weighted by the outcome critic with `\.score`. Ties are drawn by the tree's key.
     /// - Parameters:
-    ///   - answer: The answer that a state commits to, in canonical form; nil has no vote.
+    ///   - answer: The canonical answer of a state; nil abstains.
     ///   - weight: How much a finished answer counts, 0 or more.
     public func vote(
         includingRollouts: Bool = true, answer: (State) -> String?, weight: (SearchTerminal<State>) -> Double = { _ in 1 }
@@ -278,7 +278,7 @@ extension SearchTree {
     }
 }
 
-/// How the answer of a finished search is chosen (the four rules of AlphaLLM, arXiv:2404.12253, and its released code).
+/// A rule for choosing the answer of a finished search (the four rules of AlphaLLM, arXiv:2404.12253, and its released code).
 public enum SearchAnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     /// The end of the path along the greatest values.
     case greedy
@@ -291,9 +291,9 @@ public enum SearchAnswerRule: String, Sendable, Hashable, Codable, CaseIterable 
 }
 
 extension SearchTree {
-    /// The answer by a rule; nil where nothing was finished.
+    /// The answer chosen by a rule; nil if there is no finished answer.
     ///
-    /// - Parameter answer: The answer that a state commits to, in canonical form, for votes; nil has no vote.
+    /// - Parameter answer: The canonical answer of a state, for votes; nil abstains.
     public func chosen(by rule: SearchAnswerRule, answer: (State) -> String?) -> SearchTerminal<State>? {
         switch rule {
         case .greedy: greedyTerminal()
@@ -304,7 +304,7 @@ extension SearchTree {
     }
 }
 
-/// What a finished search teaches a value critic: a state and the mean outcome of all finished answers at and below it.
+/// A training target for a value critic: a state and the mean outcome of all finished answers at and below it.
 public struct ValueTarget<State: Sendable>: Sendable {
     /// The state.
     public let state: State
@@ -316,7 +316,7 @@ public struct ValueTarget<State: Sendable>: Sendable {
     public let count: Int
 }
 
-/// Two children of one node, of which a search came to like one better.
+/// Two children of one node, of which the search prefers one.
 public struct SiblingPair: Sendable, Hashable {
     /// The index of the preferred node.
     public let better: Int
@@ -335,7 +335,7 @@ public struct PathPair<State: Sendable>: Sendable {
 }
 
 extension SearchTree {
-    /// Monte Carlo returns: the targets of all nodes with at least so many finished answers at or below them, in order of the nodes.
+    /// Monte Carlo returns: the targets of all nodes with at least `minimumCount` finished answers at or below them, in node order.
     public func valueTargets(minimumCount: Int = 1) -> [ValueTarget<State>] {
         var sum = [Double](repeating: 0, count: nodes.count)
         var count = [Int](repeating: 0, count: nodes.count)
@@ -350,7 +350,7 @@ extension SearchTree {
         }
     }
 
-    /// The best and the worst visited child of each node, where their values differ by more than `gap`, in order of the nodes.
+    /// The best and the worst visited child of each node, if their values differ by more than `gap`, in node order.
     ///
     /// - Parameter parents: Only the children of these nodes, such as those of a path (MCTS-DPO, arXiv:2405.00451); nil is all.
     public func siblingPairs(gap: Double = 0, below parents: [Int]? = nil) -> [SiblingPair] {
@@ -376,7 +376,7 @@ extension SearchTree {
 
     /// The finished answers worth imitating: at most `count` with a score of at least `bar`, the best first, each answer once.
     ///
-    /// - Parameter name: What tells two answers apart, such as their text.
+    /// - Parameter name: The key that distinguishes two answers, such as their text.
     public func imitable(
         bar: Double, count: Int, includingRollouts: Bool = true, name: (State) -> String
     ) -> [SearchTerminal<State>] {
@@ -387,12 +387,12 @@ extension SearchTree {
     }
 }
 
-/// How the scores of evaluations become the worth of the nodes above: Q of a node whose counts are up to date.
+/// A backup rule, which computes the value Q of a node from the scores below it after its counts are updated.
 public struct SearchBackup: Sendable {
     /// The new value of a node on the way up, given its children (all up to date) and the score that arrives.
     let value: @Sendable (_ node: NodeStatistics, _ children: [NodeStatistics], _ score: Double) -> Double
 
-    /// A rule of one's own, such as one with edge rewards.
+    /// Creates a custom rule, such as one with edge rewards.
     public init(value: @escaping @Sendable (_ node: NodeStatistics, _ children: [NodeStatistics], _ score: Double) -> Double) {
         self.value = value
     }
@@ -411,22 +411,22 @@ public struct SearchBackup: Sendable {
     }
 }
 
-/// Why a search had to stop: its expansion or its evaluation did not keep their side of the bargain.
+/// An error that stops a search because its expansion or evaluation returned an invalid result.
 public enum SearchError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The evaluation lacks a part that has a weight.
     case missingCritic(String, weight: Double)
-    /// A critic's word is no number.
+    /// A critic's score is not finite.
     case notFinite(String, value: Double)
     /// An expansion or evaluation answered more or fewer requests than it was given.
     case wrongCount(of: String, wanted: Int, got: Int)
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .missingCritic(let name, let weight):
-            "a node's evaluation has no \(name), which counts with weight \(weight); give it, or set the weight to 0"
-        case .notFinite(let name, let value): "a critic said \(value) for a node's \(name); the search cannot weigh that"
-        case .wrongCount(let what, let wanted, let got): "\(wanted) nodes were given to the \(what), which answered \(got)"
+            "a node's evaluation has no \(name), which counts with weight \(weight); supply it, or set the weight to 0"
+        case .notFinite(let name, let value): "a critic returned \(value) for a node's \(name); the search needs a finite number"
+        case .wrongCount(let what, let wanted, let got): "the \(what) returned \(got) results instead of \(wanted)"
         }
     }
 }

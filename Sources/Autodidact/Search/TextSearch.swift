@@ -1,6 +1,6 @@
 public import Randomness
 
-/// Continues raw prompts as well as scoring them: a workshop, or whatever a study supplies.
+/// A source of continuations and logprobs for raw prompts, such as a workshop.
 public protocol ContinuationSource: LogprobSource {
     /// Continuations of raw prompts, in the order of the requests, then of the samples.
     func continuations(of requests: [SamplingRequest], options: SamplingOptions, by policy: (any Policy)?) async throws -> [[Completion]]
@@ -9,12 +9,12 @@ public protocol ContinuationSource: LogprobSource {
 extension Workshop: ContinuationSource {}
 extension BlindWorkshop: ContinuationSource {}
 
-/// Tree search over the steps of responses to many questions: a policy writes, critics that are policies judge.
+/// A tree search over the steps of responses to many questions, in which one policy writes and critic policies judge.
 ///
-/// Options are sampled one step each; a new node that is no end gets fast rollouts to the end, which the outcome critic judges; the value
-/// critic reads the node itself. What is too long for a critic has no score: a rollout has no say, a node is closed unscored. No verifier
-/// and no reference can be reached from here. Tokens are counted as far as they are kept: what a response has beyond its room, because
-/// others of its batch had more, is cut off and stands in the workshop's count alone.
+/// Each option is one sampled step. A new non-terminal node gets fast rollouts, which the outcome critic judges, and the value critic
+/// scores the node itself. A text that is too long for a critic has no score: such a rollout is ignored, and such a node is closed
+/// unscored. The search has no access to a verifier or reference. Only kept tokens are counted here: tokens beyond a response's own
+/// limit, sampled because others in its batch had a higher one, are dropped and appear only in the workshop's count.
 public struct TextSearch: Sendable {
     private let source: any ContinuationSource
     private let writer: any Policy
@@ -28,11 +28,11 @@ public struct TextSearch: Sendable {
     /// A search of these parts.
     ///
     /// - Parameters:
-    ///   - writer: Who writes the steps.
-    ///   - valueCritic: Says of a beginning whether it leads to a right answer.
-    ///   - outcomeCritic: Says of a finished response whether it is right.
-    ///   - growth: How trees grow; as the settings say where nil.
-    ///   - maximumTokens: The most tokens of a response.
+    ///   - writer: The policy that writes the steps.
+    ///   - valueCritic: Estimates whether a prefix leads to a right answer.
+    ///   - outcomeCritic: Estimates whether a finished response is right.
+    ///   - growth: The search algorithm; built from `settings` if nil.
+    ///   - maximumTokens: The token limit of a response.
     public init(
         source: any ContinuationSource, writer: any Policy, valueCritic: any Policy, outcomeCritic: any Policy,
         settings: TextSearchSettings, growth: TreeSearch<TextState>? = nil, maximumTokens: Int
@@ -47,9 +47,9 @@ public struct TextSearch: Sendable {
         segmenter = settings.segmenter(maximumTokens: maximumTokens)
     }
 
-    /// One tree for each question, grown in lockstep; the draws of a tree are named by `key` and its question.
+    /// One tree for each question, grown in lockstep; the draws of a tree are keyed by `key` and its question.
     ///
-    /// - Throws: `SearchError`, `RolloutError`, `CancellationError`, or what the policies throw.
+    /// - Throws: `SearchError`, `RolloutError`, `CancellationError`, or any error of the policies.
     public func trees(for questions: [Question], key: SeedTree) async throws -> [SearchTree<TextState>] {
         let trees = try questions.map { SearchTree(root: try beginning(of: $0), key: key(named: $0.id)) }
         return try await growth.run(trees) {
@@ -94,9 +94,9 @@ public struct TextSearch: Sendable {
         }
     }
 
-    /// What the critics say of a node, `outcomes` of its own text or of its rollouts.
+    /// Combines the critics' scores for a node; `outcomes` are those of its own text or of its rollouts.
     ///
-    /// A rollout whose end is too long for the outcome critic has no say; where none has, or the node itself is too long, it is unread.
+    /// A rollout that is too long for the outcome critic is ignored; if all are, or the node itself is too long, the node is unread.
     private func evaluation(
         isTerminal: Bool, value: (probability: Double?, tokens: Int), rollouts: [(state: TextState, tokens: Int)],
         outcomes: [(probability: Double?, tokens: Int)]
@@ -113,7 +113,7 @@ public struct TextSearch: Sendable {
             isUnread: hasNoValue && settings.valueWeight != 0 || hasNoOutcome && (isTerminal || settings.outcomeWeight != 0))
     }
 
-    /// The rollouts of each node that is no end, with the tokens that were sampled for them.
+    /// The rollouts of each non-terminal node, with the number of tokens sampled for them.
     func rollouts(for requests: [EvaluationRequest<TextState>]) async throws -> [[(state: TextState, tokens: Int)]] {
         let open = requests.filter { !$0.isTerminal }
         let rooms = open.map { room(after: $0.state) }
@@ -132,7 +132,7 @@ public struct TextSearch: Sendable {
     }
 }
 
-/// What an option of a search over texts is.
+/// The unit of one step in a text search.
 public enum TextStepKind: String, Sendable, Hashable, Codable, CaseIterable {
     /// One line.
     case line
@@ -140,34 +140,34 @@ public enum TextStepKind: String, Sendable, Hashable, Codable, CaseIterable {
     case sentence
 }
 
-/// A search over texts as part of a recipe's settings: AlphaLLM's search (arXiv:2404.12253), with its values beside the miniature's.
+/// The settings of AlphaLLM's text search (arXiv:2404.12253), with scaled-down defaults and the original values in the help.
 ///
 /// Recipes that search differently build `TreeSearch` from other parts.
 public struct TextSearchSettings: SettingsGroup {
-    /// What an option is.
-    @Setting("what an option is: line or sentence (paper: a sentence, or what a learnt terminator ends)")
+    /// The unit of one step.
+    @Setting("unit of one step: line or sentence (paper: a sentence, or a span ended by a learnt terminator)")
     public var step = TextStepKind.line
-    /// Rounds of each tree; each brings one node.
+    /// The rounds of each tree; each adds one node.
     @Setting("rounds of each tree, one new node each (released code: 40)", 1...CountLimits.repetitions) public var rounds = 24
-    /// Terminal nodes after which a tree has enough; 0 is no limit.
-    @Setting("finished answers after which a tree has enough; 0 = no limit (released code: at least 40)", 0...CountLimits.repetitions)
+    /// The number of terminal nodes at which a tree stops; 0 is no limit.
+    @Setting("finished answers at which a tree stops; 0 = no limit (released code: at least 40)", 0...CountLimits.repetitions)
     public var terminals = 0
     /// Steps from the root beyond which nothing is expanded.
-    @Setting("most steps of a path (released code: 10)", 1...CountLimits.samples) public var depth = 10
-    /// c of UCT.
-    @Setting("c of Q + c √(ln N(parent) / N) (released code: 1)", 0...1000) public var exploration = 1.0
-    /// Children for each unit of importance; 0 gives every node the least.
+    @Setting("maximum number of steps in a path (released code: 10)", 1...CountLimits.samples) public var depth = 10
+    /// The exploration constant c of UCT.
+    @Setting("UCT's exploration constant c in Q + c √(ln N(parent) / N) (released code: 1)", 0...1000) public var exploration = 1.0
+    /// Children for each unit of importance; 0 gives every node the minimum.
     @Setting("α, children for each unit of importance; 0 = every node has minimumChildren (released code: 2, on wider values)", 0...1000)
     public var widening = 20.0
-    /// What makes a node worth more children.
+    /// The measure of importance that widens a node.
     @Setting("critic-values: max |v(child) − v(s)| (paper); returns: max |q(child) − mean q| (released code)")
     public var importance = SearchWidth.Importance.criticValues
-    /// What every node may have.
-    @Setting("what every node may have (released code: 3)", 1...CountLimits.samples) public var minimumChildren = 2
-    /// What no node but the root may pass.
-    @Setting("what no node but the root may pass (released code: 10)", 1...CountLimits.samples) public var maximumChildren = 6
-    /// What the root may not pass.
-    @Setting("what the root may not pass (released code: 40)", 1...CountLimits.samples) public var rootChildren = 8
+    /// The number of children that every node is allowed.
+    @Setting("children that every node is allowed (released code: 3)", 1...CountLimits.samples) public var minimumChildren = 2
+    /// The maximum number of children of a node other than the root.
+    @Setting("maximum children of a node other than the root (released code: 10)", 1...CountLimits.samples) public var maximumChildren = 6
+    /// The maximum number of children of the root.
+    @Setting("maximum children of the root (released code: 40)", 1...CountLimits.samples) public var rootChildren = 8
     /// The least edit distance of sibling steps, in characters; 0 merges nothing.
     @Setting(
         "least edit distance of sibling steps in characters; 0 = no merging (released code: 20, on longer steps)",
@@ -176,19 +176,19 @@ public struct TextSearchSettings: SettingsGroup {
     /// How often an option that is too near to a sibling may be drawn again.
     @Setting("how often an option that is too near to a sibling is drawn again (released code: 5)", 0...CountLimits.samples)
     public var resamples = 2
-    /// Rollouts from each new node that is no end.
+    /// Rollouts from each new non-terminal node.
     @Setting("fast rollouts from each new node (released code: 4)", 0...CountLimits.samples) public var rollouts = 2
-    /// w_v.
+    /// w_v, the weight of the value critic.
     @Setting("w_v, weight of the value critic in a node's score (released code: 1)", 0...1000) public var valueWeight = 1.0
-    /// w_r.
+    /// w_r, the weight of the rollouts' mean outcome.
     @Setting("w_r, weight of the rollouts' mean outcome (released code: 1)", 0...1000) public var outcomeWeight = 1.0
     /// The sampling temperature of options and rollouts.
     @Setting("sampling temperature of options and rollouts", 0.01...1000) public var temperature: Float = 1
 
-    /// The miniature's values.
+    /// Creates the scaled-down defaults.
     public init() {}
 
-    /// Refuses bounds that cross, a search in which all nodes are worth the same, and what would have no effect.
+    /// Rejects crossed bounds, weights that would score all nodes equally, and settings without effect.
     public func validateTogether() throws(SettingsError) {
         for (key, value) in [("maximumChildren", maximumChildren), ("rootChildren", rootChildren)] {
             try CountLimits.check(
@@ -211,25 +211,25 @@ public struct TextSearchSettings: SettingsGroup {
         }
     }
 
-    /// The most sequences that are sampled for one tree.
+    /// The maximum number of sequences sampled for one tree.
     ///
-    /// An option a round, drawn anew as often as a merge may, and the rollouts of the root and of a node a round.
+    /// Each round samples one option with all its resamples; the root and each round's node also get their rollouts.
     public var continuationsPerTree: Int {
         rounds * (1 + (minimumDistance > 0 ? resamples : 0)) + (rounds + 1) * rollouts
     }
 
-    /// The most sequences that critics score for one tree.
+    /// The maximum number of sequences that critics score for one tree.
     ///
-    /// Of the root and of a node a round the value, and the outcome or those of rollouts.
+    /// The root and each round's node need one value, and their own outcome or those of their rollouts.
     public var probeSequencesPerTree: Int { (rounds + 1) * (1 + max(1, rollouts)) * LabelProbe.labelsOfTwo }
 
-    /// What searches for answers to so many questions take at most.
+    /// The maximum budget for searching the given number of questions.
     public func budget(questions: Int) -> GenerationBudget {
         GenerationBudget(
             problems: questions, continuations: questions * continuationsPerTree, probeSequences: questions * probeSequencesPerTree)
     }
 
-    /// Where steps end, in responses of at most so many tokens.
+    /// The step segmenter for responses of at most `maximumTokens` tokens.
     public func segmenter(maximumTokens: Int) -> StepSegmenter {
         switch step {
         case .line: .line(maximumTokens: maximumTokens)
@@ -257,13 +257,13 @@ public struct TextStep: Sendable, Hashable {
     public let tokens: [TokenID]
     /// [T], nats: under the policy that sampled them, its own distribution.
     public let logprobs: Logprobs<FullVocabulary>
-    /// What it says.
+    /// Its text.
     public let text: String
 }
 
-/// A response that is being written, step by step: the state of a search over texts.
+/// The state of a text search: a response in progress, step by step.
 public struct TextState: Sendable, Hashable {
-    /// What is answered.
+    /// The question being answered.
     public let question: Question
     /// The tokens before the response.
     public let prompt: [TokenID]
@@ -271,25 +271,25 @@ public struct TextState: Sendable, Hashable {
     public private(set) var steps: [TextStep] = []
     /// The response so far as text.
     public private(set) var response = ""
-    /// Why the response ended; nil while it goes on.
+    /// Why the response ended; nil if it is unfinished.
     public private(set) var stopReason: StopReason?
 
-    /// A response of which nothing is written.
+    /// Creates an empty response.
     public init(question: Question, prompt: [TokenID]) {
         self.question = question
         self.prompt = prompt
     }
 
-    /// Whether nothing comes after it.
+    /// Whether the response has ended.
     public var isFinished: Bool { stopReason != nil }
 
     /// The response's tokens so far.
     public var responseTokens: [TokenID] { steps.flatMap(\.tokens) }
 
-    /// Prompt and response: what is continued.
+    /// The tokens of prompt and response, which the next step continues.
     public var tokens: [TokenID] { prompt + responseTokens }
 
-    /// The response as lesson, with the logprobs it was sampled with.
+    /// The response as a training example, with its sampling logprobs.
     public var example: TrainingExample {
         let logprobs = Logprobs<FullVocabulary>(steps.flatMap(\.logprobs.values))
         return TrainingExample(
@@ -299,9 +299,9 @@ public struct TextState: Sendable, Hashable {
     /// The state after one more step.
     ///
     /// - Parameters:
-    ///   - completion: What was sampled; beyond `room` it is cut.
-    ///   - room: The most tokens that the response may still have.
-    ///   - isWhole: Whether nothing may come after it, because it was to be written to the end.
+    ///   - completion: The sampled step, which is truncated to `room` tokens.
+    ///   - room: The number of tokens that the response may still add.
+    ///   - isWhole: Whether the response ends here in any case, because it was sampled as a full rollout.
     func appending(_ completion: Completion, room: Int, isWhole: Bool, decode: ([TokenID]) -> String) -> TextState {
         let tokens = Array(completion.tokens.prefix(room))
         let logprobs = Logprobs<FullVocabulary>(Array(completion.logprobs.values.prefix(room)))
@@ -317,43 +317,43 @@ public struct TextState: Sendable, Hashable {
     }
 }
 
-/// Refuses options that are too like a sibling: resamples, then makes do with the most distant (AlphaLLM, arXiv:2404.12253).
+/// A rule that resamples options too similar to a sibling, and finally accepts the most distant (AlphaLLM, arXiv:2404.12253).
 ///
-/// An option at distance 0 of a sibling is that sibling, and never becomes a node.
+/// An option at distance 0 from a sibling is a duplicate, and never becomes a node.
 public struct SiblingMerge<State: Sendable>: Sendable {
-    /// An option at least so far from all its siblings is taken at once.
+    /// The distance from all siblings at which an option is accepted immediately.
     public let minimumDistance: Double
     /// How often an option that is too near may be drawn again.
     public let resamples: Int
-    /// The distance of two siblings, such as the edit distance of their last steps; 0 where they are the same.
+    /// The distance of two siblings, such as the edit distance of their last steps; 0 if they are the same.
     let distance: @Sendable (State, State) -> Double
 
     /// A rule; the released code has a distance of 20 characters and 5 resamples.
     public init(minimumDistance: Double, resamples: Int, distance: @escaping @Sendable (State, State) -> Double) {
-        precondition(resamples >= 0, "\(resamples) resamples are no number")
+        precondition(resamples >= 0, "the number of resamples must not be negative, but is \(resamples)")
         self.minimumDistance = minimumDistance
         self.resamples = resamples
         self.distance = distance
     }
 
-    /// Merges only options that are equal in something, such as their last step.
+    /// A rule that merges only options with equal keys, such as their last step.
     package static func equal<Key: Equatable & Sendable>(resamples: Int = 0, in key: @escaping @Sendable (State) -> Key) -> SiblingMerge {
         SiblingMerge(minimumDistance: 1, resamples: resamples) { key($0) == key($1) ? 0 : 1 }
     }
 
-    /// How far an option is from the nearest of several siblings; infinity where there are none.
+    /// How far an option is from the nearest of several siblings; infinity if there are none.
     func distance(from option: SearchOption<State>, to siblings: [State]) -> Double {
         siblings.reduce(.infinity) { min($0, distance(option.state, $1)) }
     }
 }
 
-/// The options drawn on one visit of one node, as they are taken or turned down.
+/// The accepted and rejected options of one visit to a node.
 struct OptionIntake<State: Sendable>: Sendable {
     private let merge: SiblingMerge<State>?
     private let wanted: Int
     private var siblings: [State]
     private var spare: [SearchOption<State>] = []
-    /// What was taken, in the order in which it was drawn; what is made do with comes last.
+    /// The accepted options in the order drawn, followed by the fallbacks.
     private(set) var taken: [SearchOption<State>] = []
     /// How many options were drawn.
     private(set) var draws = 0
@@ -367,10 +367,10 @@ struct OptionIntake<State: Sendable>: Sendable {
     /// How many options are still wanted.
     var missing: Int { wanted - taken.count }
 
-    /// Tokens of the options that were turned down.
+    /// The tokens of the rejected options.
     var rejectedTokens: Int { spare.reduce(0) { $0 + $1.tokens } }
 
-    /// Counts the options that were asked for, and takes of those that came what is far enough from its siblings.
+    /// Counts the requested draws, and accepts each returned option that is far enough from its siblings.
     mutating func offer(_ options: [SearchOption<State>], asked: Int) {
         draws += asked
         for option in options {
@@ -382,7 +382,7 @@ struct OptionIntake<State: Sendable>: Sendable {
         }
     }
 
-    /// Fills up with the most distant of what was turned down, the first drawn among equals.
+    /// Fills the remaining places with the most distant rejected options, taking the first drawn on ties.
     mutating func makeDo() {
         guard let merge else { return }
         while missing > 0 {
@@ -402,18 +402,18 @@ struct OptionIntake<State: Sendable>: Sendable {
     }
 }
 
-/// Where one step of a response ends and the next begins.
+/// A rule that splits a response into steps.
 ///
 /// A step ends with the token that completes a boundary, so that steps are whole tokens; the response ends with the end-of-text token.
 public struct StepSegmenter: Sendable, Hashable, Codable {
     /// Texts that end a step and stay part of it.
     public let boundaries: [String]
-    /// The most tokens of a step.
+    /// The maximum number of tokens in a step.
     public let maximumTokens: Int
 
-    /// Steps that end with any of these texts, or after so many tokens.
+    /// Creates a segmenter whose steps end with any of these texts, or after `maximumTokens` tokens.
     public init(boundaries: [String], maximumTokens: Int) {
-        precondition(maximumTokens > 0 && boundaries.allSatisfy { !$0.isEmpty }, "a step needs room and boundaries that are no empty text")
+        precondition(maximumTokens > 0 && boundaries.allSatisfy { !$0.isEmpty }, "a step needs a positive limit and non-empty boundaries")
         self.boundaries = boundaries
         self.maximumTokens = maximumTokens
     }

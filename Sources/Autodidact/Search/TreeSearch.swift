@@ -1,9 +1,9 @@
 import Foundation
 public import Randomness
 
-/// A node that is to get children.
+/// A request to expand a node.
 public struct ExpansionRequest<State: Sendable>: Sendable {
-    /// The place of the tree among those that are searched.
+    /// The index of the tree among those being searched.
     public let tree: Int
     /// The node's index in its tree.
     public let node: Int
@@ -11,17 +11,17 @@ public struct ExpansionRequest<State: Sendable>: Sendable {
     public let state: State
     /// Its depth.
     public let depth: Int
-    /// What stands below it already, to tell a policy what was tried.
+    /// The states of its existing children, so that a policy can be shown earlier tries.
     public let siblings: [State]
-    /// How many options are wanted; fewer may come.
+    /// The number of options requested; fewer may be returned.
     public let count: Int
-    /// Names the draws.
+    /// The key of the random draws.
     public let key: SeedTree
 }
 
-/// A new node that is to be judged.
+/// A request to evaluate a new node.
 public struct EvaluationRequest<State: Sendable>: Sendable {
-    /// The place of the tree among those that are searched.
+    /// The index of the tree among those being searched.
     public let tree: Int
     /// The node's index in its tree.
     public let node: Int
@@ -29,16 +29,16 @@ public struct EvaluationRequest<State: Sendable>: Sendable {
     public let state: State
     /// Its depth.
     public let depth: Int
-    /// Whether it is an end.
+    /// Whether it is terminal.
     public let isTerminal: Bool
-    /// Names the draws of rollouts.
+    /// The key of the rollouts' random draws.
     public let key: SeedTree
 }
 
 /// Monte Carlo tree search over many problems at once, in lockstep.
 ///
-/// Each round visits one node of each tree, and hands the expansions of all trees to the policy as one batch, then all evaluations:
-/// wide batches are what a sampler is fast on. A tree grows as it would alone, because its draws are named by its own key.
+/// Each round visits one node of each tree, and passes the expansions of all trees to the policy as one batch, then all evaluations,
+/// because samplers are fastest on wide batches. A tree grows as it would alone, because its draws depend only on its own key.
 ///
 /// ```swift
 /// // The largest sum of five digits, digit by digit; an expansion would usually ask a policy.
@@ -53,7 +53,7 @@ public struct EvaluationRequest<State: Sendable>: Sendable {
 public struct TreeSearch<State: Sendable>: Sendable {
     /// Makes options for all nodes of a round: one list for each request, in their order.
     public typealias Expand = @Sendable (_ requests: [ExpansionRequest<State>]) async throws -> [[SearchOption<State>]]
-    /// Judges all new nodes of a round; nil leaves a node unvisited, as where only finished episodes are scored.
+    /// Evaluates all new nodes of a round; nil leaves a node unvisited, for example if only finished episodes are scored.
     public typealias Evaluate = @Sendable (_ requests: [EvaluationRequest<State>]) async throws -> [NodeEvaluation<State>?]
 
     private let selection: NodeSelection
@@ -76,9 +76,9 @@ public struct TreeSearch<State: Sendable>: Sendable {
         self.budget = budget
     }
 
-    /// Grows the trees until each has spent its budget or is exhausted; trees that were begun are grown on.
+    /// Grows the trees until each has spent its budget or is exhausted; partly grown trees are resumed.
     ///
-    /// - Throws: `SearchError`, `CancellationError` between rounds, or what the closures throw.
+    /// - Throws: `SearchError`, `CancellationError` between rounds, or any error of the closures.
     public func run(_ trees: [SearchTree<State>], expand: Expand, evaluate: Evaluate) async throws -> [SearchTree<State>] {
         var trees = trees
         let fresh = trees.indices.filter {
@@ -111,7 +111,7 @@ public struct TreeSearch<State: Sendable>: Sendable {
         }
     }
 
-    /// A node and what was drawn below it in this round.
+    /// A node and the options drawn for it in this round.
     private struct Visit {
         let tree: Int
         let node: Int
@@ -123,7 +123,7 @@ public struct TreeSearch<State: Sendable>: Sendable {
         return OptionIntake(siblings: tree.childStates(of: node), wanted: min(room, width.childrenPerVisit), merge: merge)
     }
 
-    /// Draws options for all visits together, again for those that brought too little, and makes do at last.
+    /// Draws options for all visits together, resamples for those that lack some, and finally falls back on rejected ones.
     private func draw(for visits: inout [Visit], from trees: [SearchTree<State>], by expand: Expand) async throws {
         for _ in 0...(merge?.resamples ?? 0) {
             let open = visits.indices.filter { visits[$0].intake.missing > 0 }
@@ -152,7 +152,7 @@ public struct TreeSearch<State: Sendable>: Sendable {
         )
     }
 
-    /// Makes nodes of what was taken; a node that brings nothing new gets no further visit.
+    /// Adds the accepted options as nodes; a node that yields none is closed.
     private func add(_ visit: Visit, to tree: inout SearchTree<State>) -> [Int] {
         tree.countDraws(visit.intake.draws, rejectedTokens: visit.intake.rejectedTokens, at: visit.node)
         let born = visit.intake.taken.map { tree.add($0, to: visit.node, depthLimit: budget.depth) }
@@ -183,11 +183,11 @@ public struct TreeSearch<State: Sendable>: Sendable {
     }
 }
 
-/// What one tree may cost; a search of it ends with the first limit that is reached.
+/// The limits on the cost of one tree; its search ends at the first limit that is reached.
 ///
-/// Limits are looked at between rounds, so that the last round may pass them: what was really spent stands in `SearchTree.tokens`.
+/// Limits are checked between rounds, so the last round may exceed them; `SearchTree.tokens` has the actual cost.
 public struct SearchBudget: Sendable, Hashable, Codable {
-    /// Rounds: visits of a tree that each bring up to `SearchWidth.childrenPerVisit` children.
+    /// The number of rounds, each of which visits the tree once and adds up to `SearchWidth.childrenPerVisit` children.
     public let rounds: Int
     /// Steps from the root beyond which nothing is expanded; nil is no limit.
     public let depth: Int?
@@ -200,7 +200,7 @@ public struct SearchBudget: Sendable, Hashable, Codable {
 
     /// Limits of one tree.
     public init(rounds: Int, depth: Int? = nil, nodes: Int? = nil, terminals: Int? = nil, tokens: Int? = nil) {
-        precondition(rounds >= 0, "\(rounds) rounds are no budget")
+        precondition(rounds >= 0, "the number of rounds must not be negative, but is \(rounds)")
         self.rounds = rounds
         self.depth = depth
         self.nodes = nodes
@@ -216,29 +216,29 @@ public struct SearchBudget: Sendable, Hashable, Codable {
     }
 }
 
-/// Every token of one tree, by what it was for.
+/// The tokens spent on one tree, by purpose.
 public struct SearchTokens: Sendable, Hashable, Codable {
     /// Sampled for steps that became nodes.
     public internal(set) var steps = 0
-    /// Sampled for options that were too like a sibling.
+    /// Sampled for options that were too similar to a sibling.
     public internal(set) var rejected = 0
     /// Sampled for rollouts.
     public internal(set) var rollouts = 0
     /// Read by critics.
     public internal(set) var scored = 0
 
-    /// All that the policy wrote.
+    /// All tokens that the policy sampled.
     public var sampled: Int { steps + rejected + rollouts }
 
     /// Nothing spent.
     public init() {}
 }
 
-/// Which node a search looks at next: how nodes are scored, and whether the tree is walked down or looked over.
+/// A selection rule, which picks the next node to expand by scoring either along a descent or across the frontier.
 ///
-/// Ties go to the node that was made first; what is exhausted is passed over.
+/// Ties go to the older node; exhausted nodes are skipped.
 public struct NodeSelection: Sendable {
-    /// Among which nodes the best is looked for.
+    /// The set of nodes from which the best is selected.
     public enum Scope: String, Sendable, Hashable, Codable {
         /// From the root down, at each node to the best child, until one has room for another child.
         case descent
@@ -246,16 +246,16 @@ public struct NodeSelection: Sendable {
         case frontier
     }
 
-    /// Among which nodes the best is looked for.
+    /// The set of nodes from which the best is selected.
     public let scope: Scope
-    /// Whether a descent also goes where nothing is left to expand, and counts the score that it finds there again.
+    /// Whether a descent may also enter exhausted nodes, and back up their scores again.
     ///
-    /// Visits then say how much the search likes a node, and a small tree uses up its rounds.
+    /// Visit counts then reflect the search's preference, and a small tree uses all its rounds.
     public var comesBack = false
     /// The score of a node below its parent (nil for the root), given the range of all values in the tree.
     let score: @Sendable (_ node: NodeStatistics, _ parent: NodeStatistics?, _ range: ClosedRange<Double>) -> Double
 
-    /// A rule of one's own, such as one with terms for depth or diversity.
+    /// Creates a custom rule, such as one with terms for depth or diversity.
     public init(
         scope: Scope,
         score: @escaping @Sendable (_ node: NodeStatistics, _ parent: NodeStatistics?, _ range: ClosedRange<Double>) -> Double
@@ -264,7 +264,7 @@ public struct NodeSelection: Sendable {
         self.score = score
     }
 
-    /// UCT: Q + c √(ln N(parent) / N); what was not visited goes first (Kocsis and Szepesvári 2006; AlphaLLM's released code).
+    /// UCT: Q + c √(ln N(parent) / N), with unvisited nodes first (Kocsis and Szepesvári 2006; AlphaLLM's released code).
     ///
     /// - Parameter exploration: c ≥ 0, in the unit of the values. A rule with √(2 ln N / N) has √2 c.
     public static func uct(exploration: Double = 1) -> NodeSelection {
@@ -277,8 +277,8 @@ public struct NodeSelection: Sendable {
     /// PUCT: Q + c p √N(parent) / (1 + N), p the prior of the step (MCTS-DPO, arXiv:2405.00451; RAIN, arXiv:2309.07124).
     ///
     /// - Parameters:
-    ///   - exploration: c ≥ 0, in the unit of the values, or of the range where they are normalised.
-    ///   - normalizesValues: Maps values to [0, 1] by the least and greatest of the tree, as RAIN does; what was not visited has 0.
+    ///   - exploration: c ≥ 0, in the unit of the values, or of their range if they are normalised.
+    ///   - normalizesValues: Maps values to [0, 1] by the least and greatest of the tree, as RAIN does; unvisited nodes get 0.
     public static func puct(exploration: Double = 1, normalizesValues: Bool = false) -> NodeSelection {
         NodeSelection(scope: .descent) { node, parent, range in
             guard let parent else { return .infinity }
@@ -294,7 +294,7 @@ public struct NodeSelection: Sendable {
 }
 
 extension SearchTree {
-    /// The node that is to get a child next, or one that gets none where the selection comes back to such; nil where the tree is exhausted.
+    /// The next node to expand, or to revisit if the selection allows that; nil if the tree is exhausted.
     public func selected(by selection: NodeSelection) -> Int? {
         guard selection.comesBack || !nodes[0].isExhausted else { return nil }
         let visited = nodes.lazy.filter { $0.statistics.visits > 0 }.map(\.statistics.value)
@@ -323,14 +323,14 @@ extension SearchTree {
     }
 }
 
-/// How many children a node may have.
+/// A rule for the number of children that a node may have.
 public struct SearchWidth: Sendable {
-    /// The most children that are made on one visit; more than one makes wider batches, and looks less closely between two.
+    /// The maximum number of children added in one visit; a larger number gives wider batches but a less selective search.
     public let childrenPerVisit: Int
-    /// What a node may have, given what is known of it and of its children; the tree lets it grow only.
+    /// The allowed number of children, given the statistics of a node and its children; the tree never lowers it.
     let allowed: @Sendable (_ node: NodeStatistics, _ children: [NodeStatistics]) -> Int
 
-    /// A rule of one's own.
+    /// Creates a custom rule.
     public init(
         childrenPerVisit: Int = 1, allowed: @escaping @Sendable (_ node: NodeStatistics, _ children: [NodeStatistics]) -> Int
     ) {
@@ -339,12 +339,12 @@ public struct SearchWidth: Sendable {
         self.allowed = allowed
     }
 
-    /// The same number everywhere, but for the root where told so.
+    /// The same width for every node, with an optional different width for the root.
     public static func fixed(_ children: Int, root: Int? = nil, childrenPerVisit: Int = 1) -> SearchWidth {
         SearchWidth(childrenPerVisit: childrenPerVisit) { node, _ in node.depth == 0 ? root ?? children : children }
     }
 
-    /// What makes a node worth more children.
+    /// The measure of importance that widens a node.
     public enum Importance: String, Sendable, Hashable, Codable, CaseIterable {
         /// max |v(child) − v(s)| by the value critic (AlphaLLM, arXiv:2404.12253).
         case criticValues = "critic-values"
@@ -357,17 +357,17 @@ public struct SearchWidth: Sendable {
     /// Children that were not evaluated do not count; without two values to compare the importance is 0.
     /// - Parameters:
     ///   - alpha: Children for each unit of importance; the released code has 2, on values that spread wider than [0, 1].
-    ///   - minimum: What every node may have.
-    ///   - maximum: What no node but the root may pass.
-    ///   - rootMaximum: What the root may not pass.
-    ///   - importance: What makes a node worth more children.
-    ///   - childrenPerVisit: The most children that are made on one visit.
+    ///   - minimum: The number of children that every node is allowed.
+    ///   - maximum: The maximum number of children of a node other than the root.
+    ///   - rootMaximum: The maximum number of children of the root.
+    ///   - importance: The measure of importance that widens a node.
+    ///   - childrenPerVisit: The maximum number of children added in one visit.
     public static func adaptive(
         alpha: Double, minimum: Int, maximum: Int, rootMaximum: Int? = nil, importance: Importance = .criticValues,
         childrenPerVisit: Int = 1
     ) -> SearchWidth {
-        precondition(minimum > 0 && maximum >= minimum, "a width from \(minimum) to \(maximum) is no range")
-        precondition(rootMaximum ?? maximum >= minimum, "a root's width from \(minimum) to \(rootMaximum ?? 0) is no range")
+        precondition(minimum > 0 && maximum >= minimum, "invalid range of widths: \(minimum) to \(maximum)")
+        precondition(rootMaximum ?? maximum >= minimum, "invalid range of the root's widths: \(minimum) to \(rootMaximum ?? 0)")
         return SearchWidth(childrenPerVisit: childrenPerVisit) { node, children in
             let most = node.depth == 0 ? rootMaximum ?? maximum : maximum
             let wanted = alpha * importance.of(node, children)
@@ -391,11 +391,11 @@ extension SearchWidth.Importance {
     }
 }
 
-/// A completion from a node to an end, made to judge the node; it is no node of the tree, but it is a finished answer.
+/// A rollout from a node to a terminal state, which evaluates the node and is a finished answer, but is not added to the tree.
 public struct FinishedRollout<State: Sendable>: Sendable {
     /// The terminal state.
     public let state: State
-    /// What the outcome critic, or the verifier, said of it.
+    /// Its score from the outcome critic or the verifier.
     public let outcome: Double
     /// Tokens sampled from the node on.
     public let tokens: Int
@@ -408,13 +408,13 @@ public struct FinishedRollout<State: Sendable>: Sendable {
     }
 }
 
-/// What the critics say of a node.
+/// The critics' evaluation of a node.
 public struct NodeEvaluation<State: Sendable>: Sendable {
-    /// v(s): the value critic's word on the state.
+    /// v(s): the value critic's estimate for the state.
     public let value: Double?
-    /// The step critic's word on the step that led here.
+    /// The step critic's reward for the step that led here.
     public let reward: Double?
-    /// The outcome critic's word on a terminal state; nil elsewhere.
+    /// The outcome critic's score for a terminal state; nil for other states.
     public let outcome: Double?
     /// Fast rollouts from a state that is not terminal.
     public let rollouts: [FinishedRollout<State>]
@@ -422,10 +422,10 @@ public struct NodeEvaluation<State: Sendable>: Sendable {
     public let tokensScored: Int
     /// Tokens of further rollouts, which no critic could read.
     public let tokensUnread: Int
-    /// Whether a critic whose word counts could not read what it was shown: the node then has no score, and gets no children.
+    /// Whether a critic with non-zero weight could not read its input; the node then has no score, and gets no children.
     public let isUnread: Bool
 
-    /// An evaluation; what no critic was asked for stays out.
+    /// Creates an evaluation; omit the parts for which there is no critic.
     public init(
         value: Double? = nil, reward: Double? = nil, outcome: Double? = nil, rollouts: [FinishedRollout<State>] = [],
         tokensScored: Int = 0, tokensUnread: Int = 0, isUnread: Bool = false
@@ -439,14 +439,14 @@ public struct NodeEvaluation<State: Sendable>: Sendable {
         self.isUnread = isUnread
     }
 
-    /// The outcome of a terminal state, else the mean outcome of the rollouts; nil where there is neither.
+    /// The outcome of a terminal state, else the mean outcome of the rollouts; nil if there is neither.
     public var meanOutcome: Double? {
         if let outcome { return outcome }
         return rollouts.isEmpty ? nil : rollouts.reduce(0) { $0 + $1.outcome } / Double(rollouts.count)
     }
 }
 
-/// How three critics make one score: w_v v + w_r (mean outcome) + w_p (step reward) (AlphaLLM, arXiv:2404.12253).
+/// The weights that combine three critics into one score: w_v v + w_r (mean outcome) + w_p (step reward) (AlphaLLM, arXiv:2404.12253).
 public struct CriticWeights: Sendable, Hashable, Codable {
     /// w_v, of the value critic.
     public let value: Double
@@ -455,16 +455,16 @@ public struct CriticWeights: Sendable, Hashable, Codable {
     /// w_p, of the step reward.
     public let reward: Double
 
-    /// The weights of the released code unless told otherwise.
+    /// Creates weights; the defaults are those of the released code.
     public init(value: Double = 1, outcome: Double = 1, reward: Double = 0) {
         self.value = value
         self.outcome = outcome
         self.reward = reward
     }
 
-    /// The score of an evaluation; what has weight 0 is not asked for.
+    /// The score of an evaluation; parts with weight 0 are not needed.
     ///
-    /// - Throws: `SearchError.missingCritic` where a part with a weight is missing: a gap is never read as 0. `SearchError.notFinite`.
+    /// - Throws: `SearchError.missingCritic` if a weighted part is missing, which is never read as 0, or `SearchError.notFinite`.
     public func score<State>(of evaluation: NodeEvaluation<State>) throws(SearchError) -> Double {
         let parts: [(name: String, weight: Double, part: Double?)] = [
             ("value", value, evaluation.value), ("outcome", outcome, evaluation.meanOutcome), ("reward", reward, evaluation.reward),

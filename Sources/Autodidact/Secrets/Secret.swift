@@ -1,19 +1,19 @@
 import Texts
 
-/// A token or key of the user's, such as an API key, that nothing shows: not its description, not a dump, not a mirror.
+/// A user's token or API key, which is hidden from descriptions, dumps and mirrors.
 ///
 /// It is deliberately not `Encodable`, so no value that holds one can be written to a store, a report or JSON. It comes from the
 /// environment or from a file, never from an argument, which every process of the machine could read.
 public struct Secret: Sendable {
-    /// The longest that is taken, in bytes.
+    /// The maximum length in bytes.
     public static let longest = 4096
 
     private let bytes: [UInt8]
 
-    /// The secret that `text` holds, without what editors and shells put around it: a mark of the byte order, white space, blank lines.
+    /// Creates a secret from text, stripping a byte order mark, surrounding white space and blank lines.
     ///
-    /// - Throws: `SecretError` where it is empty, of several lines, longer than `longest`, or could not stand in a header of HTTP. None
-    ///   of the errors holds the text.
+    /// - Throws: `SecretError` if it is empty, has several lines, is longer than `longest`, or is not valid in an HTTP header. The errors
+    ///   never contain the text.
     public init(_ text: String, from origin: SecretOrigin) throws(SecretError) {
         func isAround(_ scalar: Unicode.Scalar) -> Bool { scalar.value == 0xFEFF || scalar.properties.isWhitespace }
         let scalars = text.unicodeScalars.drop(while: isAround)
@@ -26,7 +26,7 @@ public struct Secret: Sendable {
         self.bytes = bytes
     }
 
-    /// The secret that the bytes of a file hold, in any encoding.
+    /// Creates a secret from the bytes of a file, in any encoding.
     ///
     /// - Throws: As `init(_:from:)`.
     public init(bytes: some Collection<UInt8>, from origin: SecretOrigin) throws(SecretError) {
@@ -35,16 +35,16 @@ public struct Secret: Sendable {
         try self.init(text, from: origin)
     }
 
-    /// The secret that a variable of the environment holds; nil where the variable is not set.
+    /// Reads a secret from an environment variable; nil if the variable is not set.
     public init?(variable: String, in environment: [String: String]) throws(SecretError) {
         guard let text = environment[variable] else { return nil }
         try self.init(text, from: .environment(variable))
     }
 
-    /// The text itself, to be sent to whoever asks for it and to go nowhere else.
+    /// The plain text, to be sent only to the service that requires it.
     public var revealed: String { String(decoding: bytes, as: UTF8.self) }
 
-    /// Whether somebody has presented this secret; takes as long for a wrong text as for the right one of its length.
+    /// Whether the presented text equals the secret, compared in a time that depends only on the presented length.
     public func matches(_ presented: some StringProtocol) -> Bool {
         var difference = 0
         var count = 0
@@ -57,7 +57,7 @@ public struct Secret: Sendable {
 }
 
 extension Secret: CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
-    /// Says that there is a secret.
+    /// A placeholder that hides the secret.
     public var description: String { "[secret]" }
 
     /// The same.
@@ -67,9 +67,9 @@ extension Secret: CustomStringConvertible, CustomDebugStringConvertible, CustomR
     public var customMirror: Mirror { Mirror(self, children: []) }
 }
 
-/// Where a secret was looked for.
+/// The source of a secret.
 public enum SecretOrigin: Hashable, Sendable, CustomStringConvertible {
-    /// A variable of the environment.
+    /// An environment variable.
     case environment(String)
     /// A file.
     case file(String)
@@ -83,9 +83,9 @@ public enum SecretOrigin: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Why something is not taken as a secret; never says what it holds.
+/// An error in reading a secret, which never contains the secret's text.
 public enum SecretError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Nothing is in it.
+    /// It is empty.
     case empty(SecretOrigin)
     /// More than one line.
     case severalLines(SecretOrigin)
@@ -93,19 +93,19 @@ public enum SecretError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLong(SecretOrigin)
     /// Spaces, control characters or letters that are not ASCII.
     case unfit(SecretOrigin)
-    /// The file's permissions let others of the machine read it.
+    /// The file's permissions let other users read it.
     case readableByOthers(path: String, permissions: Int)
-    /// It is no file, or cannot be read.
+    /// The path is not a file, or cannot be read.
     case unreadable(path: String, reason: String)
 
-    /// One sentence for people, with what to do.
+    /// The error message, with a remedy.
     public var description: String {
         switch self {
         case .empty(let origin): "\(origin) holds no secret: it is empty; put the token there, on one line"
         case .severalLines(let origin): "\(origin) has several lines; a secret is one line"
         case .tooLong(let origin): "\(origin) has more than \(Secret.longest) bytes; a secret is shorter"
         case .unfit(let origin):
-            "\(origin) has spaces, control characters or letters beyond ASCII, which no header can carry; a secret has none"
+            "\(origin) has spaces, control characters or non-ASCII characters, which are not allowed in a secret for an HTTP header"
         case .readableByOthers(let path, let permissions):
             "the file '\(path.shown)' can be read by others (permissions \(String(permissions, radix: 8))); "
                 + "run: chmod 600 '\(path.shown)'"

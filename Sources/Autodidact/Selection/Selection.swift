@@ -1,15 +1,14 @@
 public import Randomness
 
-/// A response as selections by reward see it: what it says, the reward it was given, and whether it is right by the training's own
-/// feedback.
+/// A response with its reward and its correctness, as the input of reward-based selection.
 public struct ScoredResponse: Sendable, Hashable, Codable {
     /// The canonical derivation or answer; responses of equal `text` count as one.
     public let text: String
-    /// The reward that the selection ranks by, on whatever scale.
+    /// The reward that the selection ranks by, on any scale.
     public let reward: Double
-    /// Whether it is correct by the feedback that the method may use; false where it may use none.
+    /// Whether it is correct according to the feedback that the method may use; false if it may use none.
     public let isCorrect: Bool
-    /// Where it stands among the samples of its problem.
+    /// Its index among the samples of its problem.
     public let member: Int
 
     /// A response with its reward.
@@ -21,15 +20,15 @@ public struct ScoredResponse: Sendable, Hashable, Codable {
     }
 }
 
-/// The different responses to one problem, the best first, from which a threshold and a cap take the beginning.
+/// The distinct responses to one problem, ranked by reward so that a threshold and a cap select a prefix.
 ///
-/// Of responses with equal text the one of highest reward stands for all, of equal rewards the first sampled. Ties between different
+/// Among responses with equal text the highest reward is kept, and among equal rewards the first sampled. Ties between different
 /// responses are drawn at random by key and text, so the order of sampling does not decide. A reward that is NaN is never kept.
 public struct RankedResponses: Sendable, Hashable {
-    /// One response of each text, by falling reward.
+    /// One response for each text, by descending reward.
     public let responses: [ScoredResponse]
 
-    /// Ranks the responses to one problem; `key` names the draws among ties.
+    /// Ranks the responses to one problem; `key` breaks ties.
     public init(_ responses: [ScoredResponse], key: SeedTree) {
         var best: [String: ScoredResponse] = [:]
         for response in responses where !response.reward.isNaN {
@@ -49,12 +48,12 @@ public struct RankedResponses: Sendable, Hashable {
 
     /// How many responses have a reward above `threshold`.
     func countAbove(_ threshold: Double) -> Int {
-        // Rewards fall, so the first that is not above ends the search.
+        // Rewards are descending, so the first one that is not above the threshold ends the search.
         responses.firstIndex { !($0.reward > threshold) } ?? responses.count
     }
 }
 
-/// The smallest cap at which so many responses are kept over all problems; where no cap reaches the target, one that keeps all.
+/// The smallest per-problem cap that keeps `target` responses in total; if no cap does, one that keeps all.
 ///
 /// B-STaR's search (arXiv:2412.17256; its `determine_hyper.py`): the cap begins at 1 and rises by 1.
 public func smallestCap(reaching target: Int, in ranked_P: [RankedResponses], above threshold: Double) -> Int {
@@ -63,13 +62,13 @@ public func smallestCap(reaching target: Int, in ranked_P: [RankedResponses], ab
     return (1...largest).first { cap in above_P.reduce(0) { $0 + min($1, cap) } >= target } ?? largest
 }
 
-/// What was sampled in answer to a question: an episode, judged or not.
+/// A sampled response to a question: an episode, judged or not.
 public protocol SampledResponse: Sendable {
     /// The policy's last turn as text.
     var response: String { get }
     /// Why the last turn ended.
     var stopReason: StopReason { get }
-    /// Where it came from.
+    /// Its provenance.
     var origin: EpisodeOrigin { get }
 }
 
@@ -77,12 +76,12 @@ extension Episode: SampledResponse {}
 extension Attempt: SampledResponse {}
 
 extension StopReason {
-    /// Whether a response that ended for this reason says something and was not cut off.
+    /// Whether a response that ended for this reason is neither empty nor truncated.
     fileprivate func isComplete(_ response: String) -> Bool { !response.withoutOuterSpace.isEmpty && self != .length }
 }
 
 extension Completion {
-    /// Whether a completion that says this text says something and was not cut off.
+    /// Whether this completion, decoded as `text`, is neither empty nor truncated.
     public func isComplete(as text: String) -> Bool { stopReason.isComplete(text) }
 }
 
@@ -90,10 +89,10 @@ extension SampledResponse {
     /// The response without surrounding white space: equal texts count as one response.
     public var canonicalResponse: String { response.withoutOuterSpace }
 
-    /// Whether it says something and was not cut off.
+    /// Whether it is neither empty nor truncated.
     public var isComplete: Bool { stopReason.isComplete(response) }
 
-    /// The random number that decides a draw among responses, from where this one came from.
+    /// The random number for this response in a draw, derived from its origin.
     func drawKey(_ key: SeedTree) -> UInt64 {
         key("episode", origin.member, Int(truncatingIfNeeded: origin.key)).key
     }
@@ -101,7 +100,7 @@ extension SampledResponse {
 
 /// At most `count` of several responses to one question, no two with the same text, drawn at random by `key`.
 ///
-/// The draw depends on the texts and where they came from, not on their order or number. Among token sequences that spell the same text
+/// The draw depends on the texts and their origins, not on their order or number. Among token sequences that spell the same text
 /// one is drawn.
 public func selectDistinct<Response: SampledResponse>(from responses: [Response], count: Int, key: SeedTree) -> [Response] {
     var drawn: [String: (order: UInt64, response: Response)] = [:]
@@ -119,9 +118,9 @@ public func selectDistinct<Response: SampledResponse>(from responses: [Response]
 /// The correct episodes to learn from: of each problem at most `perProblem`, no two with the same response.
 ///
 /// The filter of rejection-sampling methods (STaR, arXiv:2203.14465; RFT, arXiv:2308.01825; ReST-EM, arXiv:2312.06585). Responses are
-/// the same where their texts agree up to surrounding white space. Which of them are kept is drawn at random by a key of `seed`,
-/// problem and response, so it depends neither on the order of sampling nor on what else is in the batch. Problems stand in the order
-/// of their first group; the episodes of a problem in the order drawn. Groups of one problem count together.
+/// equal if their texts agree up to surrounding white space. The kept ones are drawn at random, keyed by `seed`, problem and response,
+/// so the result depends neither on the order of sampling nor on the rest of the batch. Problems are in the order of their first group,
+/// and a problem's episodes in the order drawn. Groups of one problem count together.
 public func selectCorrect(from groups: [[Episode]], perProblem: Int, seed: SeedTree) -> [Episode] {
     precondition(perProblem >= 0, "cannot keep \(perProblem) episodes of a problem")
     var problems: [String] = []
@@ -133,10 +132,10 @@ public func selectCorrect(from groups: [[Episode]], perProblem: Int, seed: SeedT
     return problems.flatMap { selectDistinct(from: correct[$0] ?? [], count: perProblem, key: seed("correct")(named: $0)) }
 }
 
-/// Of each group the judged episode of highest reward, ties drawn at random (RAFT's local ranking, arXiv:2304.06767, algorithm 1).
+/// The judged episode with the highest reward in each group, ties drawn at random (RAFT's local ranking, arXiv:2304.06767, algorithm 1).
 ///
 /// A group without a judged episode gives none. The draw is keyed by `seed`, problem and the episode's origin, never by its index.
-/// - Parameter reward: What an episode is worth, nil where that is unknown; the verdict's unless told otherwise.
+/// - Parameter reward: The reward of an episode, or nil if it is unknown; the verdict's by default.
 public func bestOfK(
     from groups: [[Episode]], by reward: (Episode) -> Double? = { $0.verdict.reward }, seed: SeedTree
 ) -> [Episode] {
@@ -153,7 +152,7 @@ public func bestOfK(
 }
 
 extension Array {
-    /// At most `count` of the elements, drawn at random, in the order in which they stand here; `key` names the draws.
+    /// A random sample of at most `count` elements, in their original order; `key` determines the draws.
     public func drawn(_ count: Int, key: SeedTree) -> [Element] {
         indices.map { (draw: key("place", $0).key, place: $0) }.sorted { $0 < $1 }.prefix(Swift.max(0, count)).map(\.place).sorted()
             .map { self[$0] }
@@ -178,12 +177,12 @@ public struct PreferencePair: Sendable, Hashable {
     public let secondReward: Float
     /// Whether `second` was drawn from the reference: it gets advantage −1 for `Pairwise`'s linear term (XPO, arXiv:2405.21046).
     public let secondIsReferenceSample: Bool
-    /// The chance that the order is wrong, 0…1: what conservative DPO calls the label's smoothing, for this pair alone.
+    /// The probability that the order is wrong, 0…1: conservative DPO's label smoothing, for this pair alone.
     public var doubt: Float = 0
-    /// Whether `first` is imitated besides: each of its T tokens gets advantage 1/T for `Pairwise`'s linear term, a likelihood a token.
+    /// Whether `first` is also imitated: each of its T tokens gets advantage 1/T in `Pairwise`'s linear term, a per-token likelihood.
     public var firstIsImitated = false
 
-    /// A pair of responses, none drawn from the reference unless told otherwise.
+    /// Creates a pair; by default neither response was drawn from the reference.
     public init(
         _ first: TrainingExample, reward firstReward: Float, _ second: TrainingExample, reward secondReward: Float,
         secondIsReferenceSample: Bool = false
@@ -195,7 +194,7 @@ public struct PreferencePair: Sendable, Hashable {
         self.secondIsReferenceSample = secondIsReferenceSample
     }
 
-    /// The response of highest reward with the one of lowest, of equal ones the first; nil where no two rewards differ.
+    /// Pairs the highest-reward response with the lowest, taking the first on ties; nil if no two rewards differ.
     public init?(bestAndWorstOf examples: [TrainingExample], rewards: [Double?]) {
         let known = zip(examples, rewards).compactMap { example, reward in reward.map { (example: example, reward: $0) } }
         guard let best = known.max(by: { $0.reward < $1.reward }), let worst = known.min(by: { $0.reward < $1.reward }),
@@ -216,7 +215,7 @@ public struct PreferencePair: Sendable, Hashable {
 }
 
 extension TrainingExample {
-    /// The same example with what an objective over pairs reads.
+    /// The same example with the inputs of a pairwise objective.
     fileprivate func paired(reward: Float, advantage: Float, group: Int) -> TrainingExample {
         var example = self
         example.sequence = TrainingSequence(
@@ -227,10 +226,10 @@ extension TrainingExample {
     }
 }
 
-/// B-STaR's balance of exploration and exploitation in what is kept of one problem, 0…1.
+/// B-STaR's balance score of exploration and exploitation for the kept responses of one problem, 0…1.
 ///
 /// min(n′/n*, 1)·n′/n, where n responses are kept, n′ of them correct, and n* = `target` correct ones are wanted: the first factor asks for
-/// enough different correct responses, the second for a reward that keeps no wrong ones. `kept` must hold no text twice. 0 where nothing is
+/// enough different correct responses, the second for a reward that keeps no wrong ones. `kept` must hold no text twice. 0 if nothing is
 /// kept (arXiv:2412.17256, §4).
 public func balanceScore(of kept: some Collection<ScoredResponse>, target: Int) -> Double {
     precondition(target > 0, "a target of \(target) correct responses")
@@ -239,7 +238,7 @@ public func balanceScore(of kept: some Collection<ScoredResponse>, target: Int) 
     return min(correct / Double(target), 1) * correct / Double(kept.count)
 }
 
-/// The mean over problems of a value of what is kept; 0 without problems.
+/// The mean over problems of a function of their kept responses; 0 without problems.
 ///
 /// A problem of which nothing is kept counts too. (B-STaR's code leaves it out, so a threshold that gives up problems costs nothing there;
 /// with its reference solutions among the candidates that is rare.)
@@ -247,31 +246,31 @@ public func meanOverProblems(_ kept_P: [ArraySlice<ScoredResponse>], _ value: (A
     kept_P.isEmpty ? 0 : kept_P.reduce(0) { $0 + value($1) } / Double(kept_P.count)
 }
 
-/// Finds the sampling temperature and the reward threshold under which a selection is worth most, from samples of a few problems.
+/// A tuner that finds the best sampling temperature and reward threshold for a selection, from samples of a few problems.
 ///
-/// Probe, grid, value, argmax (B-STaR, arXiv:2412.17256, §4; M-STaR tunes by another value). Each temperature needs samples of its own;
-/// thresholds share them. The value is any function of what would be kept, such as the mean `balanceScore`. Of equal values the first
-/// temperature, then the lowest threshold wins.
+/// It is a grid search on probe problems (B-STaR, arXiv:2412.17256, §4; M-STaR uses another value). Each temperature needs its own samples;
+/// thresholds share them. The value is any function of the kept responses, such as the mean `balanceScore`. Ties go to the first
+/// temperature, then to the lowest threshold.
 public struct ConfigurationTuner: Sendable, Hashable, Codable {
     /// The thresholds to try, rising.
     public let thresholds: [Double]
     /// How many responses of each problem, on average, the smallest cap must keep.
     public let keptPerProblem: Double
 
-    /// A tuner; B-STaR tries −1 to 1 in steps of 0.01 unless told otherwise.
+    /// Creates a tuner; the default thresholds are B-STaR's, −1 to 1 in steps of 0.01.
     public init(thresholds: [Double] = (-100...100).map { Double($0) / 100 }, keptPerProblem: Double) {
         precondition(!thresholds.isEmpty && keptPerProblem > 0, "\(thresholds.count) thresholds, \(keptPerProblem) kept of a problem")
         self.thresholds = thresholds
         self.keptPerProblem = keptPerProblem
     }
 
-    /// A threshold with its cap, and what the selection they make is worth.
+    /// A threshold with its cap, and the value of the resulting selection.
     public struct Choice: Sendable, Hashable, Codable {
         /// Rewards must lie above it.
         public let threshold: Double
-        /// The most responses kept of one problem.
+        /// The maximum number of responses kept for one problem.
         public let cap: Int
-        /// The value of what is kept.
+        /// The value of the kept responses.
         public let value: Double
     }
 
@@ -285,7 +284,7 @@ public struct ConfigurationTuner: Sendable, Hashable, Codable {
         return tried.dropFirst().reduce(tried[0]) { best, next in next.value > best.value ? next : best }
     }
 
-    /// The index of the probe whose best threshold is worth most, with that threshold; nil without probes.
+    /// The index of the probe whose best threshold has the highest value, with that threshold; nil without probes.
     ///
     /// `probes` holds for each configuration, such as a temperature, the ranked samples of the probe problems.
     public func best(

@@ -1,12 +1,12 @@
-/// What every run is told, whatever its recipe.
+/// The settings that every run has, regardless of its recipe.
 public struct RunSettings: Sendable, Hashable, Codable {
-    /// How many turns the loop takes.
+    /// The number of generations.
     public var generations: Int
     /// The root of all random draws.
     public var seed: UInt64
     /// The task's levels to mix evenly; empty means the task's default.
     public var levels: [Int]
-    /// The most tokens of a response to a task from a file, 0 meaning the default of such tasks; others state their longest response.
+    /// The token limit of a response for a task from a file, with 0 for the default; built-in tasks have their own limits.
     public var maximumTokens: Int
     /// Whether an adapter is trained instead of all weights.
     public var adapter: AdapterSettings
@@ -26,12 +26,12 @@ public struct RunSettings: Sendable, Hashable, Codable {
     public var store: StoreSettings
     /// Which tasks a candidate must not forget.
     public var retention: RetentionSettings
-    /// What stops a candidate however right its answers are.
+    /// The thresholds of safety probes and alarms.
     public var safety: SafetySettings
-    /// How what the verifier accepted is checked.
+    /// How accepted responses are audited.
     public var audit: AuditSettings
 
-    /// Five generations from seed 1 on the task's default levels unless told otherwise.
+    /// Creates settings; the defaults are five generations from seed 1 on the task's default levels.
     public init(
         generations: Int = 5, seed: UInt64 = 1, levels: [Int] = [], maximumTokens: Int = 0, conversation: String = "auto",
         adapter: AdapterSettings = AdapterSettings(), evaluation: EvaluationSettings = EvaluationSettings(),
@@ -105,10 +105,10 @@ public struct RunSettings: Sendable, Hashable, Codable {
     /// One line for each key.
     public static var help: [String: String] {
         let own = [
-            "generations": "turns of the loop",
+            "generations": "number of generations",
             "seed": "root of all random draws: equal seeds give equal runs",
             "levels": "levels of the task to mix evenly, such as 1,2; empty = the task's default",
-            "maximumTokens": "most tokens of a response to a task from a file, in training and evaluation; 0 = 256",
+            "maximumTokens": "token limit of a response for a task from a file, in training and evaluation; 0 = 256",
             "conversation": "how the model is prompted: auto (by its chat template, else plain) or a format's name, such as chatml",
             "instruction": "the system message of every conversation; empty = the conversation format's default",
         ]
@@ -123,13 +123,13 @@ public struct RunSettings: Sendable, Hashable, Codable {
     }
 }
 
-/// How policies are evaluated during a run and at its end.
+/// The settings for evaluating policies during a run and at its end.
 public struct EvaluationSettings: Sendable, Hashable, Codable {
     /// Held-out problems, read every generation.
     public var problems: Int
     /// Samples of each problem.
     public var samplesPerProblem: Int
-    /// The temperature of those samples; the greedy response is drawn apart.
+    /// The temperature of those samples; the greedy response is decoded separately.
     public var temperature: Float
     /// Sealed problems, read once at the end, by base and final incumbent.
     ///
@@ -139,7 +139,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
     /// Whether the gate stops reading held-out problems once its decision is certain; for runs of one generation.
     public var stopsEarly = false
 
-    /// 1,000 problems with 8 samples at temperature 1, and 500 sealed problems, unless told otherwise.
+    /// Creates settings; the defaults are 1,000 problems with 8 samples at temperature 1, and 500 sealed problems.
     public init(problems: Int = 1000, samplesPerProblem: Int = 8, temperature: Float = 1, sealedProblems: Int = 500) {
         self.problems = problems
         self.samplesPerProblem = samplesPerProblem
@@ -173,26 +173,26 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
         [
             "problems": "held-out problems that the gate reads every generation",
             "samplesPerProblem": "samples of each held-out and sealed problem: the k of mean@k",
-            "temperature": "sampling temperature of evaluation; greedy responses are drawn apart",
+            "temperature": "sampling temperature of evaluation; greedy responses are decoded separately",
             "sealedProblems": "sealed problems, read once at the end; 0 = none, and the result is that of the held-out problems",
             "stopsEarly": "stop reading held-out problems once the gate's decision is certain (needs generations=1)",
         ]
     }
 }
 
-/// How the embedded engine computes gradients.
+/// The settings for gradient computation in the embedded engine.
 public struct TrainingSettings: SettingsGroup {
     /// Whether a prefix that sequences of a batch share is computed once.
     ///
     /// The gradient is the same up to rounding. It is a setting because the rounding changes the weights that a run ends with.
-    @Setting("compute a prefix that sequences of a batch share once, such as template and instruction; changes the last bits")
+    @Setting("compute a prefix shared within a batch, such as template and instruction, only once; changes the last bits")
     public var sharesPrefixes = false
 
     /// Every sequence is computed whole.
     public init() {}
 }
 
-/// Whether a run trains a low-rank adapter over weights that stay as they are (LoRA, arXiv:2106.09685), instead of all weights.
+/// The settings for training a low-rank adapter over frozen weights (LoRA, arXiv:2106.09685) instead of all weights.
 public struct AdapterSettings: Sendable, Hashable, Codable {
     /// The rank of each update; 0 trains all weights.
     public var rank: Int
@@ -203,7 +203,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
     /// Rank-stabilised scaling (arXiv:2312.03732).
     public var rsLoRA: Bool
 
-    /// All weights unless told otherwise.
+    /// Creates settings; by default all weights are trained.
     public init(rank: Int = 0, alpha: Double = 16, targets: [String] = [Self.allLinear], rsLoRA: Bool = false) {
         self.rank = rank
         self.alpha = alpha
@@ -211,7 +211,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
         self.rsLoRA = rsLoRA
     }
 
-    /// The target that stands for all linear layers of the blocks.
+    /// The target that selects all linear layers of the blocks.
     public static let allLinear = "all-linear"
     /// The linear layers that can be named, as checkpoints name them.
     public static let layers = ["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn"]
@@ -226,7 +226,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
         "rank \(rank), alpha \(Self.text(of: alpha))\(rsLoRA ? ", rank-stabilised" : ""), on \(targets.joined(separator: ","))"
     }
 
-    /// Without decimals where there are none.
+    /// The number as text, without decimals if it is whole.
     private static func text(of number: Double) -> String { number == number.rounded() ? "\(Int(number))" : "\(number)" }
 
     /// Refuses values outside their range, and any that are set while there is no adapter; `prefix` names the group in messages.
@@ -258,14 +258,14 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
             "rank": "rank of a low-rank adapter (LoRA) to train over frozen weights; 0 = train all weights",
             "alpha": "the adapter's updates are scaled by alpha / rank",
             "targets":
-                "layers it updates: all-linear (of blocks), or some of q_proj,k_proj,v_proj,o_proj,gate_proj,up_proj,down_proj,lm_head; "
+                "layers to adapt: all-linear (of blocks), or some of q_proj,k_proj,v_proj,o_proj,gate_proj,up_proj,down_proj,lm_head; "
                 + "GPT-2 has c_attn,o_proj,up_proj,down_proj",
             "rsLoRA": "scale by alpha / √rank instead, so that updates do not shrink as the rank grows",
         ]
     }
 }
 
-/// What a candidate must not forget while it learns something else.
+/// The settings that protect other tasks from being forgotten.
 public struct RetentionSettings: SettingsGroup {
     /// The protected tasks, each with its level after a colon, or on its default levels.
     @Setting("tasks that a candidate must not get worse at, such as arithmetic,countdown:1; empty = none")
@@ -286,7 +286,7 @@ public struct RetentionSettings: SettingsGroup {
     /// Nothing is protected.
     public init() {}
 
-    /// Refuses tasks that are named twice, and figures that nothing would read.
+    /// Rejects duplicate tasks, and settings that would have no effect.
     public func validateTogether() throws(SettingsError) {
         guard Set(tasks).count == tasks.count && !tasks.contains("") else {
             throw .outOfRange(key: "tasks", value: tasks.joined(separator: ","), allowed: "names of tasks, each once")
@@ -297,14 +297,16 @@ public struct RetentionSettings: SettingsGroup {
     }
 }
 
-/// How much of a run is kept; what is not kept any more costs neither result nor record, but cannot be gone back to or exported.
+/// The limits on stored weights and episodes.
+///
+/// Pruned data affects neither results nor records, but can no longer be rolled back to or exported.
 public struct StoreSettings: Sendable, Hashable, Codable {
     /// How many promoted states besides the base and the incumbent keep weights and optimiser, so that `rollback` can go back to them.
     public var keepWeights: Int
     /// How many of the newest generations keep their episodes.
     public var keepEpisodes: Int
 
-    /// One state to go back to, and the episodes of a hundred generations unless told otherwise.
+    /// Creates settings; by default one earlier state and the episodes of 100 generations are kept.
     public init(keepWeights: Int = 1, keepEpisodes: Int = 100) {
         self.keepWeights = keepWeights
         self.keepEpisodes = keepEpisodes
@@ -316,7 +318,7 @@ public struct StoreSettings: Sendable, Hashable, Codable {
         try CountLimits.check(keepEpisodes, key: prefix + "keepEpisodes", from: 1, upTo: CountLimits.generations)
     }
 
-    /// Refuses to let go of episodes that a later generation is to learn from.
+    /// Rejects a limit that would prune episodes which a later generation trains on.
     public func check(_ pool: RoundSchedule.Pool, generations: Int) throws(SettingsError) {
         let needed = pool.earlier(before: generations).count
         guard keepEpisodes < needed else { return }

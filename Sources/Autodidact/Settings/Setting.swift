@@ -1,7 +1,7 @@
 import Foundation
 import Texts
 
-/// One setting of a group: its default, its line of help and what it may be, in one place.
+/// A property wrapper that declares a setting's default value, help text and allowed range in one place.
 ///
 ///     /// Responses sampled to each problem: the group.
 ///     @Setting("responses to each problem (paper: 64)", 2...CountLimits.samples) public var samplesPerProblem = 8
@@ -10,10 +10,10 @@ import Texts
 /// defaults, which `SettingsGroup` reads.
 @propertyWrapper
 public struct Setting<Value: Codable & Hashable & Sendable>: Sendable {
-    /// What it is set to.
+    /// The current value.
     public var wrappedValue: Value
     let help: String
-    /// What of a value is not allowed, and what would be; nil for a value that is.
+    /// Returns the offending value and a description of the allowed ones; nil for a valid value.
     private let refusal: @Sendable (Value) -> (value: String, allowed: String)?
 
     private init(_ value: Value, help: String, refusal: @escaping @Sendable (Value) -> (value: String, allowed: String)?) {
@@ -22,14 +22,14 @@ public struct Setting<Value: Codable & Hashable & Sendable>: Sendable {
         self.refusal = refusal
     }
 
-    /// A setting that may be anything of its type: a choice, a text, or true or false.
+    /// Creates an unrestricted setting: a choice, a string or a Boolean.
     public init(wrappedValue: Value, _ help: String) {
         self.init(wrappedValue, help: help) { _ in nil }
     }
 
     /// Not meant to be used: a number needs a range.
     ///
-    /// Deprecated, because where the compiler can choose it passes over what is unavailable and takes the initializer for any type.
+    /// Deprecated instead of unavailable, because overload resolution would skip an unavailable initializer and pick the generic one.
     @available(*, deprecated, message: "a number needs a range")
     public init(wrappedValue: Value, _ help: String) where Value: Numeric {
         preconditionFailure("the setting of type \(Value.self) needs a range: \(help)")
@@ -57,7 +57,7 @@ public struct Setting<Value: Codable & Hashable & Sendable>: Sendable {
 }
 
 extension Setting: Hashable {
-    /// Whether the values are equal, wherever they come from.
+    /// Whether the values are equal; help and range are ignored.
     public static func == (first: Setting, second: Setting) -> Bool { first.wrappedValue == second.wrappedValue }
 
     /// Hashes the value alone.
@@ -65,9 +65,9 @@ extension Setting: Hashable {
 }
 
 extension Setting: Codable {
-    /// The setting of a bare value; the error of a name that is not among a choice's lists those that are.
+    /// Decodes a bare value; the error for an unknown choice lists the valid ones.
     ///
-    /// What is no text where a choice stands is refused as such.
+    /// A choice must be a string; any other value is a type error.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if let names = choiceNames(of: Value.self) {
@@ -87,7 +87,7 @@ extension Setting: Codable {
     }
 }
 
-/// A setting of any type, as a default that others are held against.
+/// A type-erased setting that serves as the default against which others are checked.
 protocol DescribedSetting {
     /// Its line of help.
     var help: String { get }
@@ -111,18 +111,18 @@ extension Setting: DescribedSetting {
 }
 
 extension ClosedRange where Bound: Numeric {
-    /// What is allowed, as errors say it.
+    /// The allowed range, as worded in error messages.
     var inWords: String {
         Bound.self is any BinaryInteger.Type ? "from \(lowerBound) up to \(upperBound)" : "\(lowerBound) to \(upperBound)"
     }
 }
 
-/// Settings that belong together, each a `Setting` or a group of its own: what is said of each gives the group's help and validation.
+/// A group of `Setting` properties and nested groups, from which its help and validation are derived.
 public protocol SettingsGroup: Codable, Hashable, Sendable {
     /// The defaults.
     init()
 
-    /// Refuses values that do not go together, or that would have no effect; each is known to be within its own range.
+    /// Rejects values that are incompatible or would have no effect; each is already known to be within its own range.
     func validateTogether() throws(SettingsError)
 }
 
@@ -134,10 +134,10 @@ extension SettingsGroup {
         return settings
     }
 
-    /// Any values within their ranges go together.
+    /// Accepts any combination of values that are in range.
     public func validateTogether() throws(SettingsError) {}
 
-    /// Refuses the first value outside its range, then what does not go together; keys of groups within are dotted.
+    /// Rejects the first out-of-range value, then incompatible ones; keys of nested groups are dotted.
     public func validate() throws(SettingsError) {
         for ((key, setting), (_, original)) in zip(members, Self().members) {
             if let original = original as? any DescribedSetting {
@@ -151,7 +151,7 @@ extension SettingsGroup {
         try validateTogether()
     }
 
-    /// Refuses the first of these settings that is not at its default: nothing would read it, for the stated reason.
+    /// Rejects the first of these settings that differs from its default, because it would have no effect for the stated reason.
     ///
     ///     if updatesPerStep == 1 { try refuseChanges(of: "clipLow", "clipHigh", because: "the ratio is always 1") }
     public func refuseChanges(of keys: String..., because reason: String) throws(SettingsError) {
@@ -176,7 +176,7 @@ extension SettingsGroup {
         }
     }
 
-    /// Ends the program: every stored property of a group says what it may be.
+    /// Traps, because every stored property of a group must be a `Setting` or a group.
     private static func refuse(_ value: Any, key: String) -> Never {
         preconditionFailure("\(key) of \(Self.self), a \(type(of: value)), is neither a @Setting nor a SettingsGroup")
     }
@@ -189,7 +189,7 @@ extension SettingsGroup {
     }
 }
 
-/// Between typed settings and their tree.
+/// Conversion between typed settings and their JSON tree.
 enum SettingsCoding {
     /// The tree that a value encodes to; its root must be an object.
     static func node(of value: some Encodable) throws -> JSONNode {
@@ -211,7 +211,7 @@ enum SettingsCoding {
         return try decoder.decode(type, from: Data(node.text.utf8))
     }
 
-    /// Why a reading of the right JSON type was not accepted, as an error of its key.
+    /// The settings error for a value of the right JSON type that failed to decode.
     static func refusal(_ error: any Error, of reading: JSONNode, key: String, text: String) -> SettingsError {
         switch reading {
         case .number(let digits) where Int64(digits) == nil && UInt64(digits) == nil:
@@ -225,10 +225,10 @@ enum SettingsCoding {
         }
     }
 
-    /// What a text may be, where the type that refused it says so in its error.
+    /// The allowed values of a string setting, if the decoding error lists them.
     private static func allowed(_ error: any Error) -> String {
         let reason = reason(error)
-        return reason.isEmpty || reason.hasPrefix("Cannot initialize") ? "the values that its help names" : reason
+        return reason.isEmpty || reason.hasPrefix("Cannot initialize") ? "the values listed in its help" : reason
     }
 
     private static func reason(_ error: any Error) -> String {
@@ -240,28 +240,28 @@ enum SettingsCoding {
     }
 }
 
-/// A settings tree that cannot be run; reported before any work.
+/// An error in a run's settings, reported before any work.
 public indirect enum SettingsError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// No such key; `siblings` are the keys of its group, where it names one and nothing is near.
+    /// An unknown key; `siblings` are the keys of its group, if that exists and no key is a near match.
     case unknownKey(String, nearest: [String], siblings: [String] = [])
     /// The text does not parse as the key's type.
     case wrongType(key: String, value: String, expected: String)
-    /// The value is outside what the key allows.
+    /// The value is outside the key's allowed range.
     case outOfRange(key: String, value: String, allowed: String)
-    /// The value is outside what the key allows while another key of its group has the value that it has.
+    /// The value is not allowed given the value of another key in its group.
     case conflict(key: String, value: String, allowed: String, other: String, otherValue: String)
     /// The key exists but would change nothing, for the stated reason.
     case noEffect(key: String, because: String)
     /// An assignment that is not of the form key=value.
     case malformed(String)
-    /// A file that is not JSON from a place on, counted from 1 in lines and characters.
+    /// A file with a JSON syntax error at a line and column, both counted from 1.
     case notJSON(file: String, line: Int, column: Int, found: String, expected: String)
-    /// A file whose JSON is no object.
+    /// A file whose JSON is not an object.
     case notAnObject(file: String, found: String)
-    /// One of the others, of a setting that a file states.
+    /// Another settings error that occurred in the named file.
     case inFile(String, SettingsError)
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .unknownKey(let key, let nearest, let siblings):
@@ -269,7 +269,7 @@ public indirect enum SettingsError: Error, Hashable, Sendable, CustomStringConve
         case .wrongType(let key, let value, let expected): "setting '\(key.shown)' needs \(expected.shown), not '\(value.shown)'"
         case .outOfRange(let key, let value, let allowed): "setting '\(key.shown)' is \(value.shown); allowed: \(allowed.shown)"
         case .conflict(let key, let value, let allowed, let other, let otherValue):
-            "setting '\(key.shown)' is \(value.shown); allowed where '\(other.shown)' is \(otherValue.shown): \(allowed.shown)"
+            "setting '\(key.shown)' is \(value.shown); allowed if '\(other.shown)' is \(otherValue.shown): \(allowed.shown)"
         case .noEffect(let key, let reason): "setting '\(key.shown)' would have no effect: \(reason.shown)"
         case .malformed(let text): "'\(text.shown)' is not of the form key=value"
         case .notJSON(let file, let line, let column, let found, let expected):
@@ -281,12 +281,12 @@ public indirect enum SettingsError: Error, Hashable, Sendable, CustomStringConve
 }
 
 extension SettingsError {
-    /// What a file of settings looks like.
+    /// An example of a settings file, for error messages.
     private static let form = #"settings are written as {"generations": 3, "recipe": {"learningRate": 0.001}}"#
 
     private static let shownSiblings = 16
 
-    /// What to write instead of a key that there is not, or where to look for it.
+    /// Suggestions for an unknown key, or a pointer to the list of all keys.
     private static func remedy(for key: String, nearest: [String], siblings: [String]) -> String {
         if let last = nearest.last {
             let others = nearest.dropLast().map { "'\($0)'" }.joined(separator: ", ")
@@ -314,9 +314,9 @@ extension SettingsError {
     }
 }
 
-/// The most that settings may ask for: far beyond any run, and small enough that no product of them overflows.
+/// Upper limits for counts in settings: far beyond any run, and small enough that no product of them overflows.
 public enum CountLimits {
-    /// Turns of the loop.
+    /// Generations of a run.
     public static let generations = 1_000
     /// Problems, sequences or steps.
     public static let items = 100_000
@@ -330,7 +330,7 @@ public enum CountLimits {
         let range = least...most
         if !range.contains(value) { throw .outOfRange(key: key, value: "\(value)", allowed: range.inWords) }
     }
-    /// Refuses a count outside a range of which one bound is what another setting of the group is.
+    /// Rejects a count outside a range whose bound depends on another setting of the group.
     public static func check(
         _ value: Int, key: String, in range: ClosedRange<Int>, as other: String, is otherValue: Int
     ) throws(SettingsError) {

@@ -2,7 +2,7 @@ import Texts
 
 public import struct Foundation.Data
 
-/// A typed settings value as a tree of dotted keys that can be changed by text, file and command line, each change checked at once.
+/// A view of typed settings as a tree of dotted keys, which validates each change from an assignment or a file immediately.
 ///
 ///     var tree = SettingsTree(defaults: RunSettings())
 ///     try tree.apply("gate.confidence=0.99")
@@ -32,7 +32,7 @@ public struct SettingsTree<Value: Codable & Sendable>: Sendable {
         try apply(contentsOfJSON: Data(json.utf8), fileName: "settings")
     }
 
-    /// Sets one key from `key.path=value`; what follows the first = is the value, without surrounding spaces.
+    /// Sets one key from `key.path=value`; the value is the text after the first =, without surrounding spaces.
     ///
     /// Lists are written as `1,2,3` or `[1,2,3]`, the empty list as nothing. A refused assignment changes nothing.
     ///
@@ -83,7 +83,7 @@ public struct SettingsTree<Value: Codable & Sendable>: Sendable {
         try set(path, toFirstFitting: [value], shownAs: key, text: SettingsText.text(of: value))
     }
 
-    /// The settings as they now stand.
+    /// The current settings as a typed value.
     public func resolved() throws(SettingsError) -> Value {
         do {
             return try SettingsCoding.value(Value.self, from: node)
@@ -116,7 +116,7 @@ public struct SettingsTree<Value: Codable & Sendable>: Sendable {
         return current
     }
 
-    /// Takes the first reading with which the whole tree decodes, in the form in which its value encodes again.
+    /// Applies the first interpretation with which the whole tree decodes, and normalises it by encoding again.
     private mutating func set(
         _ path: [String], toFirstFitting readings: [JSONNode], shownAs key: String, text: String
     ) throws(SettingsError) {
@@ -134,15 +134,15 @@ public struct SettingsTree<Value: Codable & Sendable>: Sendable {
     }
 }
 
-/// How settings are written by people, on the command line.
+/// The command-line syntax of setting values.
 enum SettingsText {
-    /// What `text` may mean as a value like `current`, likeliest first; empty where it cannot be one.
+    /// The interpretations of `text` as a value of the same type as `current`, likeliest first; empty if there are none.
     static func readings(of text: String, like current: JSONNode) -> [JSONNode] {
         switch current {
         case _ where current.isNumber && isInfinity(text): [.string(text)]
         case .bool: text == "true" ? [.bool(true)] : text == "false" ? [.bool(false)] : []
         case .number: JSONNode(number: text).map { [$0] } ?? []
-        // A number whose present value is infinity looks like text; what decodes decides.
+        // A number whose current value is infinity is stored as a string, so try both and let decoding decide.
         case .string: (current.isNumber ? JSONNode(number: text).map { [$0] } ?? [] : []) + [.string(text)]
         case .array: lists(text)
         case .null: (JSONNode(number: text).map { [$0] } ?? []) + [.string(text)]
@@ -187,22 +187,23 @@ enum SettingsText {
     }
 }
 
-/// What can be said of a key that there is not.
+/// Suggestions for an unknown key.
 struct MistypedKey {
-    /// The keys that were probably meant, sorted; few, and none where nothing is near.
+    /// A few keys that were probably meant, sorted; empty if there is no near match.
     let nearest: [String]
-    /// The last parts of the keys in the group that the key names; empty where something is near, or where there is no such group.
+    /// The last components of the keys in the same group; empty if there is a near match or no such group.
     let siblings: [String]
 
     private static let mostNearest = 4
     private static let shortestBeginning = 3
-    /// Of a shorter one too much begins nearly so.
+    /// Shorter prefixes would approximately match too many keys.
     private static let shortestMistypedBeginning = 5
 
-    /// Holds a dotted key against those that there are.
+    /// Matches a dotted key against the known keys.
     ///
-    /// Near is the key of nearly that spelling, where there is no such group: else what the groups share decides. Then those whose last
-    /// part is nearly that of the key, else those whose last part begins with it, else nearly so, in the key's own group first.
+    /// The whole key is matched by spelling only if its group is unknown, because a shared group prefix would dominate the distance. Then
+    /// the last component is matched by spelling, by prefix and by approximate prefix, first in the key's own group and then among all
+    /// keys.
     init(_ key: String, among keys: [String]) {
         let (group, name) = Self.parts(of: key)
         let own = keys.filter { !group.isEmpty && Self.parts(of: $0).group == group }
@@ -226,7 +227,7 @@ struct MistypedKey {
         return keys.filter { parts(of: $0).name.lowercased().hasPrefix(name.lowercased()) }
     }
 
-    /// The keys whose last part begins most nearly with a mistyped beginning, as `problemsPerStep` does with `problms`.
+    /// The keys whose last component starts with the best approximate match of a prefix, as `problemsPerStep` does for `problms`.
     private static func beginning(nearlyWith name: String, among keys: [String]) -> [String] {
         guard name.count >= shortestMistypedBeginning else { return [] }
         let beginnings = keys.flatMap { key in
@@ -237,18 +238,17 @@ struct MistypedKey {
         return keys.filter { key in beginnings.contains { $0.key == key && $0.text == nearest } }
     }
 
-    /// The group of a dotted key, empty where it is in none, and the part after it.
+    /// The group of a dotted key, empty if it has none, and its last component.
     private static func parts(of key: String) -> (group: String, name: String) {
         guard let dot = key.lastIndex(of: ".") else { return ("", key) }
         return (String(key[..<dot]), String(key[key.index(after: dot)...]))
     }
 }
 
-/// The name that was probably meant by a mistyped one, or nil where nothing is near.
+/// The known name closest to a mistyped one, or nil if none is close.
 ///
-/// Distance counts inserted, missing, replaced and transposed neighbouring characters (Damerau and Levenshtein, each character
-/// edited at most once), upper and lower case alike. Near is at most a third of the known name's length, and at least one edit;
-/// the first of equally near names wins. No name is near to one that shares nothing with it.
+/// The measure is the restricted Damerau–Levenshtein distance, ignoring case. A name is close if the distance is at most a third of its
+/// length, or one edit; ties go to the first name. Names that have nothing in common are never close.
 public func nearestName(to name: String, among names: [String]) -> String? {
     let wanted = Array(name.lowercased())
     var best: (name: String, distance: Int)?
@@ -280,7 +280,7 @@ private func editDistance(_ a: [Character], _ b: [Character]) -> Int {
 /// A count with its noun: `1 problem`, `8 problems`.
 package func counted(_ number: Int, _ noun: String) -> String { "\(number) \(plural(noun, number))" }
 
-/// The noun as it stands after a count; its plural ends in s.
+/// The singular or plural of a noun for a count; the plural adds an s.
 package func plural(_ noun: String, _ number: Int) -> String { number == 1 ? noun : noun + "s" }
 
 extension StringProtocol {
@@ -293,7 +293,7 @@ extension StringProtocol {
 }
 
 extension JSONNode {
-    /// What a value of this type is called in messages.
+    /// The name of this value's type in messages.
     var kind: String {
         switch self {
         case .null: "a value"

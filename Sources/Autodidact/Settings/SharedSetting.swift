@@ -1,4 +1,4 @@
-/// A setting that many recipes have: what it is and what it may be, said once.
+/// The help text and range of a setting that many recipes share.
 ///
 /// ```swift
 /// struct Settings: RecipeSettings {
@@ -12,7 +12,7 @@ public struct SharedSetting<Value: Comparable & Numeric & Sendable>: Sendable {
     let help: String
     let range: ClosedRange<Value>
 
-    /// A setting that says this of itself, and may have these values.
+    /// Creates a shared setting with its help text and allowed range.
     public init(_ help: String, _ range: ClosedRange<Value>) { (self.help, self.range) = (help, range) }
 }
 
@@ -34,12 +34,12 @@ extension SharedSetting where Value == Int {
     public static var group: Self { Self("responses to each problem, which are compared with each other", 2...CountLimits.samples) }
     /// Room for a response.
     public static var maximumTokens: Self {
-        Self("most tokens of a response; 0 = as many as the task's longest answer needs", 0...CountLimits.repetitions)
+        Self("token limit of a response; 0 = as many as the task's longest answer needs", 0...CountLimits.repetitions)
     }
-    /// What a selection may keep.
-    public static var keptPerProblem: Self { Self("most different responses learned from of a problem", 1...CountLimits.samples) }
-    /// Passes over lessons.
-    public static var epochs: Self { Self("passes over what is learned", 1...100) }
+    /// The limit of a selection for each problem.
+    public static var keptPerProblem: Self { Self("maximum number of distinct responses trained on per problem", 1...CountLimits.samples) }
+    /// Passes over the training examples.
+    public static var epochs: Self { Self("passes over the training examples", 1...100) }
     /// The size of a batch.
     public static var sequencesPerStep: Self { Self("sequences of one optimiser step", 1...CountLimits.items) }
     /// The ramp of the learning rate.
@@ -53,21 +53,21 @@ extension SharedSetting where Value == Int {
 }
 
 extension SharedSetting where Value == Float {
-    /// Of sampling for training.
+    /// The sampling temperature for training data.
     public static var temperature: Self { Self("sampling temperature", 0.01...10) }
-    /// Of fine-tuning.
+    /// The learning rate of fine-tuning.
     public static var learningRate: Self { Self("learning rate after warm-up", 1e-9...1) }
-    /// Of reinforcement.
+    /// The learning rate of reinforcement learning.
     public static var constantLearningRate: Self { Self("constant learning rate", 1e-9...1) }
 }
 
 extension SharedSetting where Value == Double {
-    /// A schedule without end (arXiv:2403.08763, §4.3), for runs that go on to other data or for an unknown time.
+    /// The plateau of an infinite schedule (arXiv:2403.08763, §4.3), for runs that continue on other data or for an unknown time.
     public static var plateau: Self {
         Self("share of the learning rate that the first generation falls to and all later ones keep; 1 = a warm-up in each", 0.001...1)
     }
     /// The pull towards a reference policy in preference learning.
     public static var beta: Self { Self("β, how strongly the policy is held to its reference", 1e-4...1000) }
-    /// The same in reinforcement.
+    /// The weight of the KL penalty in reinforcement learning.
     public static var klCoefficient: Self { Self("weight of the KL to the reference; 0 = no reference is made", 0...1000) }
 }

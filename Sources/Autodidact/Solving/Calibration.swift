@@ -1,18 +1,18 @@
 import Randomness
 
-/// Turns the raw confidence of a way of answering into the chance that the answer is right, as judged answers have shown it.
+/// A mapping from a solver's raw confidence to the probability that its answer is right, fitted on judged answers.
 ///
-/// Isotonic regression by pooling adjacent violators (Ayer et al. 1955; for classifiers Zadrozny and Elkan 2002). More confidence never
-/// means less chance, whatever the scale of the confidence. It holds for the model, task and solver that the answers came from.
+/// Isotonic regression by pooling adjacent violators (Ayer et al. 1955; for classifiers Zadrozny and Elkan 2002). The mapping is monotonic
+/// on any scale of confidence. It is valid for the model, task and solver that the answers came from.
 ///
 /// ```swift
 /// let judged = Certainty(probabilities: [0.2, 0.4, 0.9, 0.9], truths: [false, false, true, false])
 /// if let calibration = Calibration(judged) { print(calibration.chance(of: 0.95)) }
 /// ```
 public struct Calibration: Sendable, Hashable, Codable {
-    /// A range of confidences with one chance.
+    /// A range of confidences with one probability.
     public struct Step: Sendable, Hashable, Codable {
-        /// The least confidence of the range; the first range also has all below.
+        /// The lowest confidence of the range; the first range also covers all lower ones.
         public let from: Double
         /// How many answers lie in it.
         public fileprivate(set) var answers: Int
@@ -22,17 +22,17 @@ public struct Calibration: Sendable, Hashable, Codable {
         /// The share that was right.
         public var chance: Double { Double(right) / Double(answers) }
 
-        /// Takes in the range above.
+        /// Merges the next higher range into this one.
         fileprivate mutating func pool(_ next: Step) { (answers, right) = (answers + next.answers, right + next.right) }
     }
 
-    /// The ranges, confidences and chances rising.
+    /// The ranges, in ascending order of confidence and probability.
     public let steps: [Step]
 
-    /// So many answers at least make a range: fewer would promise certainty where two in a row were right.
+    /// The minimum number of answers in a range; smaller ranges would claim certainty after a few right answers.
     private static let fewestAnswers = 10
 
-    /// The chances that these confidences had; nil where there are none.
+    /// Fits a calibration to judged confidences; nil if there are none.
     public init?(_ judged: Certainty) {
         let pairs = zip(judged.probabilities, judged.truths).sorted { $0.0 < $1.0 }
         guard !pairs.isEmpty else { return nil }
@@ -42,7 +42,7 @@ public struct Calibration: Sendable, Hashable, Codable {
             if steps.last?.from == confidence {
                 steps[steps.count - 1].pool(step)
             } else {
-                // Only now is the range before it whole.
+                // The previous range is complete only now.
                 Self.settle(&steps)
                 steps.append(step)
             }
@@ -51,17 +51,17 @@ public struct Calibration: Sendable, Hashable, Codable {
         self.steps = Self.joined(steps)
     }
 
-    /// The chance that an answer of this confidence is right, 0…1.
+    /// The probability that an answer with this confidence is right, 0…1.
     public func chance(of confidence: Double) -> Double { (steps.last { $0.from <= confidence } ?? steps[0]).chance }
 
-    /// Pools the last range with those before it that promise as much or more.
+    /// Pools the last range with preceding ranges whose probability is at least as high.
     private static func settle(_ steps: inout [Step]) {
         while steps.count > 1, steps[steps.count - 2].chance >= steps[steps.count - 1].chance {
             steps[steps.count - 2].pool(steps.removeLast())
         }
     }
 
-    /// The same with ranges joined until each has enough answers; what is left over belongs to the last.
+    /// Merges ranges until each has enough answers; a remainder joins the last range.
     private static func joined(_ steps: [Step]) -> [Step] {
         var joined: [Step] = []
         for step in steps {
@@ -77,7 +77,7 @@ public struct Calibration: Sendable, Hashable, Codable {
 }
 
 extension Calibration {
-    /// Refuses what is no calibration.
+    /// Decodes a calibration, and rejects ranges that are empty, inconsistent or not ascending.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         steps = try container.decode([Step].self, forKey: .steps)
@@ -88,19 +88,19 @@ extension Calibration {
         }
     }
 
-    /// How far stated chances are from what was right, on average.
+    /// The expected calibration error before and after calibrating.
     public struct Errors: Sendable, Hashable, Codable {
         /// The expected calibration error of the raw confidences, 0…1.
         public let raw: Double
-        /// That of the chances which a calibration made of them, always one that was fitted to other answers.
+        /// The same error after calibrating, always with a calibration that was fitted to other answers.
         public let calibrated: Double
         /// How many answers were judged.
         public let answers: Int
     }
 
-    /// The errors of confidences before and after: each half of the answers is calibrated by the other; nil with fewer than two.
+    /// The calibration errors by two-fold cross-validation; nil with fewer than two answers.
     public static func errors(of judged: Certainty) -> Errors? {
-        // At random: problems often come with their levels in turn.
+        // Split at random, because problems often cycle through their levels.
         let drawn = Set(Array(judged.truths.indices).drawn(judged.truths.count / 2, key: SeedTree(root: 0)("calibration")))
         let halves = [true, false].map { isFirst in
             let places = judged.truths.indices.filter { drawn.contains($0) == isFirst }

@@ -1,7 +1,7 @@
 import Foundation
 import Texts
 
-/// Questions with right answers, found again by their words and shown before questions alike.
+/// A memory of solved questions, retrieved by word overlap and shown as examples before similar questions.
 ///
 /// It is a value in memory; a server keeps its own on disk (`MemoryEntry`).
 ///
@@ -15,9 +15,9 @@ import Texts
 public struct CaseMemory: Sendable {
     /// A question with a right answer.
     public struct Case: Sendable, Hashable, Codable {
-        /// What was asked.
+        /// The question.
         public let question: String
-        /// What is right.
+        /// The right answer.
         public let answer: String
 
         /// A question with its answer.
@@ -28,18 +28,18 @@ public struct CaseMemory: Sendable {
     public private(set) var cases: [Case] = []
     /// The words of each case's question, each once.
     private var words: [[String]] = []
-    /// The cases in whose questions a word occurs, by their places.
+    /// An inverted index from each word to the indices of the cases whose questions contain it.
     private var places: [String: [Int]] = [:]
-    /// The place of each question, however its words are spaced.
+    /// The index of each question, keyed by its text with white space collapsed.
     private var known: [String: Int] = [:]
 
-    /// What is less alike is not shown: it would cost tokens and mislead.
+    /// The minimum similarity of a shown case; less similar ones would cost tokens and mislead.
     private static let leastLikeness = 0.5
 
     /// A memory of these cases.
     public init(_ cases: some Sequence<Case> = []) { for known in cases { keep(known) } }
 
-    /// Keeps a case; the answer to a question that is known takes the place of the earlier one.
+    /// Stores a case, replacing any earlier case with the same question.
     public mutating func keep(_ new: Case) {
         if let place = known[new.question.collapsingSpace] {
             cases[place] = new
@@ -51,11 +51,11 @@ public struct CaseMemory: Sendable {
         cases.append(new)
     }
 
-    /// Keeps a case only if being shown it helps the model with other questions, of which the answers are known.
+    /// Stores a case only if showing it helps the model with other questions whose answers are known.
     ///
-    /// - Parameter others: The most alike first; the candidate's own question does not count.
+    /// - Parameter others: The test cases, most similar first; the candidate's own question is excluded.
     /// - Returns: Whether it was kept.
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error of the policy.
     @discardableResult
     public mutating func admit(_ candidate: Case, helpingWith others: [Case], by policy: any Policy) async throws -> Bool {
         let strangers = others.filter { $0.question.collapsingSpace != candidate.question.collapsingSpace }
@@ -69,7 +69,7 @@ public struct CaseMemory: Sendable {
         return true
     }
 
-    /// The cases whose questions have at least half of their words in common with another, the most alike first and of these the newest.
+    /// The cases whose questions share at least half of their words with the given one, most similar first and newest first on ties.
     ///
     /// Rare words count more: log(1 + cases / cases with the word).
     public func cases(like question: String, atMost count: Int) -> [Case] {
@@ -89,12 +89,12 @@ public struct CaseMemory: Sendable {
         return found.sorted { $0 > $1 }.prefix(count).map { cases[$0.place] }
     }
 
-    /// The tokens of a question after cases alike, the most alike last; of the question alone where there is none, or no room for it.
+    /// The tokens of a question preceded by similar cases, the most similar last; the bare question if no case is similar or fits.
     ///
     /// - Parameters:
-    ///   - count: The most cases.
-    ///   - room: The most tokens that they may add.
-    /// - Throws: What the policy throws when it encodes a text.
+    ///   - count: The maximum number of cases.
+    ///   - room: The maximum number of tokens that they may add.
+    /// - Throws: The policy's error in encoding a text.
     public func prompt(for question: String, by policy: any Policy, showing count: Int, within room: Int) throws -> [TokenID] {
         let bare = try policy.prompt(for: question)
         var (shown, prompt) = ([Case](), bare)
@@ -120,7 +120,7 @@ public struct CaseMemory: Sendable {
         return prompt
     }
 
-    /// In alphabetical order, so that sums over them are the same in every process.
+    /// The distinct words of a text, sorted so that sums over them are the same in every process.
     private static func words(of text: String) -> [String] {
         Set(text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)).sorted()
     }
@@ -140,14 +140,14 @@ extension Policy {
     }
 }
 
-/// One response, after cases alike from a memory.
+/// A solver that samples one response after similar cases from a memory.
 public struct Recall: Solver {
-    /// Where the cases are from.
+    /// The source of the cases.
     public let memory: CaseMemory
-    /// The most cases that are shown.
+    /// The maximum number of cases shown.
     public let cases: Int
 
-    /// A way of answering with a memory.
+    /// Creates a solver that uses a memory.
     public init(from memory: CaseMemory, showing cases: Int = 4) { (self.memory, self.cases) = (memory, cases) }
 
     /// `recall`.
@@ -169,9 +169,9 @@ public struct Recall: Solver {
     }
 }
 
-/// A question with a known answer, as a model reads it with a reminder and without.
+/// A question with a known answer, encoded with and without a reminder.
 public struct ReminderTrial: Sendable {
-    /// Questions that a reminder is tried on, at least and at most.
+    /// The minimum and maximum number of questions on which a reminder is tested.
     public static let questions = (fewest: 4, most: 8)
 
     let bare: ScoredSequence
@@ -185,11 +185,11 @@ public struct ReminderTrial: Sendable {
 }
 
 extension Policy {
-    /// Whether a reminder makes known answers more probable: the mean gain of their tokens' logprobs is beyond one standard error.
+    /// Whether a reminder makes known answers more probable: the mean gain in their token logprobs must exceed one standard error.
     ///
-    /// This is the rule by which memories admit what they show for other questions. What does not fit into the context says nothing, and
-    /// fewer questions than `ReminderTrial.questions` prove nothing.
-    /// - Throws: What the policy throws.
+    /// Memories use this rule to admit entries as examples for other questions. Trials that do not fit into the context are skipped, and
+    /// the result is false with fewer trials than `ReminderTrial.questions` requires.
+    /// - Throws: Any error of the policy.
     public func isHelped(in trials: [ReminderTrial]) async throws -> Bool {
         var gains: [Double] = []
         for trial in trials where max(trial.bare.tokenCount, trial.reminded.tokenCount) <= contextLength {

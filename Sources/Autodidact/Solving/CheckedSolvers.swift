@@ -1,26 +1,26 @@
-/// A response that the model itself checks; where it doubts, another attempt, and the better of both by the same check.
+/// A solver in which the model checks its own response, tries again if in doubt, and keeps the better attempt by the same check.
 ///
-/// Models hardly mend an answer by looking at it again without a signal from outside (arXiv:2310.01798), so this is worth its tokens only
-/// for models that are known to judge well.
+/// Models rarely fix an answer without an external signal (arXiv:2310.01798), so this is worth its tokens only for models that are known
+/// to judge well.
 public struct CheckAndRevise: Solver {
-    /// How the second attempt is made.
+    /// The way in which the second attempt is made.
     public enum SecondAttempt: String, Sendable, Hashable, Codable, CaseIterable {
         /// As if there had been no first.
         case afresh
-        /// After the first, asked to correct what may be wrong with it (`FeedbackPrompts.revision`).
+        /// After the first, with a request to correct any mistake in it (`FeedbackPrompts.revision`).
         case revision
     }
 
     /// How the second attempt is made.
     public let second: SecondAttempt
 
-    /// The way of answering with one kind of second attempt.
+    /// Creates a solver with the given kind of second attempt.
     public init(_ second: SecondAttempt = .revision) { self.second = second }
 
     /// `check and revise`, or `check and retry`.
     public var name: String { second == .revision ? "check and revise" : "check and retry" }
 
-    /// The response that the model thinks more likely right; the confidence is what it thinks, P(yes).
+    /// The response that the model considers more likely to be right; the confidence is its P(yes).
     public func solutions(to questions: [Question], with means: SolvingMeans) async throws -> [Solution] {
         var drafts = try means.begin(questions)
         let first = drafts.indices.map { DraftOrder(place: $0) }
@@ -38,13 +38,13 @@ public struct CheckAndRevise: Solver {
     }
 }
 
-/// Responses one after the other, until one passes a check or the budget is spent; then the one that the check thinks best of.
+/// A solver that samples until a response passes a check or the budget is spent, and returns the best response by that check.
 ///
-/// With a program that judges by what the question shows, this is the surest way to use more tokens.
+/// With a programmatic check that needs only the question, this is the most reliable use of additional tokens.
 public struct CriticSearch<Knowledge: CheckKnowledge>: Solver {
-    /// What says which response is good.
+    /// The check that scores responses.
     public let check: ResponseCheck<Knowledge>
-    /// Responses that are written at once: more are sooner done, and some of them are written in vain.
+    /// The number of responses sampled at once; a larger number is faster, but wastes some samples.
     public let together: Int
 
     /// A search by a check.
@@ -53,7 +53,7 @@ public struct CriticSearch<Knowledge: CheckKnowledge>: Solver {
         (self.check, self.together) = (check, together)
     }
 
-    /// Names the check.
+    /// The solver's name, which includes that of its check.
     public var name: String { "search by \(check.name)" }
 
     /// The best response by the check; the confidence is the check's.
@@ -68,26 +68,26 @@ public struct CriticSearch<Knowledge: CheckKnowledge>: Solver {
         return drafts.map(\.bestSolution)
     }
 
-    /// As many responses as are to be written at once and can be paid for; nil where none can.
+    /// An order for up to `together` responses, as many as the budget allows; nil if it allows none.
     private func order(at place: Int, in drafts: [Drafts], with means: SolvingMeans) -> DraftOrder? {
         (1...together).reversed().lazy.map { DraftOrder(place: place, count: $0) }.first { means.allows($0, in: drafts) }
     }
 }
 
-/// A response that a check refuses is written again, with what is wrong with it in the request, until one passes or the budget is spent.
+/// A solver that revises a rejected response with the check's feedback, until a response passes or the budget is spent.
 ///
-/// For tasks whose check says what is wrong without telling a right answer, such as the error of a program. Each attempt sees the one
-/// before it and no earlier ones.
+/// For tasks whose check describes the fault without revealing the answer, such as a program's error message. Each attempt sees only the
+/// one before it.
 public struct RefineAgainstErrors<Knowledge: CheckKnowledge>: Solver {
-    /// What says what is wrong.
+    /// The check that supplies the feedback.
     public let check: ResponseCheck<Knowledge>
-    /// Whether the model is told what is wrong, or only that something is.
+    /// Whether the model is shown the feedback, or only that its response is wrong.
     public let tellsFault: Bool
 
-    /// A way of answering by a check.
+    /// Creates a solver that uses a check.
     public init(by check: ResponseCheck<Knowledge>, tellsFault: Bool = true) { (self.check, self.tellsFault) = (check, tellsFault) }
 
-    /// Names the check.
+    /// The solver's name, which includes that of its check.
     public var name: String { "refinement by \(check.name)" }
 
     /// The best response by the check; the confidence is the check's.

@@ -1,18 +1,18 @@
 import Randomness
 
-/// What a solver has on a question so far: responses, what was found of them, and the tokens that are left.
+/// A solver's state for one question: its responses, their check results, and the remaining tokens.
 ///
-/// It keeps the budget for all solvers: an order that could take more than is left is a mistake of theirs.
+/// It enforces the budget for all solvers: an order that could exceed the remainder is a programming error.
 package struct Drafts: Sendable {
-    /// A response with what a check says of it.
+    /// A response with its check result.
     package struct Draft: Sendable {
         package let completion: Completion
         package let response: String
-        /// nil where it was not checked, or could not be.
+        /// nil if it was not checked, or could not be.
         package fileprivate(set) var finding: CheckFinding?
 
         package var certainty: Double? { completion.certainty }
-        /// Whether it says something and was not cut off.
+        /// Whether it is neither empty nor truncated.
         var isComplete: Bool { completion.isComplete(as: response) }
     }
 
@@ -20,23 +20,23 @@ package struct Drafts: Sendable {
     let prompt: [TokenID]
     package private(set) var all: [Draft] = []
     private(set) var left: Int
-    /// The most tokens that a check of a response took.
+    /// The token cost of the most expensive check so far.
     private(set) var dearestCheck = 0
     private let budget: Int
     private var trace: [SolvingStep] = []
 
-    /// - Parameter read: How many tokens of the prompt are not the question's own, and count.
+    /// - Parameter read: The number of prompt tokens beyond the question's own, which count against the budget.
     fileprivate init(_ question: Question, prompt: [TokenID], budget: Int, read: Int = 0) {
         (self.question, self.prompt, self.budget, left) = (question, prompt, budget, budget - read)
     }
 
-    /// Whether there is nothing to look for any more: a response has passed its check, or none comes.
+    /// Whether the search is over: a response has passed its check, or the last one was empty.
     package var isSettled: Bool { all.contains { $0.finding?.passes == true } || all.last?.completion.tokens.isEmpty == true }
 
-    /// The response that is most likely right by its check, then by the model's own certainty; cut ones come after whole ones.
+    /// The index of the best response by its check, then by completeness, then by the model's own certainty.
     var best: Int { ranked.first ?? 0 }
 
-    /// The places of all responses in this order, the first of equal ones first.
+    /// The indices of all responses in that order, the earlier first on ties.
     package var ranked: [Int] {
         func rank(_ place: Int) -> (Double, Int, Double, Int) {
             (all[place].finding?.chance ?? -1, all[place].isComplete ? 1 : 0, all[place].certainty ?? -1, -place)
@@ -44,7 +44,7 @@ package struct Drafts: Sendable {
         return all.indices.sorted { rank($0) > rank($1) }
     }
 
-    /// The answer, once it is clear which response that is.
+    /// The solution that keeps the response at an index.
     func solution(keeping number: Int, confidence: Double?) -> Solution {
         let end: SolvingStep = number == 0 ? .kept(draft: 1) : .changed(from: 1, to: number + 1)
         return Solution(
@@ -52,16 +52,16 @@ package struct Drafts: Sendable {
             trace: trace + [end])
     }
 
-    /// The answer that the check thinks best of; where none was checked, the model's certainty counts.
+    /// The solution with the best response by the check, or by the model's certainty if none was checked.
     package var bestSolution: Solution {
         let best = best
         return solution(keeping: best, confidence: all[best].finding?.chance ?? all[best].certainty)
     }
 
-    /// Notes a step that changes nothing.
+    /// Adds a step to the trace.
     mutating func note(_ step: SolvingStep) { trace.append(step) }
 
-    /// What stands of an earlier response before those of an order.
+    /// The prefix of an earlier response with which an order's responses begin.
     fileprivate func beginning(of order: DraftOrder) -> Completion? {
         order.beginning.map { all[$0.draft].completion.prefix($0.tokens) }
     }
@@ -70,7 +70,7 @@ package struct Drafts: Sendable {
         let beginning = beginning(of: order)
         left -= order.context.count + (beginning?.tokens.count ?? 0)
         for completion in completions {
-            // Others of its batch may have had more room.
+            // The batch may have been sampled with a higher limit.
             let written = completion.prefix(tokens - (beginning?.tokens.count ?? 0))
             let whole = beginning?.followed(by: written) ?? written
             left -= written.tokens.count
@@ -79,7 +79,7 @@ package struct Drafts: Sendable {
         }
     }
 
-    /// Pays for a check before it is made; false where too little is left.
+    /// Charges a check to the budget before it runs; false if too few tokens are left.
     fileprivate mutating func pay(_ tokens: Int) -> Bool {
         guard tokens <= left else { return false }
         left -= tokens
@@ -93,9 +93,9 @@ package struct Drafts: Sendable {
     }
 }
 
-/// Responses that are to be written to a question.
+/// A request for further responses to a question.
 package struct DraftOrder: Sendable {
-    /// So many tokens of an earlier response, by its place.
+    /// A prefix of an earlier response: its index and the number of tokens.
     package struct Beginning: Sendable, Hashable {
         package let draft: Int
         package let tokens: Int
@@ -103,11 +103,11 @@ package struct DraftOrder: Sendable {
         package init(draft: Int, tokens: Int) { (self.draft, self.tokens) = (draft, tokens) }
     }
 
-    /// The question's place.
+    /// The index of the question.
     package let place: Int
-    /// What the model reads after the question; nothing where it begins afresh.
+    /// The tokens after the question in the prompt; empty for a fresh attempt.
     let context: [TokenID]
-    /// What the responses begin with, so that the model only goes on; nil where all is its own.
+    /// The prefix that the responses continue; nil if they start from scratch.
     let beginning: Beginning?
     let count: Int
 
@@ -117,7 +117,7 @@ package struct DraftOrder: Sendable {
 }
 
 extension Completion {
-    /// Its first tokens; it is cut off where that is not all.
+    /// The first `count` tokens, marked as truncated if any were dropped.
     fileprivate func prefix(_ count: Int) -> Completion {
         if count >= tokens.count { return self }
         return Completion(
@@ -125,7 +125,7 @@ extension Completion {
             drawnLogprobs: Logprobs(Array(drawnLogprobs.values.prefix(count))), stopReason: .length)
     }
 
-    /// The same with what was written after it; what did not come has no beginning either.
+    /// This completion followed by another; if the other is missing, so is the result.
     fileprivate func followed(by rest: Completion) -> Completion {
         if rest.missing != nil { return rest }
         return Completion(
@@ -135,14 +135,14 @@ extension Completion {
 }
 
 extension SolvingMeans {
-    /// Questions that nothing was written to yet.
+    /// Creates the empty state for each question.
     ///
-    /// - Throws: `RolloutError.promptTooLong`, or what the policy throws when it encodes one.
+    /// - Throws: `RolloutError.promptTooLong`, or the policy's error in encoding a question.
     package func begin(_ questions: [Question]) throws -> [Drafts] {
         try questions.map { Drafts($0, prompt: try policy.promptWithRoom(asking: $0), budget: tokens) }
     }
 
-    /// The same where the model reads more than the bare question; what is more counts.
+    /// Creates states with longer prompts than the bare questions; the extra tokens count against the budget.
     func begin(_ questions: [Question], reading prompt: (Question) throws -> [TokenID]) throws -> [Drafts] {
         try begin(questions).map { bare in
             let longer = try prompt(bare.question)
@@ -157,12 +157,12 @@ extension SolvingMeans {
             && asked.prompt.count + order.context.count < policy.contextLength
     }
 
-    /// An order for another response after the last one and a remark on it; nil where there is no room for it.
+    /// An order for another response after the last one and a remark on it; nil if there is no room.
     func again(at place: Int, after remark: String, in drafts: [Drafts]) throws -> DraftOrder? {
         drafts[place].all.isEmpty ? nil : try again(at: place, showing: [drafts[place].all.count - 1], in: drafts) { _ in remark }
     }
 
-    /// An order for another response after earlier ones, by their places, each with a remark on it; nil where there is no room for it.
+    /// An order for another response after the earlier ones at the given indices, each with a remark; nil if there is no room.
     ///
     /// The earlier responses have to be read again, so their tokens count too.
     package func again(
@@ -176,9 +176,9 @@ extension SolvingMeans {
         return allows(order, in: drafts) ? order : nil
     }
 
-    /// Has all that was ordered written in one batch.
+    /// Samples all orders in one batch.
     ///
-    /// - Throws: `RolloutError.wrongNumberOfCompletions`, `CancellationError`, or what the policy throws.
+    /// - Throws: `RolloutError.wrongNumberOfCompletions`, `CancellationError`, or any error of the policy.
     package func write(_ orders: [DraftOrder], to drafts: inout [Drafts]) async throws {
         guard !orders.isEmpty else { return }
         let requests = orders.map { order in
@@ -199,9 +199,9 @@ extension SolvingMeans {
         }
     }
 
-    /// Has the newest responses of some orders checked, as far as their budgets pay for it.
+    /// Checks the newest responses of the orders, as far as their budgets allow.
     ///
-    /// - Throws: `CancellationError`, or what a model that checks throws.
+    /// - Throws: `CancellationError`, or any error of the checking model.
     package func check<Knowledge>(_ orders: [DraftOrder], by check: ResponseCheck<Knowledge>, in drafts: inout [Drafts]) async throws {
         var asked: [(place: Int, number: Int)] = []
         for order in orders {

@@ -1,4 +1,4 @@
-/// How much a model is to do for an answer: a way of answering, and how many times the tokens of a direct answer it may take.
+/// A level of inference-time effort: a solver, and its token budget as a multiple of a direct answer's.
 ///
 /// ```swift
 /// let (effort, options) = (Effort.medium, SamplingOptions(maximumTokens: 64))
@@ -13,9 +13,10 @@ public enum Effort: String, Sendable, Hashable, Codable, CaseIterable {
     /// About sixteen times.
     case high
 
-    /// What each effort stands for.
+    /// The solver and budget of each effort.
     ///
-    /// This table alone decides it. `autodidact eval --effort` measures a line, the study `correctbench` measures what could stand here.
+    /// This table is their only definition. `autodidact eval --effort` measures one row, and the study `correctbench` compares
+    /// alternatives.
     private var way: (solver: any Solver, samples: Int) {
         switch self {
         case .low: (Direct(), 1)
@@ -24,7 +25,7 @@ public enum Effort: String, Sendable, Hashable, Codable, CaseIterable {
         }
     }
 
-    /// The way of answering.
+    /// The solver.
     public var solver: any Solver { way.solver }
 
     /// The budget of a question, in responses of the greatest length.

@@ -1,28 +1,28 @@
-/// What a check of responses may know; it is part of the check's type.
+/// The information available to a check of responses, encoded in the check's type.
 ///
-/// So what claims to do without right answers cannot be given a check that has them.
+/// A method that claims to need no reference answers therefore cannot be given a check that has them.
 public protocol CheckKnowledge: Sendable {}
 
-/// The question and the response, and no right answer.
+/// Knowledge of the question and the response, without a reference answer.
 public enum FromQuestion: CheckKnowledge {}
 
-/// Right answers: for upper bounds in studies, and no way of answering.
+/// Knowledge of reference answers, for upper bounds in studies and not for real solvers.
 public enum FromLabels: CheckKnowledge {}
 
-/// What a check finds of a response.
+/// The result of checking a response.
 public struct CheckFinding: Sendable, Hashable {
     /// How likely the response is right, 0…1: a model's probability, or the score that a program gives.
     public let chance: Double
-    /// Whether it passes, so that nothing better need be looked for.
+    /// Whether it passes, so that the search can stop.
     public let passes: Bool
-    /// What is wrong with it, in words that do not tell a right answer; empty where nothing is, or nothing is told.
+    /// A description of the fault that does not reveal the answer; empty if there is no fault or the check gives no feedback.
     public let fault: String
 
     /// A finding.
     public init(chance: Double, passes: Bool, fault: String = "") { (self.chance, self.passes, self.fault) = (chance, passes, fault) }
 }
 
-/// What tells good responses from others while a question is being answered: a model that is asked, or a program.
+/// An inference-time check of responses, by a model or by a program.
 ///
 /// ```swift
 /// let isShort = ResponseCheck("length") { response, _ in response.count < 100 ? .correct : .wrong("the response is too long") }
@@ -30,12 +30,12 @@ public struct CheckFinding: Sendable, Hashable {
 /// ```
 public struct ResponseCheck<Knowledge: CheckKnowledge>: Sendable {
     private enum Judge: Sendable {
-        /// A model is asked about the response; the one that answers where nil.
+        /// A model judges the response; if nil, the model that answers.
         case model((any Policy)?, Inquiry)
         case program(@Sendable (_ response: String, _ question: Question) async -> Verdict)
     }
 
-    /// What a model is asked.
+    /// The question put to a model.
     private enum Inquiry: Sendable {
         /// Whether the response is correct.
         case verdict
@@ -43,7 +43,7 @@ public struct ResponseCheck<Knowledge: CheckKnowledge>: Sendable {
         case grade
     }
 
-    /// Who checks, for people.
+    /// The human-readable name of the check.
     public let name: String
     private let judge: Judge
 
@@ -51,20 +51,20 @@ public struct ResponseCheck<Knowledge: CheckKnowledge>: Sendable {
 }
 
 extension ResponseCheck where Knowledge == FromQuestion {
-    /// The model that answers is asked whether its response is correct: P(yes), read from two labels (arXiv:2207.05221, §3).
+    /// A check in which the answering model is asked whether its response is correct: P(yes), read from two labels (arXiv:2207.05221, §3).
     public static var itself: Self { Self("the model itself", .model(nil, .verdict)) }
 
-    /// The model that answers is asked to grade its response from 0 to 100: the grade that it expects itself to give.
+    /// A check in which the answering model grades its response from 0 to 100; the score is the expected grade.
     ///
-    /// Any grade may be bettered, so nothing passes: the whole budget is used.
+    /// Any grade might be improved, so no response passes and the whole budget is used.
     public static var grade: Self { Self("the model's own grade", .model(nil, .grade)) }
 
-    /// Another model is asked.
+    /// A check by another model.
     public static func critic(_ critic: any Policy) -> Self { Self("a critic", .model(critic, .verdict)) }
 
-    /// A program that judges by what the question itself shows, such as its rules or tests.
+    /// Creates a programmatic check that needs only the question, such as its rules or tests.
     ///
-    /// - Parameter verdict: Its feedback may be shown to the model that answers, and must not tell a right answer.
+    /// - Parameter verdict: Its feedback may be shown to the answering model, and must not reveal the answer.
     public init(_ name: String, verdict: @escaping @Sendable (_ response: String, _ question: Question) async -> Verdict) {
         self.init(name, .program(verdict))
     }
@@ -84,17 +84,17 @@ extension ResponseCheck where Knowledge == FromLabels {
 }
 
 extension ResponseCheck {
-    /// What the program says of a response; nil where a model is asked.
+    /// The program's verdict on a response; nil if the check is by a model.
     public func verdict(on response: String, to question: Question) async -> Verdict? {
         guard case .program(let verdict) = judge else { return nil }
         return await verdict(response, question)
     }
 
-    /// What is found of each response; nil where it could not be judged, or was not paid for.
+    /// The result for each response; nil if it could not be judged or the budget did not cover it.
     ///
     /// - Parameters:
-    ///   - policy: Who answers.
-    ///   - pay: Told before a model reads a response how many tokens that takes; false where it is not to.
+    ///   - policy: The model that answers.
+    ///   - pay: Called with the token cost before a model reads a response; return false to skip that response.
     func findings(
         on responses: [(response: String, question: Question)], by policy: any Policy, pay: (_ index: Int, _ tokens: Int) -> Bool
     ) async throws -> [CheckFinding?] {
@@ -140,7 +140,7 @@ extension ResponseCheck {
         return findings
     }
 
-    /// All at once: a verifier that judges many responses together is given them all.
+    /// Judges all responses concurrently, so that a batching verifier receives them together.
     private func verdicts(
         on responses: [(response: String, question: Question)], by verdict: @escaping @Sendable (String, Question) async -> Verdict
     ) async throws -> [CheckFinding?] {
@@ -156,7 +156,7 @@ extension ResponseCheck {
             }
             return findings
         }
-        try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+        try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
         return findings
     }
 }

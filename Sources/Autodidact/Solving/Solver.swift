@@ -2,10 +2,10 @@ import Foundation
 public import Randomness
 import Texts
 
-/// A way in which a model answers questions, each within a budget of tokens.
+/// An inference-time strategy for answering questions, each within a token budget.
 ///
 /// Recipes change weights, solvers do not. Laws, checked by `SolverLaws`: no question takes more tokens than `SolvingMeans.tokens`; a
-/// solution is a function of weights, question and means, whatever else is asked beside it.
+/// solution depends only on weights, question and means, not on the rest of the batch.
 ///
 /// ```swift
 /// let means = SolvingMeans(policy, samples: 4, options: SamplingOptions(maximumTokens: 64), key: seed)
@@ -14,36 +14,36 @@ import Texts
 /// for step in solution.trace { print(step) }
 /// ```
 public protocol Solver: Sendable {
-    /// What people call it, such as `weighted vote`.
+    /// A human-readable name, such as `weighted vote`.
     var name: String { get }
 
-    /// Answers each question by itself; the result is in their order.
+    /// Answers each question independently; the solutions are in the order of the questions.
     ///
-    /// They are asked together, so that a model continues many at once.
-    /// - Throws: `RolloutError`, `CancellationError`, or what the policies throw.
+    /// The questions are passed together so that the model can batch them.
+    /// - Throws: `RolloutError`, `CancellationError`, or any error of the policies.
     func solutions(to questions: [Question], with means: SolvingMeans) async throws -> [Solution]
 }
 
-/// What a solver answers with: the model, what a question may take, and how draws are made and named.
+/// A solver's resources: the model, the token budget of a question, and the sampling options and key.
 public struct SolvingMeans: Sendable {
-    /// Who answers.
+    /// The model that answers.
     public let policy: any Policy
-    /// The most tokens that a question may take: all that are written, and those that are read besides the question itself, such as an
+    /// The token budget of a question, which covers all sampled tokens and all prompt tokens besides the question itself, such as an
     /// earlier response or a check.
     public let tokens: Int
     /// How a response is drawn; its `maximumTokens` is that of one response.
     public let options: SamplingOptions
-    /// Names all draws, together with the question's id.
+    /// The key of all draws, together with the question's id.
     public let key: SeedTree
     /// Reads the answers that votes are counted by.
     public let answer: AnswerReader
 
-    /// Finds the final answer that a response commits to, equal answers being equal texts; nil where it states none.
+    /// A function that extracts the final answer of a response, so that equal answers are equal strings; nil if it states none.
     public typealias AnswerReader = @Sendable (_ response: String, _ question: Question) -> String?
 
     /// Means with a budget in tokens.
     ///
-    /// - Parameter answer: `TaskFamily.answer(in:to:)` where a task is known; else responses agree where their texts are equal.
+    /// - Parameter answer: `TaskFamily.answer(in:to:)` if the task is known; by default responses agree if their texts are equal.
     public init(
         _ policy: any Policy, tokens: Int, options: SamplingOptions, key: SeedTree,
         answer: @escaping AnswerReader = { response, _ in JudgedResponse.said(in: response) }
@@ -55,7 +55,7 @@ public struct SolvingMeans: Sendable {
         self.options = options
     }
 
-    /// Means with as many tokens as so many responses may have.
+    /// Creates means with a budget of `samples` responses of the maximum length.
     public init(
         _ policy: any Policy, samples: Int, options: SamplingOptions, key: SeedTree,
         answer: @escaping AnswerReader = { response, _ in JudgedResponse.said(in: response) }
@@ -64,17 +64,17 @@ public struct SolvingMeans: Sendable {
     }
 }
 
-/// An answer with how it came about.
+/// A solver's answer, with its cost and the steps that led to it.
 public struct Solution: Sendable, Hashable, Codable {
-    /// What the model says.
+    /// The text of the answer.
     public let response: String
-    /// The same token for token; where no response came at all, its `missing` says why.
+    /// The answer's exact tokens; if there was no response, its `missing` gives the reason.
     public let completion: Completion
-    /// How sure the way of answering is, 0…1, in a scale of its own that `Calibration` turns into a chance; nil where nothing tells.
+    /// The solver's confidence, 0…1, on its own scale, which `Calibration` turns into a probability; nil if it is unknown.
     public let confidence: Double?
     /// The tokens that it took, as `SolvingMeans.tokens` counts them.
     public let tokens: Int
-    /// What was done, in order.
+    /// The solver's steps, in order.
     public let trace: [SolvingStep]
 
     /// An answer.
@@ -84,28 +84,29 @@ public struct Solution: Sendable, Hashable, Codable {
     }
 }
 
-/// Something that a solver did; responses are numbered from 1 up.
+/// A step in a solver's trace; responses are numbered from 1 up.
 public enum SolvingStep: Sendable, Hashable, Codable, CustomStringConvertible {
     /// The model wrote a response.
     case drafted(draft: Int, response: String, tokens: Int)
-    /// A response was checked: how likely it is right, and what is wrong with it where that was told.
+    /// A response was checked, with the probability that it is right and any reported fault.
     case checked(draft: Int, by: String, chance: Double, fault: String)
-    /// Several responses voted for an answer, nil where none states one; its share of the weight lies in 0…1.
+    /// Several responses voted for an answer, which is nil if none states one; its share of the weight lies in 0…1.
     case voted(answer: String?, share: Double, voters: Int)
-    /// A later response took the place of the first.
+    /// A later response replaced the first.
     case changed(from: Int, to: Int)
     /// The first response stayed the answer.
     case kept(draft: Int)
-    /// The answer was known: nothing was written. `source` names where from.
+    /// The answer was already known, so nothing was sampled; `source` names its origin.
     case recalled(source: String)
 
-    /// One line for people.
+    /// A one-line description.
     public var description: String {
         switch self {
         case .drafted(let draft, let response, let tokens):
             "wrote response \(draft), \(counted(tokens, "token")): \(response.replacing("\n", with: " ⏎ ").shown)"
         case .checked(let draft, let judge, let chance, let fault):
-            "response \(draft) is right with \(Self.percent(chance)) by \(judge)" + (fault.isEmpty ? "" : ": \(fault.shown)")
+            "response \(draft) is \(Self.percent(chance)) likely to be right according to \(judge)"
+                + (fault.isEmpty ? "" : ": \(fault.shown)")
         case .voted(let answer, let share, let voters):
             answer.map { "\(counted(voters, "response")) voted, \(Self.percent(share)) for \($0.collapsingSpace.shown)" }
                 ?? "none of \(counted(voters, "response")) states an answer"
@@ -118,12 +119,12 @@ public enum SolvingStep: Sendable, Hashable, Codable, CustomStringConvertible {
     private static func percent(_ share: Double) -> String { "\(Int((share * 100).rounded())) %" }
 }
 
-/// One response, as the model gives it.
+/// A solver that returns one unmodified response.
 public struct Direct: Solver {
     /// `one response`.
     public let name = "one response"
 
-    /// The plainest way.
+    /// Creates the solver.
     public init() {}
 
     /// A response to each question; the confidence is the model's own certainty of it.
@@ -135,11 +136,11 @@ public struct Direct: Solver {
 }
 
 extension Completion {
-    /// The mean probability of its tokens under the model's own distribution, geometric, 0…1; nil where the backend tells none.
+    /// The geometric mean of its token probabilities under the model's own distribution, 0…1; nil if the backend reports no logprobs.
     public var certainty: Double? { logprobs.count == 0 ? nil : min(1, exp(logprobs.sum / Double(logprobs.count))) }
 }
 
 extension Question {
-    /// A question that belongs to no task, such as one that a served model is asked; its text names it.
+    /// Creates a question outside any task, such as one put to a served model; its text identifies it.
     public init(asking text: String) { self = Problem(task: "", canonical: text, prompt: text, reference: "", level: 1).question }
 }

@@ -1,17 +1,17 @@
 import Randomness
 import Texts
 
-/// What a way of answering is worth beside plain samples of the same model that take as many tokens.
+/// A comparison of a solver with plain sampling from the same model at equal token cost.
 public struct SolverMeasurement: Sendable {
-    /// One way on all problems.
+    /// The results of one method on all problems.
     public struct Way: Sendable, Hashable {
-        /// What it is called.
+        /// The method's name.
         public let name: String
         /// The mean tokens that a question took.
         public let tokens: Double
-        /// [P], the share of its answers to each problem that were right; nil where none could be judged.
+        /// [P], the share of its answers to each problem that were right; nil if none could be judged.
         public let share_P: [Double?]
-        /// [P], their mean score, 0…1, where wrong answers may be graded too; nil where none could be judged.
+        /// [P], their mean score, 0…1, including partial credit; nil if none could be judged.
         public let score_P: [Double?]
 
         fileprivate init(_ name: String, tokens: Double, verdicts_P: [[Verdict]]) {
@@ -23,10 +23,10 @@ public struct SolverMeasurement: Sendable {
             }
         }
 
-        /// The share of right answers; 0 where none could be judged.
+        /// The share of right answers; 0 if none could be judged.
         public var meanShare: Double { Self.mean(share_P) }
 
-        /// The mean score; 0 where none could be judged.
+        /// The mean score; 0 if none could be judged.
         public var meanScore: Double { Self.mean(score_P) }
 
         private static func mean(_ figures_P: [Double?]) -> Double {
@@ -34,24 +34,24 @@ public struct SolverMeasurement: Sendable {
             return known.reduce(0, +) / Double(max(1, known.count))
         }
 
-        /// The same with its bootstrap interval over problems.
+        /// The share of right answers with its bootstrap interval over problems.
         public var accuracy: Estimate { Estimate(meanOf: share_P.compactMap(\.self)) }
     }
 
-    /// The way that was measured.
+    /// The solver's results.
     public let solver: Way
     /// A plain response, as the mean of all that were sampled.
     public let sample: Way
-    /// The majority of as many plain responses as take the solver's tokens.
+    /// The majority vote of as many plain responses as match the solver's token cost.
     public let vote: Way
     /// How many responses voted on each problem.
     public let voters: Int
-    /// The most probable response; nil where the model gives none.
+    /// The greedy response; nil if the model cannot decode greedily.
     public let greedy: Way?
     /// The solver's answers, in the order of the problems.
     public let solutions: [Solution]
 
-    /// The solver's raw confidence in each answer that was judged, with whether it was right; empty where it states none.
+    /// The solver's raw confidence in each answer that was judged, with whether it was right; empty if it states none.
     public var certainty: Certainty {
         let known = zip(solutions, solver.share_P).compactMap { solution, share in
             solution.confidence.flatMap { stated in share.map { (stated: stated, isRight: $0 > 0) } }
@@ -59,7 +59,7 @@ public struct SolverMeasurement: Sendable {
         return Certainty(probabilities: known.map(\.stated), truths: known.map(\.isRight))
     }
 
-    /// By how much the solver is right more often than another way, problem by problem.
+    /// The paired comparison of the solver's accuracy with another method's.
     ///
     /// - Throws: `ComparisonError.nothingJudged`.
     public func comparison(with other: Way) throws(ComparisonError) -> PairedComparison {
@@ -72,20 +72,20 @@ public struct SolverMeasurement: Sendable {
 }
 
 extension Evaluator {
-    /// Responses that are asked for together; between such calls progress is told and cancellation honoured.
+    /// The number of responses requested together; progress is reported and cancellation checked between such calls.
     private static let responsesTogether = 4096
 
-    /// Measures a way of answering on a task of one turn, beside plain responses at equal tokens.
+    /// Measures a solver on a single-turn task against plain responses at equal token cost.
     ///
-    /// Equal is meant of all problems together: a solver may spend its tokens where they are needed. Where the work may end early, the
-    /// problems of its first block decide how many plain responses are as many tokens.
+    /// The cost is matched over all problems together, so a solver may spend more on hard ones. If the work may end early, the first block
+    /// of problems determines the number of plain responses.
     ///
     /// - Parameters:
     ///   - samples: The budget of a question, in responses of the greatest length.
-    ///   - stream: Sets these draws apart from others on the same problems.
-    ///   - isGrowing: Whether an early end is unlikely, as `evaluate` has it.
-    ///   - isEnd: Says of what the policy throws whether it is an end that was planned for, as `evaluate` has it.
-    /// - Throws: What `evaluate` throws.
+    ///   - stream: Distinguishes these draws from others on the same problems.
+    ///   - isGrowing: Whether an early end is unlikely; see `evaluate`.
+    ///   - isEnd: Returns true if an error of the policy is an expected end; see `evaluate`.
+    /// - Throws: The errors of `evaluate`.
     public func measure(
         _ solver: any Solver, samples: Int, by policy: any Policy, on problems: [Problem], stream: String = "",
         isGrowing: Bool = false, endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
@@ -127,7 +127,7 @@ extension Evaluator {
             SolverMeasurement.Way(
                 name, tokens: Double(groups_P.sampledTokens) / count / Double(responses), verdicts_P: groups_P.map(verdicts))
         }
-        // It may have turned out on the way that they were drawn otherwise.
+        // The backend may have found out during the measurement that it cannot decode greedily.
         let isGreedy = policy.drawsGreedily && greedy_P.count >= solutions.count
         return SolverMeasurement(
             solver: SolverMeasurement.Way(
@@ -139,7 +139,7 @@ extension Evaluator {
             solutions: solutions)
     }
 
-    /// The response that speaks for the majority; the first where none states an answer.
+    /// A response with the majority's answer, or the first response if none states an answer.
     private func elected(among group: [Episode], key: SeedTree) -> Episode {
         let answers = group.map { $0.isComplete ? family.answer(in: $0.response, to: $0.problem.question) : nil }
         let winner = Votes(answers).winner(key: key(named: group[0].problem.id))
@@ -147,7 +147,7 @@ extension Evaluator {
     }
 }
 
-/// The judged work of a measurement: it ends where too few responses can be judged to say anything.
+/// The sampling and judging of a measurement, which stops if too few responses can be judged.
 private struct MeasuredWork {
     private let evaluator: Evaluator
     private let policy: any Policy
@@ -167,10 +167,10 @@ private struct MeasuredWork {
 
     func end() { board.end() }
 
-    /// Looks at all verdicts once more, however few they are.
+    /// Checks all verdicts once more, however few there are.
     func finish() throws { try limit.finishEvaluation() }
 
-    /// Tells how far the work has come.
+    /// Reports progress.
     private mutating func advance(by responses: Int, tokens: Int) {
         (done, self.tokens) = (done + responses, self.tokens + tokens)
         board.reach(min(done, total))
@@ -178,7 +178,7 @@ private struct MeasuredWork {
         evaluator.events(.progress(phase: .evaluate, done: done, total: max(done, total), tokens: self.tokens))
     }
 
-    /// A solver's answers to problems, so many at a time, each with its verdict.
+    /// A solver's answers to problems, `count` at a time, each with its verdict.
     mutating func solutions(
         to problems: [Problem], by solver: any Solver, with means: SolvingMeans, together count: Int
     ) async throws -> ([Solution], [Verdict]) {
@@ -203,7 +203,7 @@ private struct MeasuredWork {
                         if let reason = solution.completion.missing { Verdict.missing(reason) } else {
                             await verifier.verdict(on: solution.response, for: problem)
                         }
-                    try Task.checkCancellation()  // what a cancelled verifier says is no verdict
+                    try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
                     try note(verdict)
                     return (index, verdict)
                 }
@@ -233,7 +233,7 @@ private struct MeasuredWork {
         try limit.count(verdicts.filter { $0.reasonOfMissing == nil })
     }
 
-    /// Takes note of each verdict at once, and of responses that do not come.
+    /// A callback that records each verdict or missing response as it arrives.
     private func noting(_ problems: Int, each count: Int) -> @Sendable (Verdict) throws -> Void {
         let absences = MissingResponses(problems: problems, responsesPerProblem: count) { [events = evaluator.events] in
             events(.verdictMissing(phase: .evaluate, cause: $0))

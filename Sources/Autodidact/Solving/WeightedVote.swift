@@ -1,22 +1,21 @@
 import Randomness
 
-/// A vote over the final answers of several responses (self-consistency, arXiv:2203.11171), each weighed by the model's own certainty.
+/// A solver that votes over the final answers of several responses (self-consistency, arXiv:2203.11171), weighted by their certainty.
 ///
-/// Where no task says how answers are read, equal texts agree; where all differ the most certain response wins. A response that was cut off
-/// has no voice.
+/// Without a task's answer reader, equal texts agree; if all differ, the most certain response wins. A truncated response has no vote.
 public struct WeightedVote: Solver {
-    /// What a response weighs.
+    /// The weighting of responses in a vote.
     public enum Weighing: String, Sendable, Hashable, Codable, CaseIterable {
-        /// As much as any other: the plain majority.
+        /// Equal weights: the plain majority.
         case equal
-        /// The mean probability of its tokens; as much as any other where the backend tells none.
+        /// The mean probability of a response's tokens, or 1 if the backend reports no logprobs.
         case certainty
     }
 
-    /// What a response weighs.
+    /// The weighting of responses.
     public let weighing: Weighing
 
-    /// A vote of as many responses as the budget surely pays for.
+    /// Creates a vote over as many responses of the maximum length as the budget covers.
     public init(by weighing: Weighing = .certainty) { self.weighing = weighing }
 
     /// `weighted vote`, or `majority vote`.
@@ -46,7 +45,7 @@ public struct WeightedVote: Solver {
 }
 
 extension Votes {
-    /// The place of the heaviest response that gives an answer, the first of equal ones; nil where none does.
+    /// The index of the highest-weighted response with an answer, the first on ties; nil if no response has it.
     static func speaker(for answer: String?, among answers: [String?], weights: [Double]) -> Int? {
         guard let answer else { return nil }
         return answers.indices.filter { answers[$0] == answer }.max { (weights[$0], $1) < (weights[$1], $0) }

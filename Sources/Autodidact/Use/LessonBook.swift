@@ -1,13 +1,13 @@
 import Foundation
 import Texts
 
-/// What may be taught of questions, by what people and verifiers said of responses to them.
+/// An aggregator that turns feedback from users and verifiers into lessons, weighting each user by their reliability.
 ///
-/// Nobody's word is a label by itself. Each statement weighs log(ρ/(1 − ρ)) for a response or against it, where ρ is how reliable who says
-/// it has been: the share of earlier statements that the others, or a verifier, bore out, on top of `startingTrust`. Who is right less
-/// often than not counts for nothing, so that hostile feedback can withhold a lesson at most where it outnumbers the rest. Rival answers to
-/// one question weaken each other, and what was said last counts most. Where most answers that people give again differ from those before,
-/// needs have changed, and what people said until then counts no more.
+/// No single statement is a label by itself. Each counts log(ρ/(1 − ρ)) for or against a response, with ρ its author's reliability: the
+/// share of their earlier statements that other users or a verifier confirmed, with `startingTrust` as the prior. A user who is wrong more
+/// often than not has no weight, so hostile feedback can at most withhold a lesson, and only if it outnumbers the rest. Rival answers to
+/// one question weaken each other, and recent statements count most. If most repeated answers differ from the earlier ones, the users'
+/// needs have changed (concept drift), and their earlier statements no longer count.
 ///
 /// ```swift
 /// var book = LessonBook()
@@ -17,22 +17,22 @@ import Texts
 /// print(lesson.right ?? "", lesson.wrong ?? "", lesson.certainty)  // At 6. At 5. 0.8
 /// ```
 public struct LessonBook: Sendable {
-    /// That a response to a question is right or wrong, as somebody says.
+    /// A claim by a user or verifier that a response to a question is right or wrong.
     public struct Statement: Sendable, Hashable {
-        /// What was asked.
+        /// The question.
         public let question: String
-        /// What was answered, or should have been.
+        /// The response that was given, or should have been.
         public let response: String
-        /// Who says it; nil for the task's verifier, which is believed.
+        /// The author; nil for the task's verifier, which is trusted.
         public let user: String?
         /// Seconds since 1970.
         public let time: Double
         /// From −1, wrong, to 1, right.
         public let support: Double
-        /// When the same person first said so without having taken it back since.
+        /// The time at which the author first made this claim without withdrawing it since.
         fileprivate(set) var since: Double
 
-        /// A statement that is as strong as can be unless `strength`, 0…1, says otherwise.
+        /// Creates a statement; `strength` is 0…1, and full by default.
         public init(question: String, response: String, user: String?, time: Double, isRight: Bool, strength: Double = 1) {
             (self.question, self.response, self.user, self.time) = (question, response, user, time)
             support = isRight ? strength : -strength
@@ -40,34 +40,34 @@ public struct LessonBook: Sendable {
         }
     }
 
-    /// What all statements together say of people and times.
+    /// The users' reliabilities and the time of concept drift, estimated from all statements.
     public struct Weighing: Sendable, Hashable {
         /// How reliable each person has been, 0…1.
         public var trust: [String: Double] = [:]
-        /// When people began to want other answers than before; nil where they did not.
+        /// The time at which users began to want different answers; nil if there was no such change.
         public var turn: Double?
 
-        /// Nothing is known.
+        /// Creates a weighing without any evidence.
         public init() {}
     }
 
-    /// How far a person is trusted of whom nothing is known, and the weight of that in statements.
+    /// The prior reliability of an unknown user, and the weight of that prior in statements.
     public static let startingTrust = (share: 0.8, statements: 5.0)
-    /// The least certainty with which something is taught: the word of one person who is mostly right passes, what two contradict does not.
+    /// The minimum certainty of a lesson: one mostly reliable user's statement passes, and one that two users contradict does not.
     public static let leastCertainty = 0.6
-    /// Seconds by which a statement must be older than the last on its question to weigh half as much: needs change.
+    /// The age in seconds, relative to the latest statement on its question, at which a statement has half its weight.
     public var halfLife: Double
 
-    /// Needs have changed where so many more answers changed than were confirmed, and so many times as many, and so many people say so.
+    /// The thresholds for concept drift: the excess and ratio of changed over confirmed answers, and the number of users involved.
     private static let turning = (excess: 10, ratio: 4, people: 5)
 
     private struct Claim {
         let response: String
         var statements: [Statement] = []
-        /// What was taken back, and when.
+        /// The withdrawn statements, each with its time of withdrawal.
         var withdrawn: [(statement: Statement, until: Double)] = []
 
-        /// The claim as it stood then.
+        /// The claim as it was at a time.
         func standing(at time: Double) -> Claim {
             let earlier = withdrawn.filter { $0.until > time }.map(\.statement)
             return Claim(response: response, statements: (statements + earlier).filter { $0.since <= time })
@@ -78,7 +78,7 @@ public struct LessonBook: Sendable {
             statements.removeAll(where: isWithdrawn)
         }
 
-        /// The claim by what people said later; the verifier's word does not age.
+        /// The claim with only later statements by users; the verifier's statements never expire.
         func said(after time: Double) -> Claim {
             Claim(response: response, statements: statements.filter { $0.user == nil || $0.time > time })
         }
@@ -91,7 +91,7 @@ public struct LessonBook: Sendable {
     /// An empty book.
     public init(halfLife: Double = 90 * 86_400) { self.halfLife = halfLife }
 
-    /// Takes a statement in; one of the same person on the same response takes the place of the earlier.
+    /// Adds a statement, which replaces the same user's earlier one on the same response.
     public mutating func add(_ statement: Statement) {
         let question = statement.question.collapsingSpace
         if claims[question] == nil { order.append(question) }
@@ -100,7 +100,7 @@ public struct LessonBook: Sendable {
         let place = known.firstIndex { $0.response.collapsingSpace == response } ?? known.endIndex
         if place == known.endIndex { known.append(Claim(response: statement.response)) }
         var latest = statement
-        // Who says something again has said it all along.
+        // A repeated statement keeps the time at which it was first made.
         known[place].statements.removeAll { same in
             guard same.user == statement.user, same.time <= statement.time, same.support * statement.support > 0 else { return false }
             latest.since = min(latest.since, same.since)
@@ -109,7 +109,7 @@ public struct LessonBook: Sendable {
         known[place].withdraw(at: statement.time) { $0.user == statement.user && $0.time <= statement.time }
         known[place].statements.append(latest)
         if statement.support > 0, statement.user != nil {
-            // Who now says that something else is right has changed their mind.
+            // A user who endorses another response withdraws their earlier endorsement.
             for other in known.indices where other != place {
                 known[other].withdraw(at: statement.time) { $0.user == statement.user && $0.support > 0 && $0.time < statement.time }
             }
@@ -117,17 +117,17 @@ public struct LessonBook: Sendable {
         claims[question] = known
     }
 
-    /// What may be taught, in the order of the questions' first mention; certain enough unless `leastCertainty` is lowered.
+    /// The lessons with at least `leastCertainty`, in the order of their questions' first mention.
     public func lessons(leastCertainty: Double = Self.leastCertainty) -> [UseReport.Lesson] {
         lessons(by: weighing(), leastCertainty: leastCertainty)
     }
 
-    /// What may be taught where all was weighed already.
+    /// The lessons under an existing weighing.
     public func lessons(by weighing: Weighing, leastCertainty: Double = Self.leastCertainty) -> [UseReport.Lesson] {
         order.compactMap { lesson(onComparable: $0, by: weighing, leastCertainty: leastCertainty) }
     }
 
-    /// The questions of which several people say different things, so that nothing may be taught, in the order of their first mention.
+    /// The questions on which users disagree so much that no right answer is known, in the order of their first mention.
     public func disputes(by weighing: Weighing) -> [String] {
         order.filter { question in
             let claims = claims[question] ?? []
@@ -140,7 +140,7 @@ public struct LessonBook: Sendable {
         }
     }
 
-    /// What may be taught of one question, as all was weighed before; nil where nothing is certain enough.
+    /// The lesson on one question under an existing weighing; nil if nothing is certain enough.
     public func lesson(on question: String, by weighing: Weighing) -> UseReport.Lesson? {
         lesson(onComparable: question.collapsingSpace, by: weighing, leastCertainty: Self.leastCertainty)
     }
@@ -169,13 +169,13 @@ public struct LessonBook: Sendable {
         return weighing
     }
 
-    /// How reliable each person has been; what was right before needs changed says nothing against who wants something else now.
+    /// Each user's reliability; statements before and after concept drift are assessed separately.
     private func reliability(turningAt turn: Double?) -> [String: Double] {
         let parts = claims.values.flatMap { claims in
             turn.map { turn in [claims.map { $0.standing(at: turn) }, claims.map { $0.said(after: turn) }] } ?? [claims]
         }
         var trust: [String: Double] = [:]
-        // What is believed decides who is trusted, and the other way round; a few rounds settle it.
+        // Beliefs and reliabilities depend on each other; a few iterations converge.
         for _ in 0..<4 {
             let start = Self.startingTrust
             var sums: [String: (agreed: Double, all: Double)] = [:]
@@ -183,7 +183,7 @@ public struct LessonBook: Sendable {
                 for (place, claim) in claims.enumerated() {
                     for statement in claim.statements {
                         guard let user = statement.user else { continue }
-                        // Nobody bears out their own word.
+                        // A user's own statements cannot confirm each other.
                         var others = claims
                         for other in others.indices { others[other].statements.removeAll { $0.user == user } }
                         guard others.contains(where: { !$0.statements.isEmpty }) else { continue }
@@ -200,9 +200,9 @@ public struct LessonBook: Sendable {
         return trust
     }
 
-    /// When people began to want other answers: most that they gave again since differ from those before, and several people say so.
+    /// The time of concept drift, after which several users changed most of the answers that they gave again.
     private func turningPoint(by trust: [String: Double]) -> Double? {
-        // What a verifier decides does not change.
+        // A verifier's decisions do not drift.
         let again = claims.values.filter { claims in
             claims.reduce(0) { $0 + $1.statements.count + $1.withdrawn.count } > 1
                 && !claims.contains { $0.statements.contains { $0.user == nil } }
@@ -223,7 +223,7 @@ public struct LessonBook: Sendable {
         return turn
     }
 
-    /// Whether people still want what was right at a time; nil where that was not settled then, or is not since.
+    /// Whether users still endorse the answer that was right at a time; nil if the question was unsettled then, or has been since.
     private func isKept(_ claims: [Claim], since time: Double, by trust: [String: Double]) -> Bool? {
         let before = weigh(claims.map { $0.standing(at: time) }, by: trust)
         guard let settled = before.indices.max(by: { before[$0] < before[$1] }), before[settled] >= Self.leastCertainty else { return nil }
@@ -232,9 +232,9 @@ public struct LessonBook: Sendable {
         return since.enumerated().contains { $0.offset != settled && $0.element >= Self.leastCertainty } ? false : nil
     }
 
-    /// The chance that each response is right.
+    /// The probability that each response is right.
     private func weigh(_ claims: [Claim], by trust: [String: Double]) -> [Double] {
-        // What nobody has contradicted since holds however old it is.
+        // Age is relative to the latest statement, so an uncontradicted claim never decays.
         let last = claims.lazy.flatMap(\.statements).map(\.time).max() ?? 0
         let evidence = claims.map { claim in
             claim.statements.reduce(0) { sum, statement in

@@ -1,26 +1,26 @@
 import Texts
 
-/// An answer that a served model gave, as it is kept so that people can say what they think of it.
+/// A stored answer of a served model, to which users can give feedback.
 public struct RecordedAnswer: Sendable, Hashable, Codable, Identifiable {
     /// The id that the client was given with the answer.
     public let id: String
     /// Seconds since 1970.
     public let time: Double
-    /// Who asked, as the request said; empty where it did not.
+    /// The user named in the request; empty if none was.
     public let user: String
-    /// What was asked: the system's message if there was one, a blank line, and the user's.
+    /// The question: the system message and a blank line if there was one, then the user's message.
     public let question: String
     /// The system message with which `question` begins; nil if there was none, or an earlier release recorded the answer.
     public var system: String?
-    /// What the model said, once for each choice.
+    /// The model's responses, one for each choice.
     public let responses: [String]
-    /// What names the weights that said it.
+    /// The identifier of the weights that answered.
     public let weights: String
-    /// How sure the way of answering was, in a scale of its own; nil where it says nothing.
+    /// The solver's confidence on its own scale; nil if it gave none.
     public var confidence: Double?
-    /// How much was done for the answer; nil where the model only wrote it.
+    /// The effort spent on the answer; nil for plain generation.
     public var effort: Effort?
-    /// The entries of the memory that stood in the prompt, or the one whose answer it is.
+    /// The memory entries that were in the prompt, or the entry that supplied the answer.
     public var recalled: [MemoryEntry.ID]
 
     /// An answer as it was given.
@@ -33,82 +33,82 @@ public struct RecordedAnswer: Sendable, Hashable, Codable, Identifiable {
     }
 }
 
-/// What somebody says of an answer.
+/// A user's feedback on an answer.
 public struct Feedback: Sendable, Hashable, Codable {
-    /// What is said.
+    /// The content of feedback.
     public enum Statement: Sendable, Hashable, Codable {
         /// The response is right, or wrong.
         case verdict(isRight: Bool)
         /// How good the response is, from 0 to 1.
         case rating(Double)
-        /// What the response should have been.
+        /// The response that should have been given.
         case correction(String)
         /// The response is better than all others of the answer.
         case preference
     }
 
-    /// The answer that is meant.
+    /// The answer that it refers to.
     public let answer: RecordedAnswer.ID
-    /// Which of its responses is meant.
+    /// The index of the response that it refers to.
     public let choice: Int
-    /// Who says it; empty where nobody is named.
+    /// The author; empty if anonymous.
     public let user: String
     /// Seconds since 1970.
     public let time: Double
-    /// What is said.
+    /// The content of the feedback.
     public let statement: Statement
 
-    /// What somebody said at a time.
+    /// Creates feedback given at a time.
     public init(on answer: RecordedAnswer.ID, choice: Int = 0, by user: String = "", at time: Double, _ statement: Statement) {
         (self.answer, self.choice, self.user, self.time, self.statement) = (answer, choice, user, time, statement)
     }
 }
 
-/// Why feedback is not taken.
+/// The reason why feedback is refused.
 public enum FeedbackRefusal: Error, Sendable, Hashable {
     /// No answer of this id is known.
     case unknownAnswer(String)
     /// The answer has fewer responses.
     case noChoice(Int, of: Int)
-    /// A preference needs others to be better than.
+    /// A preference needs at least two responses.
     case nothingToPrefer
-    /// The user has said more than counts for now; seconds until more is taken.
+    /// The user has exceeded the rate limit for feedback; with the seconds until more is accepted.
     case tooMuch(retryAfter: Int)
-    /// It could not be kept; with the reason.
+    /// It could not be stored, for the given reason.
     case failed(String)
 }
 
-/// A question with a right answer, which is given when the same is asked again, and can help with questions alike.
+/// A stored question with its right answer, which answers the same question again and can be an example for similar ones.
 public struct MemoryEntry: Sendable, Hashable, Codable, Identifiable {
-    /// Where an entry stands.
+    /// The admission status of an entry.
     public enum Standing: String, Sendable, Hashable, Codable {
-        /// Nothing is known yet of whether it helps with others; it answers its own question alone.
+        /// It has not yet been tested on other questions, and answers only its own.
         case onTrial = "on trial"
-        /// It has helped with questions alike that it was not made from.
+        /// It has helped with similar questions that it was not made from.
         case admitted
-        /// It has not helped with these; it answers its own question alone.
+        /// It has not helped with similar questions, and answers only its own.
         case unhelpful = "unhelpful"
     }
 
     /// Its number in the store.
     public let id: Int64
-    /// What was asked.
+    /// The question.
     public var question: String
-    /// What is right.
+    /// The right answer.
     public var answer: String
-    /// Who or what says so, for people: such as `correction by ann`, `verifier`.
+    /// A human-readable source, such as `correction by ann` or `verifier`.
     public var origin: String
     /// When it was made or last changed, seconds since 1970.
     public var time: Double
     /// Whether it may be shown for other questions.
     public var standing: Standing
-    /// How often it was an answer, or stood in a prompt.
+    /// How often it was used as an answer or in a prompt.
     public var uses: Int
 
-    /// Whether it holds however needs change: somebody wrote it by hand, or a verifier says so.
+    /// Whether it survives concept drift, because it was edited by hand or confirmed by a verifier.
     public var isLasting: Bool { [Self.edited, Self.verified].contains(origin) }
 
-    /// The origins of entries that do not rest on what people say of answers.
+    /// The origins of entries that do not come from users' feedback.
     public static let (edited, verified) = ("edited", "verifier")
 
     /// An entry as it is stored.
@@ -121,10 +121,10 @@ public struct MemoryEntry: Sendable, Hashable, Codable, Identifiable {
 }
 
 extension MemoryEntry {
-    /// Whether a question is this entry's, but for spaces and, in a sentence, the case of its first letter and the point at its end.
+    /// Whether a question matches this entry's, ignoring spacing and, in a sentence, the first letter's case and final punctuation.
     public func isAsked(by other: String) -> Bool { Self.comparable(question) == Self.comparable(other) }
 
-    /// Whether a question is alike enough for the entry to be an example: they share most of their words, and at least two.
+    /// Whether a question is similar enough for the entry to be an example: they share most of their words, and at least two.
     ///
     /// Numbers do not count: `12+3*4` has no more to do with `What does article 4 cost?` than with anything else.
     public func isLike(_ other: String) -> Bool {
@@ -145,62 +145,62 @@ extension MemoryEntry {
     }
 }
 
-/// What a server keeps of its use and learns from, as far as the server itself has to know.
+/// A server's interface to its record of answers, feedback and memory, from which it learns.
 public protocol UseJournal: Sendable {
-    /// An answer begins; it is written as long as somebody holds what is returned.
+    /// Marks the start of an answer, which counts as in progress for as long as the caller retains the returned token.
     func answering() -> (any AnyObject & Sendable)?
 
-    /// Keeps an answer; returns at once.
+    /// Stores an answer; returns immediately.
     func record(_ answer: RecordedAnswer)
 
-    /// Keeps what somebody says of an answer; it is on the medium when this returns.
+    /// Stores feedback on an answer, which is durable when this returns.
     ///
-    /// - Returns: Whether the task's verifier says the same; nil where none can tell.
+    /// - Returns: Whether the task's verifier agrees; nil if no verifier can judge it.
     @discardableResult
     func take(_ feedback: Feedback) async throws(FeedbackRefusal) -> Bool?
 
-    /// Entries that may help with a question, the most alike first; that of the question itself, if there is one, before all.
+    /// Entries that may help with a question: its own entry if there is one, then the most similar first.
     func recall(for question: String) async -> [MemoryEntry]
 
-    /// Changes an entry's answer, or forgets the entry and all that it could teach where the answer is nil; false where there is none.
+    /// Changes an entry's answer, or with nil deletes the entry and its lessons; returns false if there is no such entry.
     func overwrite(_ entry: MemoryEntry.ID, with answer: String?) async throws(FeedbackRefusal) -> Bool
 
-    /// The chance that an answer of this confidence is right, as judged answers have shown; nil where there are too few.
+    /// The calibrated probability that an answer with this confidence is right; nil if too few answers were judged.
     func chance(of confidence: Double, effort: Effort) -> Double?
 
     /// Reads the answers by which several responses are compared.
     var answers: SolvingMeans.AnswerReader { get }
 
-    /// How things stand.
+    /// The current status.
     func report() async -> UseReport
 
     /// Entries of the memory, the newest first.
     ///
     /// - Parameters:
-    ///   - words: What their questions have words of; nil for all.
-    ///   - earlier: Only entries with smaller numbers are given; nil for all.
+    ///   - words: Search words for the entries' questions; nil for all entries.
+    ///   - earlier: An exclusive upper bound on the entries' ids; nil for all entries.
     func memory(with words: String?, before earlier: MemoryEntry.ID?, atMost count: Int) async throws(FeedbackRefusal) -> [MemoryEntry]
 
-    /// Goes back to the weights before the last that were taken over.
+    /// Returns to the weights that were served before the last promotion.
     ///
-    /// - Returns: What is served now; nil where there is nothing to go back to.
+    /// - Returns: The weights that are served now; nil if there is nothing to return to.
     func rollBack() async throws(FeedbackRefusal) -> String?
 }
 
 extension UseJournal {
-    /// Nobody asks.
+    /// Does not track answers in progress.
     public func answering() -> (any AnyObject & Sendable)? { nil }
 
-    /// Nothing is known.
+    /// No calibration.
     public func chance(of confidence: Double, effort: Effort) -> Double? { nil }
 
-    /// Responses agree where their texts do.
+    /// Responses agree if their texts do.
     public var answers: SolvingMeans.AnswerReader { { response, _ in JudgedResponse.said(in: response) } }
 }
 
-/// How a served model that learns stands: what the page at its address shows.
+/// The status of a served model that learns, as shown on its web page.
 public struct UseReport: Sendable, Hashable, Codable {
-    /// Answers that were judged, one after the other in time, as a share that was right.
+    /// The accuracy over a window of consecutive judged answers.
     public struct Accuracy: Sendable, Hashable, Codable {
         /// The time of the last of them, seconds since 1970.
         public let time: Double
@@ -212,7 +212,7 @@ public struct UseReport: Sendable, Hashable, Codable {
         public let low: Double
         /// The upper end of the interval.
         public let high: Double
-        /// What named the weights of the last of them.
+        /// The identifier of the weights that gave the last of them.
         public let weights: String
 
         /// The share of one stretch of time.
@@ -222,26 +222,26 @@ public struct UseReport: Sendable, Hashable, Codable {
         }
     }
 
-    /// A question with what may be taught of it.
+    /// A lesson from users' feedback: a question with a response to learn, one to avoid, or both.
     public struct Lesson: Sendable, Hashable, Codable {
-        /// What was asked.
+        /// The question.
         public let question: String
-        /// The response to learn; nil where only a wrong one is known.
+        /// The response to learn; nil if only a wrong one is known.
         public let right: String?
         /// A response to avoid.
         public let wrong: String?
-        /// The chance that this is so, by those who say it and how far they are to be trusted.
+        /// The probability that the lesson is right, given its supporters and their reliability.
         public let certainty: Double
-        /// How many people say it, or contradict it.
+        /// The number of users who support or contradict it.
         public let people: Int
-        /// The time of the last word on it, seconds since 1970.
+        /// The time of the latest statement on it, seconds since 1970.
         public let time: Double
-        /// When somebody first said so.
+        /// The time at which it was first stated.
         public let since: Double
-        /// Whether somebody, or a verifier, calls the response right, and not just better than others.
+        /// Whether a user or verifier called the response right, and not just better than others.
         public let isSaidRight: Bool
 
-        /// What may be taught of a question; `since` is the time of the last word unless told otherwise.
+        /// Creates a lesson; `since` defaults to the time of the latest statement.
         public init(
             question: String, right: String?, wrong: String?, certainty: Double, people: Int, time: Double, since: Double? = nil,
             isSaidRight: Bool = true
@@ -251,36 +251,36 @@ public struct UseReport: Sendable, Hashable, Codable {
         }
     }
 
-    /// What came of a run that learned.
+    /// The outcome of a learning run or of a manual rollback.
     public struct Decision: Sendable, Hashable, Codable {
         /// Seconds since 1970.
         public let time: Double
-        /// The run's id; nil where somebody decided by hand.
+        /// The run's id; nil for a manual decision.
         public let run: String?
-        /// What happened: `promoted`, `refused`, `failed` or `rolled back`.
+        /// The outcome: `promoted`, `refused`, `failed` or `rolled back`.
         public let outcome: String
-        /// Why, in a sentence for people.
+        /// The reason, as one sentence.
         public let reason: String
-        /// What names the weights that were served then.
+        /// The identifier of the weights that were served then.
         public let weights: String
 
-        /// What came of a run.
+        /// Creates a decision.
         public init(time: Double, run: String?, outcome: String, reason: String, weights: String) {
             (self.time, self.run, self.outcome, self.reason, self.weights) = (time, run, outcome, reason, weights)
         }
     }
 
-    /// What is served, as clients call it.
+    /// The name under which clients request the model.
     public var model: String
-    /// What names the weights that answer now.
+    /// The identifier of the weights that answer now.
     public var weights: String
-    /// Answers that were given in all.
+    /// The total number of answers.
     public var answers: Int
-    /// What people have said in all.
+    /// The total number of feedback items.
     public var feedback: Int
-    /// What the learner does now, in a sentence for people, such as `waits for 12 more lessons`.
+    /// The learner's current activity in words, such as `waits for 12 more lessons`.
     public var activity: String
-    /// Questions of which people say different things, so that nothing is learned of them for now.
+    /// The number of questions on which users disagree, so that nothing is learned from them for now.
     public var disputed: Int
     /// The newest of these questions first; the last 50.
     public var disputes: [String]

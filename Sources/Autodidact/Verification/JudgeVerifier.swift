@@ -2,11 +2,11 @@ import Randomness
 import Synchronization
 import Texts
 
-/// A policy as the verifier: asked whether a response is correct, by a rubric and a right answer where there are any.
+/// An LLM-as-judge verifier, which asks a policy whether a response is correct, optionally given a rubric and a reference answer.
 ///
-/// A policy that scores texts is read by P(yes) against ½ (`LabelProbe`), many responses at once; one that does not is asked for a greedy
-/// reply, whose first word must be yes or no. A verdict is a function of problem, response and judge alone, whoever is judged beside it.
-/// What the judge cannot read, or does not answer, is unscorable.
+/// If the policy returns logprobs, P(yes) is compared with ½ (`LabelProbe`), for many responses at once. Otherwise it is asked for a greedy
+/// reply, whose first word must be yes or no. A verdict depends only on problem, response and judge, not on the rest of the batch.
+/// A response is unscorable if it does not fit the judge's context or the judge gives no answer.
 ///
 /// ```swift
 /// let judge = JudgeVerifier(policy, as: "seedling", rubric: "The answer is one polite sentence.")
@@ -14,23 +14,23 @@ import Texts
 /// let verdict = await judge.verdict(on: "May I have some tea, please?", for: problem)
 /// ```
 public final class JudgeVerifier: Verifier {
-    /// That of the form of questions and answers, with the judge and the digest of the common rubric.
+    /// The version of the prompt format, with the judge's name and the digest of the default rubric.
     public let version: String
     private let rubric: String?
     private let questions: BatchQueue<String, Verdict>
-    /// Verdicts by the digest of the question, which may be long: small policies repeat themselves.
+    /// A cache of verdicts, keyed by the digest of the possibly long question; small policies often repeat themselves.
     private let known = Mutex<[[UInt8]: Verdict]>([:])
 
     private static let mostKnown = 16_384
-    /// Responses whose probes are read together: enough for the engine, and soon over where the work is stopped.
+    /// The batch size for probes: large enough for the engine, and small enough for prompt cancellation.
     private static let probesTogether = 256
 
-    /// The verifier that asks a policy.
+    /// Creates a verifier that uses a policy as its judge.
     ///
     /// - Parameters:
-    ///   - judge: Names the policy in records, with the hash of its weights where that is known.
-    ///   - rubric: What makes a response correct, for problems that state none of their own.
-    ///   - repliesAtOnce: How many replies are under way at most, of a policy that scores no texts.
+    ///   - judge: The policy's name in records, with the hash of its weights if that is known.
+    ///   - rubric: The criteria for a correct response, for problems without a rubric of their own.
+    ///   - repliesAtOnce: The maximum number of concurrent requests to a policy that returns no logprobs.
     public init(_ policy: any Policy, as judge: String, rubric: String? = nil, repliesAtOnce: Int = 8) {
         version = Self.version(of: judge, rubric: rubric)
         self.rubric = rubric
@@ -52,7 +52,7 @@ public final class JudgeVerifier: Verifier {
         "judge/1 \(judge)" + (rubric.map { " by rubric \(ContentHash.hexadecimal(of: $0).prefix(16))" } ?? "")
     }
 
-    /// What the judge says of the response, its thoughts and white space around it left out.
+    /// The judge's verdict on the response, without its reasoning and outer white space.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let said = JudgedResponse(response)?.text else { return JudgedResponse.unfinished }
         guard let reference = JudgeReference(problem.reference) else {
@@ -91,7 +91,7 @@ extension Policy {
             throw error
         } catch {
             if questions.count == 1 { return [.unscorable(reason: "the judge failed: \(error)")] }
-            // One question must not cost the others their verdicts.
+            // Retry one by one, so that one failing question does not fail the whole batch.
             var verdicts: [Verdict] = []
             for question in questions { verdicts += try await judge([question]) }
             return verdicts
@@ -102,7 +102,7 @@ extension Policy {
     fileprivate func judge(_ question: String) async throws(CancellationError) -> Verdict {
         var tried = 0
         do {
-            // Room for a word; where the model thinks first, for its thoughts, step by step: a server refuses what its context cannot hold.
+            // Allow one word first, then more tokens for models that reason; a server refuses limits that exceed its context.
             for room in [16, 512, 4096] {
                 let request = SamplingRequest(prompt: try prompt(for: question), count: 1, key: SeedTree(root: 0)("judge"))
                 guard let reply = try await sample([request], options: .greedy(maximumTokens: room)).first?.first else {
@@ -125,18 +125,18 @@ extension Policy {
         }
     }
 
-    /// In two digits, never rounded to the other side of one half.
+    /// A probability with two decimals, never rounded across one half.
     private static func text(ofShare share: Double) -> String {
         let rounded = (share * 100).rounded() / 100
         return "\(share < 0.5 ? min(rounded, 0.49) : rounded)"
     }
 }
 
-/// What a row states for a judge: a right answer to compare with, what to judge by, both or neither.
+/// The reference of a problem for a judge: an optional reference answer and an optional rubric.
 public struct JudgeReference: Sendable, Hashable {
-    /// A right answer; nil where none is known.
+    /// A correct answer; nil if none is known.
     public let answer: String?
-    /// What makes a response to this problem correct; nil where it is the common rubric, if there is one.
+    /// The criteria for a correct response to this problem; nil to use the default rubric, if there is one.
     public let rubric: String?
 
     /// A reference of these parts.
@@ -144,30 +144,30 @@ public struct JudgeReference: Sendable, Hashable {
         (self.answer, self.rubric) = (answer, rubric)
     }
 
-    /// What a problem's reference states; nil where it is not one of a judge's.
+    /// Parses a problem's reference; nil if it is not a judge's reference.
     public init?(_ reference: String) {
         guard case .object(let members)? = try? JSONNode.read(reference) else { return nil }
         func text(_ field: String) -> String? { if case .string(let text)? = members[field] { text } else { nil } }
         self.init(answer: text("answer"), rubric: text("rubric"))
     }
 
-    /// The reference that states it.
+    /// The serialised form, for `Problem.reference`.
     public var text: String {
         let members = ["answer": answer, "rubric": rubric].compactMapValues { $0.map(JSONNode.string) }
         return JSONNode.object(members).text
     }
 }
 
-/// What a judge wrote, read strictly: its first word is yes or no, or it has said neither.
+/// A judge's reply, parsed strictly: it counts only if its first word is yes or no.
 enum JudgeReply: Hashable, Sendable {
     case yes
     case no
-    /// It was cut off before it came to either: a model that thinks first, whose chat format may have opened `<think>` before the reply.
+    /// It was truncated before either word, as with a reasoning model whose chat format may have opened `<think>` before the reply.
     case unfinished
-    /// It says something else; the beginning of it.
+    /// Any other reply, with its beginning.
     case unclear(String)
 
-    /// The reading of a reply, of which a model's thoughts are no part.
+    /// Parses a reply, ignoring the model's reasoning.
     init(_ text: String, isCutOff: Bool) {
         let said = JudgedResponse(text)?.answer
         let word = said?.drop { !$0.isLetter && !$0.isNumber }.prefix { $0.isLetter || $0.isNumber }.lowercased()

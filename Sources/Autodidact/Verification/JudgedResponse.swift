@@ -1,6 +1,6 @@
-/// A response as verifiers judge it: what it says outside of its thoughts, and the part that it marks as its answer.
+/// A response prepared for judging: its text without the model's reasoning, and the part that it tags as its answer.
 ///
-/// Every verifier begins here, so that thoughts count nowhere and where they were cut off nothing counts:
+/// Every verifier starts here, so reasoning never counts as an answer, and a response that ends inside its reasoning is wrong:
 ///
 /// ```swift
 /// func verdict(on response: String) -> Verdict {
@@ -9,23 +9,23 @@
 /// }
 /// ```
 ///
-/// Thoughts stand between marks: `<think>`, `<thinking>`, `<thought>`, `<reasoning>`, `<scratchpad>`, `<reflection>` and their kin with a
-/// maker's prefix or bars (`<seed:think>`, `<|begin_of_thought|>`, `<｜end▁of▁thinking｜>`), `[THINK]`, `◁think▷`, and the channels of
-/// gpt-oss, Gemma and Kimi. Chat templates often open them before the response begins, so whatever stands before an end without a
-/// beginning is thought. A mark in a text between quotes or in a block of code is content. Time is linear in the response.
+/// Reasoning is delimited by marks: `<think>`, `<thinking>`, `<thought>`, `<reasoning>`, `<scratchpad>`, `<reflection>` and variants with a
+/// vendor prefix or bars (`<seed:think>`, `<|begin_of_thought|>`, `<｜end▁of▁thinking｜>`), `[THINK]`, `◁think▷`, and the channels of
+/// gpt-oss, Gemma and Kimi. Chat templates often open the block in the prompt, so all text before an unmatched closing mark is
+/// reasoning. A mark inside quotes or a code block is ordinary content. Parsing takes linear time.
 public struct JudgedResponse: Sendable, Hashable {
-    /// What follows the last thoughts, or what stands before them where nothing does; the response itself where it has none.
+    /// The text after the last reasoning block, or before it if nothing follows; the whole response if it has no reasoning.
     public let text: String
-    /// The content of the last `<answer>…</answer>`, or of a tag such as `<response>` around all of the text; nil where there is none.
+    /// The content of the last `<answer>…</answer>`, or of a tag such as `<response>` around all of the text; nil if there is none.
     public let tagged: String?
 
     /// The part that states the answer.
     public var answer: String { tagged ?? text }
 
-    /// The verdict on a response that ends within its thoughts, whatever stands in them.
+    /// The verdict on a response that ends inside its reasoning, regardless of the content.
     public static let unfinished = Verdict.wrong("the response ends within its thoughts, before an answer")
 
-    /// Reads a response; nil where it ends within its thoughts.
+    /// Parses a response; nil if it ends inside its reasoning.
     public init?(_ response: String) {
         var bytes = Array(response.utf8)
         if let end = Self.endOfSpokenThoughts(in: bytes) {
@@ -44,7 +44,7 @@ public struct JudgedResponse: Sendable, Hashable {
         text = part.text == 0..<response.utf8.count ? response : String(decoding: bytes[part.text], as: UTF8.self)
     }
 
-    /// The mark at the end of a prompt that begins the thoughts of the response, as templates write `<think>`; nil where none does.
+    /// The mark with which a prompt ends if it opens a reasoning block, such as a template's `<think>`; otherwise nil.
     static func openThoughts(atEndOf prompt: String) -> String? {
         let prompt = prompt.withoutOuterSpace
         guard let last = prompt.last, ">]▷".contains(last), let start = prompt.lastIndex(where: { "<[◁".contains($0) }) else { return nil }
@@ -52,15 +52,15 @@ public struct JudgedResponse: Sendable, Hashable {
         return JudgedResponse(mark + "that") == nil ? mark : nil
     }
 
-    /// All that a response says outside of its thoughts, without outer white space; nil where nothing is left.
+    /// The response without its reasoning and outer white space; nil if nothing is left.
     public static func said(in response: String) -> String? {
         let text = (JudgedResponse(response)?.text ?? "").withoutOuterSpace
         return text.isEmpty ? nil : text
     }
 
-    /// Where thoughts end that are told by words: Granite's, Apriel's, and gpt-oss's channels where a decoder has left their marks out.
+    /// The end of reasoning that is delimited by plain words: Granite's, Apriel's, and gpt-oss's channels decoded without special tokens.
     ///
-    /// The end of the response where they do not end; nil where there are none.
+    /// Returns the end of the response if the reasoning is unfinished, and nil if there is none.
     private static func endOfSpokenThoughts(in response: [UInt8]) -> Int? {
         let start = response.firstIndex { !$0.isSpace } ?? 0
         func begins(_ words: String) -> Bool { response[start...].starts(with: words.utf8) }
@@ -72,14 +72,14 @@ public struct JudgedResponse: Sendable, Hashable {
         if begins("Here is my thought process:") { return end("Here is my response:") }
         if begins("Here's my thought process:") { return end("Here's my response:") }
         if begins("Here are my reasoning steps:") { return end("[BEGIN FINAL RESPONSE]") }
-        // 'analysisThe user asks…assistantfinalOslo'; no sentence goes on so.
+        // 'analysisThe user asks…assistantfinalOslo'; in ordinary prose no capital follows the word directly.
         let next = start + "analysis".utf8.count
         guard begins("analysis"), next < response.count, 0x41...0x5A ~= response[next] else { return nil }
         return end("assistantfinal")
     }
 }
 
-/// A mark that a model puts around a part of its response.
+/// A tag or special token that delimits a part of a response, such as `<think>` or `</answer>`.
 struct ResponseMark {
     enum Subject { case thoughts, answer, wrapper }
 
@@ -87,7 +87,7 @@ struct ResponseMark {
     let isEnd: Bool
     let range: Range<Int>
 
-    /// The sign that begins Kimi's marks, `◁`, and the one that ends them.
+    /// The opening delimiter of Kimi's marks, `◁`; `▷` closes them.
     static let triangle = Array("◁".utf8)
     private static let closingTriangle = Array("▷".utf8)
     private static let longest = 48
@@ -103,10 +103,10 @@ struct ResponseMark {
         ["inner", "prefix"]: (.thoughts, false), ["inner", "suffix"]: (.thoughts, true), ["begin", "of", "box"]: (.answer, false),
         ["end", "of", "box"]: (.answer, true),
     ]
-    /// The headers of channels, with whether they end thoughts.
+    /// Channel headers, and whether each ends the reasoning.
     private static let channels: [Substring: Bool] = ["analysis": false, "commentary": false, "thought": false, "final": true]
 
-    /// The mark that begins at a place; nil where none does.
+    /// Parses the mark that starts at an offset; nil if there is none.
     init?(in bytes: [UInt8], at place: Int) {
         guard let (name, end) = Self.name(in: bytes, at: place) else { return nil }
         let words = name.lowercased().split { !("a"..."z" ~= $0) }
@@ -134,13 +134,13 @@ struct ResponseMark {
             self.init(subject: subject, isEnd: isEnd, range: place..<end)
             return
         }
-        // `begin_of_thought`, `START_THINKING` and `think:start` name it last, but for where they stand.
+        // In `begin_of_thought`, `START_THINKING` and `think:start`, the subject is the last word apart from a trailing position word.
         let named = ["start", "end", "process"].contains(last) ? words.dropLast().last : last
         guard let subject = named.flatMap({ Self.subjects[$0] }) else { return nil }
         self.init(subject: subject, isEnd: name.contains("/") || words.contains("end"), range: place..<end)
     }
 
-    /// What stands between the signs of a mark, and where it ends; nil where it is none.
+    /// The name between a mark's delimiters and the mark's end offset; nil if this is not a mark.
     private static func name(in bytes: [UInt8], at place: Int) -> (String, end: Int)? {
         let isTriangle = bytes[place] == triangle[0]
         if isTriangle && !bytes[place...].starts(with: triangle) { return nil }
@@ -160,14 +160,14 @@ struct ResponseMark {
 
     private init(subject: Subject, isEnd: Bool, range: Range<Int>) { (self.subject, self.isEnd, self.range) = (subject, isEnd, range) }
 
-    /// The word that follows, in small letters, and where it ends.
+    /// The next word in lower case, and its end offset.
     private static func word(in bytes: [UInt8], after place: Int) -> (Substring, Int)? {
         let start = bytes[place...].prefix(4).firstIndex { !$0.isSpace } ?? place
         let word = bytes[start...].prefix(longest).prefix { 0x61...0x7A ~= $0 | 0x20 }
         return word.isEmpty ? nil : (String(decoding: word, as: UTF8.self).lowercased()[...], word.endIndex)
     }
 
-    /// Behind a sign that ends a header, where it is near; else behind the header's word.
+    /// The offset after a header's terminator if one is near, and otherwise after the header's word.
     private static func end(of sign: String, in bytes: [UInt8], after place: Int) -> Int {
         let sign = Array(sign.utf8)
         let room = bytes[place...].prefix(longest)
@@ -175,9 +175,9 @@ struct ResponseMark {
     }
 }
 
-/// Walks a response once, from mark to mark.
+/// A single-pass scanner that splits a response at its marks.
 private struct MarkReader {
-    /// A part outside of thoughts, with the content of its last tag.
+    /// A part outside the reasoning, with the content of its last tag.
     struct Part {
         var text: Range<Int>
         var tagged: Range<Int>?
@@ -188,19 +188,19 @@ private struct MarkReader {
     private var part = Part(text: 0..<0)
     private var isThinking = false
     private var hasMarks = false
-    /// Where the content begins of a tag that is open.
+    /// The start of the open tag's content.
     private var tag: Int?
-    /// A block of code that is open, and whether thoughts begin in it.
+    /// The open code fence, and whether a reasoning mark was opened inside it.
     private var fence: (sign: UInt8, count: Int, thinks: Bool)?
     private var lineStart = 0
-    /// The sign of a quotation that is open in this line.
+    /// The quote character that is open on this line.
     private var quote: UInt8?
-    /// For each sign of quotations the next place that was found, so that a long line is searched once.
+    /// The next offset found for each quote character, so that a long line is searched only once.
     private var nextQuote: [UInt8: Int] = [:]
 
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// The last part that says something, the last one where none does; nil where the thoughts have not ended.
+    /// The last non-empty part, or the last part if all are empty; nil if the reasoning has not ended.
     var lastPart: Part? {
         if isThinking { return nil }
         return (parts + [part]).last { $0.tagged != nil || !bytes[$0.text].allSatisfy(\.isSpace) } ?? part
@@ -245,7 +245,7 @@ private struct MarkReader {
             startPart(at: mark.range.upperBound)
         case (.answer, false): tag = mark.range.upperBound
         case (.answer, true):
-            // One that the template opened is there from the beginning.
+            // If the template opened the tag, its content starts with the part.
             if let start = tag ?? (part.tagged == nil ? part.text.lowerBound : nil) { part.tagged = start..<mark.range.lowerBound }
             tag = nil
         case (.wrapper, false):
@@ -257,7 +257,7 @@ private struct MarkReader {
     }
 
     private mutating func startPart(at place: Int) {
-        // Templates leave a blank line between thoughts and answer; what begins a line may be indented for a reason.
+        // Templates leave a blank line between reasoning and answer; keep the first line's indentation, which may be significant.
         let content = bytes[place...].firstIndex { !$0.isSpace } ?? bytes.count
         let lineBreak = bytes[place..<content].lastIndex(of: UInt8(ascii: "\n"))
         let start = lineBreak.map { $0 + 1 } ?? place
@@ -265,7 +265,7 @@ private struct MarkReader {
     }
 
     private mutating func endPart(at place: Int) {
-        // A tag that is open goes on to the end: sampling often stops at the one that closes it.
+        // An unclosed tag extends to the end, because sampling often stops at the closing tag.
         if let tag { part.tagged = tag..<max(tag, place) }
         var end = max(part.text.lowerBound, place)
         while hasMarks, let start = startOfToken(before: end), start >= part.text.lowerBound { end = start }
@@ -273,7 +273,7 @@ private struct MarkReader {
         tag = nil
     }
 
-    /// Where a control token such as `<|return|>` begins that ends there.
+    /// The start of a control token such as `<|return|>` that ends at the given offset.
     private func startOfToken(before end: Int) -> Int? {
         let text = bytes[..<end]
         guard text.suffix(2).elementsEqual("|>".utf8), let start = text.suffix(24).lastIndex(of: UInt8(ascii: "<")) else { return nil }
@@ -295,7 +295,7 @@ private struct MarkReader {
 
     // MARK: Marks that are content
 
-    /// Whether a mark stands in a quotation or in a block of code.
+    /// Whether a mark is inside a quotation or a code block.
     private mutating func isContent(_ mark: ResponseMark) -> Bool {
         if let quote, quoteEnd(quote, after: mark.range.upperBound) != nil { return true }
         guard fence != nil else { return isNamed(mark) }
@@ -308,11 +308,11 @@ private struct MarkReader {
             fence?.thinks = false
             return true
         }
-        // Thoughts that the template opened may leave a block open; their end then stands in a line of its own.
+        // Reasoning that the template opened may leave a code block unclosed; its closing mark is then on a line of its own.
         return !bytes[lineStart..<mark.range.lowerBound].allSatisfy { $0.isSpace || $0 == fence?.sign }
     }
 
-    /// Whether a mark is all of a quotation, as where thoughts speak of it.
+    /// Whether a mark is quoted on its own, as when the reasoning mentions it.
     private func isNamed(_ mark: ResponseMark) -> Bool {
         let (before, after) = (bytes[..<mark.range.lowerBound], bytes[mark.range.upperBound...])
         if let sign = before.last, Self.quotes.contains(sign), after.first == sign { return isOpening(sign, at: before.endIndex - 1) }
@@ -332,7 +332,7 @@ private struct MarkReader {
         }
     }
 
-    /// Where a quotation ends in this line; nil where it does not.
+    /// The offset at which a quotation closes on this line; nil if it does not.
     private mutating func quoteEnd(_ sign: UInt8, after place: Int) -> Int? {
         if let known = nextQuote[sign], known >= place { return known < bytes.count && bytes[known] == sign ? known : nil }
         let rest = bytes[place...]
@@ -341,7 +341,7 @@ private struct MarkReader {
         return next < bytes.count && bytes[next] == sign ? next : nil
     }
 
-    /// Whether a sign begins a quotation; an apostrophe or a sign of inches does not, while `f"` does.
+    /// Whether a quote character opens a quotation; an apostrophe or an inch sign does not, but `f"` does.
     private func isOpening(_ sign: UInt8, at place: Int) -> Bool {
         guard sign != UInt8(ascii: "`"), place > 0, bytes[place - 1].isWordByte else { return true }
         return "rbfuRBFU".utf8.contains(bytes[place - 1]) && (place == 1 || !bytes[place - 2].isWordByte)

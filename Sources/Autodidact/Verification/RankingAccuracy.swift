@@ -1,21 +1,21 @@
-/// How often a judge orders two responses to one problem as the truth does: what it is worth as a reward, before anybody trains on it.
+/// The pairwise ranking accuracy of a judge, which measures its value as a reward before any training.
 ///
-/// The figure of EditScore's benchmark of reward models (arXiv:2509.23909). Scores that are equal count half, so a judge that says the same
-/// of everything has ½, and so has one that guesses.
+/// This is the metric of EditScore's benchmark of reward models (arXiv:2509.23909). Ties count half, so a constant judge scores ½, as
+/// does one that guesses.
 ///
 /// ```swift
 /// let said = [(score: 0.9, truth: 1.0), (score: 0.4, truth: 0.0), (score: 0.6, truth: 0.0)]
-/// print(RankingAccuracy([said])?.share.value ?? 0)  // 1: both wrong responses stand below the right one
+/// print(RankingAccuracy([said])?.share.value ?? 0)  // 1: both wrong responses rank below the right one
 /// ```
 public struct RankingAccuracy: Sendable, Hashable, Codable {
-    /// Pairs of responses to one problem, of different truth, both of which the judge scored.
+    /// The number of pairs of responses to one problem that differ in true score and were both scored by the judge.
     public let pairs: Int
-    /// The share that it orders rightly, a mean over problems, with its 95 % interval.
+    /// The share of correctly ordered pairs, averaged over problems, with its 95 % interval.
     public let share: Estimate
 
     /// The accuracy on the judged responses to each problem; nil without a pair.
     ///
-    /// What has no score, or no truth, is left out.
+    /// Responses without a score or without a true score are ignored.
     public init?(_ judged_P: [[(score: Double?, truth: Double?)]]) {
         var (pairs, share_P) = (0, [Double]())
         for judged in judged_P {

@@ -1,6 +1,6 @@
 import Texts
 
-/// Judges whether a response solves a problem.
+/// A judge of whether a response solves a problem.
 ///
 /// ```swift
 /// struct SumVerifier: Verifier {
@@ -15,33 +15,33 @@ public protocol Verifier: Sendable {
     /// Named in run records, so that a verdict can be traced to the code that gave it; change it with the rules.
     var version: String { get }
 
-    /// Total: never throws. What could not be judged is `.unscorable`, so a failure cannot become a reward.
+    /// Judges a response; a failure is returned as `.unscorable` and never thrown, so that it cannot become a reward.
     func verdict(on response: String, for problem: Problem) async -> Verdict
 
-    /// Whether it still judges as its version says; asked after each batch of verdicts and before anything is committed that rests on them.
+    /// Checks that the verifier still matches its version; called after each batch of verdicts and before any commit that depends on them.
     ///
-    /// One that can change while it judges gives no reward from then on, and says so here.
+    /// A verifier that can change at run time must give no more rewards once it has changed, and must throw here.
     /// - Throws: `VerifierError`, which ends the work.
     func confirm() throws(VerifierError)
 }
 
 extension Verifier {
-    /// Code of this program does not change while it runs.
+    /// Does nothing, because compiled-in code cannot change at run time.
     public func confirm() throws(VerifierError) {}
 }
 
-/// What a verifier says of a response.
+/// A verifier's judgement of a response.
 ///
-/// What could not be judged never becomes a number.
+/// A response that could not be judged never gets a numeric reward.
 ///
 /// ```swift
 /// let verdict = await family.verifier.verdict(on: "42", for: problem)
 /// if let reward = verdict.reward { print("reward \(reward)") } else { print("not judged: \(verdict.feedback)") }
 /// ```
 public enum Verdict: Sendable, Hashable, Codable {
-    /// The response solves the problem; `score` lies in 0...1 where the task grades correct answers.
+    /// The response solves the problem; `score` is in 0...1, for tasks that grade correct answers.
     case correct(score: Double, feedback: String)
-    /// It does not; `feedback` says what is wrong, `score` how much is right.
+    /// The response is wrong; `feedback` describes the mistake, and `score` is the partial credit.
     case wrong(score: Double, feedback: String)
     /// The checker failed (crash, time-out, broken reference): nothing is known about the response.
     case unscorable(reason: String)
@@ -57,7 +57,7 @@ public enum Verdict: Sendable, Hashable, Codable {
         if case .correct = self { true } else { false }
     }
 
-    /// The number used for learning, 0...1; nil where nothing is known.
+    /// The reward for learning, 0...1; nil if the response is unscorable.
     public var reward: Double? {
         switch self {
         case .correct(let score, _), .wrong(let score, _): score
@@ -65,7 +65,7 @@ public enum Verdict: Sendable, Hashable, Codable {
         }
     }
 
-    /// What the verifier wrote for people and for correctors.
+    /// The verifier's explanation, for users and for self-correction methods.
     public var feedback: String {
         switch self {
         case .correct(_, let feedback), .wrong(_, let feedback): feedback
@@ -74,14 +74,14 @@ public enum Verdict: Sendable, Hashable, Codable {
     }
 }
 
-/// Why a verifier no longer judges as its version says, so that the work ends.
+/// An error that ends the work because a verifier no longer matches its version.
 public enum VerifierError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The file of its program has other content than when the work began; both are SHA-256 in hexadecimal.
+    /// Its program file has changed since the work began; both values are SHA-256 in hexadecimal.
     case changed(path: String, began: String, now: String)
-    /// The file of its program is gone, or is no program any more; `reason` says it in a sentence.
+    /// Its program file is missing or no longer executable; `reason` gives the details.
     case lost(path: String, began: String, reason: String)
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String {
         switch self {
         case .changed(let path, let began, let now):
@@ -96,14 +96,14 @@ public enum VerifierError: Error, Hashable, Sendable, CustomStringConvertible {
     private static let remedy = "put the old program back and resume, or start a new run with the new one"
 }
 
-/// Gathers what callers ask for one by one into batches: whatever waits while earlier batches are under way is the next one.
+/// A queue that combines individual requests into batches: requests that arrive while earlier batches run form the next batch.
 ///
-/// No time is waited for company. The callers do the work themselves, one for its whole batch, so that nothing is left behind when they
-/// are gone. A caller whose task is cancelled gets nil; what it did for others is then done again by one of them.
+/// It never waits for a batch to fill. One of the callers runs each batch, so no background task outlives them. A caller whose task is
+/// cancelled gets nil, and another caller repeats the work for the rest of its batch.
 actor BatchQueue<Item: Sendable, Answer: Sendable> {
     private enum Turn: Sendable {
         case answered(Answer)
-        /// It is this caller's turn to do a batch.
+        /// It is this caller's turn to run a batch.
         case work
     }
 
@@ -115,16 +115,16 @@ actor BatchQueue<Item: Sendable, Answer: Sendable> {
     private var waiting: [Waiting] = []
     private var underWay = 0
 
-    /// A queue with so many batches under way at most, each of at most `size` items; `work` answers the items of a batch in order.
+    /// Creates a queue that runs at most `batches` batches at once, each of at most `size` items; `work` returns answers in item order.
     init(batches: Int, size: Int, work: @escaping @Sendable ([Item]) async throws(CancellationError) -> [Answer]) {
         precondition(batches > 0 && size > 0, "\(batches) batches of \(size) items")
         (self.batches, self.size, self.work) = (batches, size, work)
     }
 
-    /// How many wait for a batch.
+    /// The number of waiting callers.
     var waitingCount: Int { waiting.count }
 
-    /// The answer to an item; nil where the task was cancelled before there was one.
+    /// The answer to an item; nil if the task was cancelled first.
     func answer(to item: Item) async -> Answer? {
         if underWay == batches {
             let turn = await withCheckedContinuation { waiting.append((item, $0)) }
@@ -147,7 +147,7 @@ actor BatchQueue<Item: Sendable, Answer: Sendable> {
         }
     }
 
-    /// Lets who has waited longest do the next batch.
+    /// Lets the longest-waiting caller run the next batch.
     private func passOn() {
         if waiting.isEmpty { underWay -= 1 } else { waiting.removeFirst().turn.resume(returning: .work) }
     }

@@ -1,9 +1,9 @@
 public import struct Foundation.Data
 public import struct Foundation.URL
 
-/// Everything outside a run that it may reach: replaced by a simulator in tests.
+/// A run's access to the outside world, which tests replace with a simulator.
 public struct World: Sendable {
-    /// Tells the time.
+    /// The source of time.
     public var clock: any WorldClock
     /// Reads and writes files.
     public var disk: any Disk
@@ -34,7 +34,7 @@ public protocol Disk: Sendable {
     /// Creates or replaces the file so that after a crash it holds either the old bytes or the new: temporary name, fsync, rename.
     func writeAtomically(_ data: Data, to url: URL) throws(DiskError)
 
-    /// Whether something is there.
+    /// Whether a file or directory exists.
     func exists(_ url: URL) -> Bool
 
     /// Makes a directory with its parents; one that is there already is left alone.
@@ -49,11 +49,11 @@ public protocol Disk: Sendable {
 
 /// A file operation that failed.
 public struct DiskError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What was tried, such as `write` or `rename`.
+    /// The failed action, such as `write` or `rename`.
     public let action: String
-    /// On which file.
+    /// The path of the file.
     public let path: String
-    /// What the system said.
+    /// The system's error message.
     public let reason: String
 
     /// A failed operation.
@@ -63,7 +63,7 @@ public struct DiskError: Error, Hashable, Sendable, CustomStringConvertible {
         self.reason = reason
     }
 
-    /// One sentence for people.
+    /// The error message.
     public var description: String { "cannot \(action) \(path): \(reason)" }
 }
 
@@ -73,7 +73,7 @@ public struct DiskError: Error, Hashable, Sendable, CustomStringConvertible {
 public struct ProgramTests: Sendable, Hashable, Codable {
     /// The function that the tests call.
     public let entryPoint: String
-    /// Source that stands before the response in the program, such as imports or the beginning of a function; may be empty.
+    /// Source that precedes the response in the program, such as imports or the beginning of a function; may be empty.
     public let prelude: String
     /// Source that the tests need and the program does not see, such as imports or helpers; may be empty.
     public let setup: String
@@ -89,22 +89,22 @@ public struct ProgramTests: Sendable, Hashable, Codable {
     }
 }
 
-/// What stands between a program that a model wrote and the machine it runs on; named in run records.
+/// The isolation of a model-written program from its host, as named in run records.
 public enum Confinement: String, Sendable, Hashable, Codable {
     /// Namespaces, a system-call filter and limits around every program.
     case sandbox
-    /// Limits alone: the program may read, write and send what its user may.
+    /// Resource limits only: the program has all of its user's file and network access.
     case none
 }
 
-/// Runs programs that a model wrote: the part of a run's world that has child processes.
+/// A runner of model-written programs in child processes.
 public protocol ProgramRunner: Sendable {
-    /// What surrounds each program.
+    /// The isolation of each program.
     var confinement: Confinement { get }
 
     /// Whether a program passes its tests.
     ///
-    /// Total: never throws. A program that crashes, hangs, floods or lies is wrong; where the runner itself or the tests fail, the
+    /// Never throws. A program that crashes, hangs, floods its output or fakes a result is wrong; if the runner or the tests fail, the
     /// verdict is unscorable.
     func verdict(on program: String, under tests: ProgramTests) async -> Verdict
 }
@@ -123,7 +123,7 @@ public enum QueryValue: Sendable, Hashable {
     case bytes([UInt8])
 }
 
-/// What a query returns.
+/// The result set of a query.
 public struct QueryResult: Sendable, Hashable {
     /// How many columns it has; their names do not matter.
     public let columns: Int
@@ -137,24 +137,24 @@ public struct QueryResult: Sendable, Hashable {
     }
 }
 
-/// What running a query came to.
+/// The outcome of running a query.
 public enum QueryOutcome: Sendable, Hashable {
     /// It returned rows.
     case result(QueryResult)
-    /// It did not, by its own fault: it is no query, would write, or asks for too much work.
+    /// The query was at fault: it is invalid, would write, or needs too much work.
     case refused(String)
-    /// The database that it was to run on cannot be made, so nothing is known of it.
+    /// Its database could not be set up, so nothing is known about the query.
     case unusable(String)
 }
 
-/// Runs queries that a model wrote: the part of a run's world that has databases.
+/// A runner of model-written SQL queries.
 public protocol QueryRunner: Sendable {
     /// The database with its version, such as `SQLite 3.40.1`; named in run records.
     var version: String { get }
 
-    /// What a query returns on a database that a script of SQL makes, and that no query changes.
+    /// Runs a read-only query on the database that a setup script creates.
     ///
-    /// Total: never throws.
-    /// - Parameter mostRows: Rows after the first so many are not read.
+    /// Never throws.
+    /// - Parameter mostRows: The maximum number of rows to read.
     func outcome(of query: String, on setup: String, mostRows: Int) async -> QueryOutcome
 }

@@ -125,8 +125,8 @@ struct TextSearchTests {
         let before = (await fixture.workshop.tokensSampled, await fixture.workshop.metrics["tokens_scored"] ?? 0)
         let trees = try await fixture.trees()
         #expect(await fixture.workshop.tokensSampled - before.0 == trees.reduce(0) { $0 + $1.tokens.sampled })
-        #expect(await fixture.workshop.metrics["tokens_scored"] ?? 0 - before.1 >= 0)
         let scored = (await fixture.workshop.metrics["tokens_scored"] ?? 0) - before.1
+        #expect(scored > 0)
         // One critic is read as value and as outcome critic here, by a reader each.
         #expect(Int(scored) == trees.reduce(0) { $0 + $1.tokens.scored })
     }

@@ -93,7 +93,7 @@ struct SolverTests {
         ]
         #expect(try JSONDecoder().decode([SolvingStep].self, from: JSONEncoder().encode(steps)) == steps)
         #expect(steps.allSatisfy { !$0.description.isEmpty && !$0.description.contains("\n") })
-        #expect(steps[1].description == "response 1 is right with 25 % by the rules: too long")
+        #expect(steps[1].description == "response 1 is 25 % likely to be right according to the rules: too long")
     }
 }
 
