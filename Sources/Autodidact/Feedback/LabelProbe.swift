@@ -60,7 +60,7 @@ public struct LabelProbe: Sendable, Hashable {
     /// The example that trains a policy to answer this probe with the label at an index; `question` is the probe's subject.
     ///
     /// It needs room for the longest label, so that whether it fits into a context does not depend on the correct label.
-    public func lesson(_ label: Int, about question: Question, for policy: any Policy) throws -> TrainingExample {
+    public func trainingExample(_ label: Int, about question: Question, for policy: any Policy) throws -> TrainingExample {
         let answers = try sequences(for: policy)
         return TrainingExample(
             question: question, sequence: TrainingSequence(context: answers[label].context, targets: answers[label].targets),
@@ -68,13 +68,13 @@ public struct LabelProbe: Sendable, Hashable {
     }
 
     /// The examples that train a policy to give the first of two labels with this probability: one per label, weighted by its probability.
-    public func lessons(probability: Double, about question: Question, for policy: any Policy) throws -> [TrainingExample] {
+    public func trainingExamples(probability: Double, about question: Question, for policy: any Policy) throws -> [TrainingExample] {
         precondition(labels.count == Self.labelsOfTwo && (0...1).contains(probability), "needs two labels and 0...1, not \(probability)")
         return try [probability, 1 - probability].enumerated().filter { $1 > 0 }.map { label, weight in
-            var lesson = try lesson(label, about: question, for: policy)
-            let sequence = lesson.sequence
-            lesson.sequence = TrainingSequence(context: sequence.context, targets: sequence.targets, weight: Float(weight))
-            return lesson
+            var example = try trainingExample(label, about: question, for: policy)
+            let sequence = example.sequence
+            example.sequence = TrainingSequence(context: sequence.context, targets: sequence.targets, weight: Float(weight))
+            return example
         }
     }
 }
@@ -83,7 +83,7 @@ extension LabelProbe {
     /// The examples that train a policy towards this distribution with `SoftLabels`, one for each label.
     ///
     /// - Parameter group: The number of the probe in its batch.
-    public func lessons(
+    public func trainingExamples(
         _ distribution: [Double], about question: Question, group: Int, weight: Float = 1, for policy: any Policy
     ) throws -> [TrainingExample] {
         precondition(distribution.count == labels.count, "\(distribution.count) probabilities of \(labels.count) labels")

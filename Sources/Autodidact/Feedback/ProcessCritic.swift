@@ -28,12 +28,12 @@ public struct ProcessCritic: Sendable {
         let policy = workshop.policy
         let prefixes = episodes.flatMap { ResponsePrefix.all(of: $0, by: segmenter) { policy.decode($0) } }
         let values = try await workshop.values(of: prefixes, samples: continuations, options: options, key: key)
-        let lessons = try zip(prefixes, values).compactMap { prefix, value in
+        let examples = try zip(prefixes, values).compactMap { prefix, value in
             try value.map { value in
-                try probe(prefix).lesson(value > 0 ? 0 : 1, about: prefix.problem.question, for: student)
+                try probe(prefix).trainingExample(value > 0 ? 0 : 1, about: prefix.problem.question, for: student)
             }
         }
-        if !lessons.isEmpty { try await workshop.train(student, on: lessons, objective: SupervisedFineTuning(), plan: plan) }
+        if !examples.isEmpty { try await workshop.train(student, on: examples, objective: SupervisedFineTuning(), plan: plan) }
         return ProcessCritic(policy: student, segmenter: segmenter)
     }
 

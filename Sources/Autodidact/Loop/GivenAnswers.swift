@@ -16,14 +16,14 @@ extension Workshop {
     /// Problems without a known answer are skipped. In an environment, the reference actions are taken in order.
     /// - Throws: `WorkshopError.heldOutLeak`, or the policy's error in encoding a text.
     public func givenAnswers(to problems: [Problem]) async throws -> [TrainingExample] {
-        var lessons: [TrainingExample] = []
+        var examples: [TrainingExample] = []
         for problem in problems {
             try heldOut.check(problem.question)
             let actions = family.knownTurns(for: problem)
-            if !actions.isEmpty { lessons.append(try await lesson(of: actions, to: problem, in: environment(for: problem))) }
+            if !actions.isEmpty { examples.append(try await example(of: actions, to: problem, in: environment(for: problem))) }
         }
-        tally.record("labels/given", Double(lessons.count))
-        return lessons
+        tally.record("labels/given", Double(examples.count))
+        return examples
     }
 
     /// Up to `count` training problems whose right answers the task knows, shuffled anew for each pass over them.
@@ -93,7 +93,7 @@ extension Workshop {
     private static var mostGenerated: Int { 100_000 }
 
     /// A training example in which the given correct actions, at least one, are taken in order.
-    func lesson(of actions: [String], to problem: Problem, in environment: any Environment) async throws -> TrainingExample {
+    func example(of actions: [String], to problem: Problem, in environment: any Environment) async throws -> TrainingExample {
         var state = try InteractionState(problem, environment: environment, policy: learner)
         for action in actions.dropLast() where state.outcome == nil {
             state = try await state.after(try .written(action, as: learner, isTrainable: true), stopReason: .endOfText, by: learner)

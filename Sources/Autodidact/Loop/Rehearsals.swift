@@ -21,7 +21,7 @@ extension Workshop {
                 for problem in tried.wrong {
                     let actions = skill.family.knownTurns(for: problem)
                     if !actions.isEmpty {
-                        examples.append(try await lesson(of: actions, to: problem, in: skill.family.environment(for: problem)))
+                        examples.append(try await example(of: actions, to: problem, in: skill.family.environment(for: problem)))
                     }
                 }
             } else {

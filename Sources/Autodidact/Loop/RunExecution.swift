@@ -132,7 +132,7 @@ struct RunExecution: Sendable {
             protecting: loop.protected, usage: loop.recipe.usage(of: loop.family),
             history: { [ledger = loop.ledger, line = standing.line] number in
                 // Generations that were rolled back by hand or failed a safety check supply no training data.
-                line.lessons.contains(number) ? try await ledger.episodes(of: number) : []
+                line.reusableGenerations.contains(number) ? try await ledger.episodes(of: number) : []
             }, previous: { [ledger = loop.ledger] in try await ledger.previousIncumbent() }, earlierLength: standing.metrics.meanLength,
             training: loop.settings.training, timeBudget: loop.timeBudget, meter: meter, events: loop.events
         )

@@ -100,7 +100,7 @@ public struct ActiveGenerations: Sendable, Hashable {
     /// The numbers of the generations on the line, ascending.
     public private(set) var generations: [Int] = []
     /// The generations on the line whose episodes later ones may train on: all that are not quarantined.
-    public private(set) var lessons: [Int] = []
+    public private(set) var reusableGenerations: [Int] = []
     /// The generation that made the incumbent; 0 is the base.
     public private(set) var incumbent = 0
 
@@ -138,7 +138,7 @@ public struct ActiveGenerations: Sendable, Hashable {
     /// Appends the next committed generation.
     mutating func append(_ record: GenerationRecord) {
         generations.append(record.number)
-        if !record.isQuarantined { lessons.append(record.number) }
+        if !record.isQuarantined { reusableGenerations.append(record.number) }
         if record.decision.outcome == .promoted { incumbent = record.number }
     }
 

@@ -28,14 +28,14 @@ struct LabelProbeTests {
         #expect(second[1] > 0.9)
     }
 
-    @Test("a lesson raises the probability of its label")
-    func lesson() async throws {
+    @Test("an example raises the probability of its label")
+    func example() async throws {
         let fixture = try await WorkshopFixture()
         let (workshop, policy) = (fixture.workshop, fixture.policy)
         let question = try await workshop.problems(1)[0].question
         let probe = LabelProbe(prompt: "1A", labels: ["a", "b"])
         let before = try #require(try await workshop.probability(of: [probe], by: policy)[0])
-        try await fixture.step(on: [try probe.lesson(0, about: question, for: policy)])
+        try await fixture.step(on: [try probe.trainingExample(0, about: question, for: policy)])
         #expect(try #require(try await workshop.probability(of: [probe], by: policy)[0]) > before)
     }
 

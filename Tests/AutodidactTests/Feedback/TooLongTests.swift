@@ -10,8 +10,8 @@ struct TooLongTests {
         LabelProbe(prompt: prompt, labels: labels)
     }
 
-    /// A lesson of so many tokens on a training problem.
-    private func lesson(_ question: Question, tokens: Int, group: Int = 0) -> TrainingExample {
+    /// An example of so many tokens on a training problem.
+    private func example(_ question: Question, tokens: Int, group: Int = 0) -> TrainingExample {
         TrainingExample(
             question: question,
             sequence: TrainingSequence(context: [TokenID](repeating: 1, count: tokens - 1), targets: [2], group: group))
@@ -89,16 +89,16 @@ struct TooLongTests {
         #expect(await workshop.metrics["feedback/too_long"] == 1)
     }
 
-    @Test("a lesson that does not fit is left out and counted once; the others are learned as they would be without it")
-    func lessons() async throws {
+    @Test("an example that does not fit is left out and counted once; the others are learned as they would be without it")
+    func examples() async throws {
         let (mixed, plain) = (
             try await WorkshopFixture(policy: ScriptedPolicy(contextLength: 8)),
             try await WorkshopFixture(policy: ScriptedPolicy(contextLength: 8))
         )
         let questions = try await mixed.workshop.problems(4).map(\.question)
         _ = try await plain.workshop.problems(4)
-        let short = [6, 8, 7].enumerated().map { lesson(questions[$0], tokens: $1) }
-        let long = lesson(questions[3], tokens: 9)
+        let short = [6, 8, 7].enumerated().map { example(questions[$0], tokens: $1) }
+        let long = example(questions[3], tokens: 9)
         try await mixed.workshop.train(on: [short[0], long, short[1], short[2]], objective: SupervisedFineTuning(), plan: plan)
         try await plain.workshop.train(on: short, objective: SupervisedFineTuning(), plan: plan)
         #expect(try await mixed.policy.snapshot() == plain.policy.snapshot())
@@ -107,12 +107,12 @@ struct TooLongTests {
         #expect(await plain.workshop.metrics["lessons/too_long"] == nil)
     }
 
-    @Test("where no lesson fits, nothing is learned and nothing fails")
+    @Test("where no example fits, nothing is learned and nothing fails")
     func nothingLeft() async throws {
         let fixture = try await WorkshopFixture(policy: ScriptedPolicy(contextLength: 8))
         let question = try await fixture.workshop.problems(1)[0].question
         let before = try await fixture.policy.snapshot()
-        try await fixture.workshop.train(on: [lesson(question, tokens: 9)], objective: SupervisedFineTuning(), plan: plan)
+        try await fixture.workshop.train(on: [example(question, tokens: 9)], objective: SupervisedFineTuning(), plan: plan)
         #expect(try await fixture.policy.snapshot() == before)
         let metrics = await fixture.workshop.metrics
         #expect(metrics["lessons/too_long"] == 1 && metrics["train/steps"] == 0)
@@ -123,7 +123,7 @@ struct TooLongTests {
         let fixture = try await WorkshopFixture(policy: ScriptedPolicy(contextLength: 8))
         let question = try await fixture.workshop.problems(1)[0].question
         let examples = [(6, 0), (9, 0), (7, 1), (8, 1)].enumerated().map { place, size in
-            var example = lesson(question, tokens: size.0, group: size.1)
+            var example = example(question, tokens: size.0, group: size.1)
             example.sequence.reward = Float(place)
             example.sequence.reference = Logprobs([-1])
             return example
@@ -136,14 +136,14 @@ struct TooLongTests {
         #expect(await fixture.workshop.tokensTrained == 2 * 15)
     }
 
-    @Test("whether a probe's lesson is left out does not depend on which answer is right")
+    @Test("whether a probe's example is left out does not depend on which answer is right")
     func labels() async throws {
         let fixture = try await WorkshopFixture(policy: ScriptedPolicy(contextLength: 6))
         let question = try await fixture.workshop.problems(1)[0].question
         // 4 + 2 tokens with the one label, 4 + 4 with the other.
         let probe = probe("123A", labels: ["a", "abc"])
-        let lessons = try [0, 1].map { try probe.lesson($0, about: question, for: fixture.policy) }
-        try await fixture.workshop.train(on: lessons, objective: SupervisedFineTuning(), plan: plan)
+        let examples = try [0, 1].map { try probe.trainingExample($0, about: question, for: fixture.policy) }
+        try await fixture.workshop.train(on: examples, objective: SupervisedFineTuning(), plan: plan)
         #expect(await fixture.workshop.metrics["lessons/too_long"] == 2)
     }
 }

@@ -31,11 +31,11 @@ struct ActiveGenerationsTests {
         #expect(self.line([true]).beforeIncumbent == 0)
     }
 
-    @Test("what failed safety is on the line but gives no lessons, unless it was kept without a gate")
-    func lessons() {
+    @Test("what failed safety is on the line but gives no reusableGenerations, unless it was kept without a gate")
+    func reusableGenerations() {
         let line = line([true, false, false, true], unsafe: [2, 4])
-        #expect(line.generations == [1, 2, 3, 4] && line.lessons == [1, 3, 4] && line.incumbent == 4)
-        #expect(self.line([true, false, true], [(after: 3, to: 2)], unsafe: [2]).lessons == [1])
+        #expect(line.generations == [1, 2, 3, 4] && line.reusableGenerations == [1, 3, 4] && line.incumbent == 4)
+        #expect(self.line([true, false, true], [(after: 3, to: 2)], unsafe: [2]).reusableGenerations == [1])
     }
 
     @Test("a rollback takes back what came after the generation that it goes to")

@@ -18,14 +18,14 @@ struct GivenAnswersTests {
     func sameProblems() async throws {
         let policy = ScriptedPolicy()
         let (first, second) = (try await workshop(policy, generation: 1), try await workshop(policy, generation: 2))
-        let lessons = try await first.givenAnswers(6)
-        #expect(try await second.givenAnswers(6) == lessons && Set(lessons.map(\.question.id)).count == 6)
-        #expect(try await first.givenAnswers(4) == Array(lessons[..<4]))
+        let examples = try await first.givenAnswers(6)
+        #expect(try await second.givenAnswers(6) == examples && Set(examples.map(\.question.id)).count == 6)
+        #expect(try await first.givenAnswers(4) == Array(examples[..<4]))
         #expect(try await first.problems(6) != second.problems(6))
-        for lesson in lessons {
-            #expect(lesson.question.split == .train)
-            #expect(policy.decode(lesson.sequence.targets) == lesson.question.prompt.suffix(1).lowercased())
-            #expect(lesson.sequence.targets.last == policy.endOfTurn)
+        for example in examples {
+            #expect(example.question.split == .train)
+            #expect(policy.decode(example.sequence.targets) == example.question.prompt.suffix(1).lowercased())
+            #expect(example.sequence.targets.last == policy.endOfTurn)
         }
         #expect(await second.metrics["labels/given"] == 6)
     }
@@ -34,11 +34,11 @@ struct GivenAnswersTests {
     func environment() async throws {
         let policy = ScriptedPolicy()
         let workshop = try await workshop(policy, generation: 1, on: LetterChainTask())
-        for lesson in try await workshop.givenAnswers(5) {
+        for example in try await workshop.givenAnswers(5) {
             // The second letter is shown in capitals after the number of the turn.
-            let (sequence, text) = (lesson.sequence, policy.decode(lesson.sequence.targets))
-            #expect(policy.decode(sequence.context) == lesson.question.prompt)
-            #expect(text.count == 4 && text.prefix(1) == lesson.question.prompt.suffix(1).lowercased())
+            let (sequence, text) = (example.sequence, policy.decode(example.sequence.targets))
+            #expect(policy.decode(sequence.context) == example.question.prompt)
+            #expect(text.count == 4 && text.prefix(1) == example.question.prompt.suffix(1).lowercased())
             #expect(text.dropFirst().prefix(1) == "1" && text.suffix(1) == text.dropFirst(2).prefix(1).lowercased())
             #expect(sequence.targets.indices.map { sequence.isTrained($0) } == [true, true, false, false, true, true])
         }
@@ -48,13 +48,13 @@ struct GivenAnswersTests {
     func trial() async throws {
         let fixture = try await WorkshopFixture()
         let problem = try await fixture.workshop.problems(1)[0]
-        try await fixture.step(on: [try fixture.lesson(on: problem)])  // moments that a trial must not read
-        let lesson = try fixture.lesson(on: problem).sequence
-        let (before, scored) = (try await fixture.policy.snapshot(), [ScoredSequence(lesson)])
+        try await fixture.step(on: [try fixture.example(on: problem)])  // moments that a trial must not read
+        let example = try fixture.example(on: problem).sequence
+        let (before, scored) = (try await fixture.policy.snapshot(), [ScoredSequence(example)])
         let likelihood = try await fixture.policy.logprobs(of: scored)[0].sum
         func gain(_ weight: Float) async throws -> Double {
             let example = TrainingExample(
-                question: problem.question, sequence: TrainingSequence(context: lesson.context, targets: lesson.targets, weight: weight))
+                question: problem.question, sequence: TrainingSequence(context: example.context, targets: example.targets, weight: weight))
             return try await fixture.workshop.afterTrial(on: [example], objective: SupervisedFineTuning(), rate: 0.01) {
                 try await fixture.policy.logprobs(of: scored)[0].sum
             } - likelihood

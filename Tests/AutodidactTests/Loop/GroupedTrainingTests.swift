@@ -23,7 +23,7 @@ struct GroupedTrainingTests {
         let fixture = try await WorkshopFixture()
         let examples = try await fixture.workshop.problems(12).enumerated().flatMap { group, problem in
             try (0..<2).map { _ in
-                var example = try fixture.lesson(on: problem)
+                var example = try fixture.example(on: problem)
                 example.sequence.group = group
                 return example
             }

@@ -11,7 +11,7 @@ struct HeldOutGuardTests {
         var stream = ProblemStream(LetterTask(), split: split, key: SeedTree(root: 3))
         let planted = stream.next(1)[0]
         let honest = try await fixture.workshop.problems(3)
-        let examples = try (honest + [planted]).map { try fixture.lesson(on: $0) }
+        let examples = try (honest + [planted]).map { try fixture.example(on: $0) }
         let before = try await fixture.policy.snapshot()
         await #expect(throws: WorkshopError.heldOutLeak(problem: planted.id, split: split)) { try await fixture.step(on: examples) }
         #expect(try await fixture.policy.snapshot() == before)
@@ -21,7 +21,7 @@ struct HeldOutGuardTests {
     func plantedPrompt() async throws {
         let fixture = try await WorkshopFixture()
         let problem = try await fixture.workshop.problems(1)[0]
-        let planted = try fixture.lesson(on: problem, prompt: fixture.evaluationProblems[2].prompt)
+        let planted = try fixture.example(on: problem, prompt: fixture.evaluationProblems[2].prompt)
         await #expect(throws: WorkshopError.heldOutPrompt(problem: problem.id)) { try await fixture.step(on: [planted]) }
     }
 
@@ -50,14 +50,14 @@ struct HeldOutGuardTests {
         let question = isAttributed ? leak.question : honest[1].question
         let plan = TrainingPlan(sequencesPerStep: 4, optimizer: OptimizerParameters(learningRate: 0.1))
         let context = try fixture.policy.encode(leak.prompt)
-        let lesson = TrainingExample(
+        let example = TrainingExample(
             question: question, sequence: TrainingSequence(context: context, targets: try fixture.policy.encode(leak.reference)))
         let before = try await fixture.policy.snapshot()
         let critic = try await workshop.copy(of: .generationStart)
         await #expect(throws: WorkshopError.self, "\(path)") {
             switch path {
-            case .policy: try await workshop.train(on: [lesson], objective: SupervisedFineTuning(), plan: plan)
-            case .critic: try await workshop.train(critic, on: [lesson], objective: SupervisedFineTuning(), plan: plan)
+            case .policy: try await workshop.train(on: [example], objective: SupervisedFineTuning(), plan: plan)
+            case .critic: try await workshop.train(critic, on: [example], objective: SupervisedFineTuning(), plan: plan)
             case .pairs:
                 let pair = [Float(1), 0].map { reward in
                     let spans = [Span(.context, context), Span(.own, [1, 2])]
@@ -72,11 +72,11 @@ struct HeldOutGuardTests {
             case .judgement:
                 let probe = LabelProbe(prompt: leak.prompt + "a\nIs this correct?", labels: ["a", "b"])
                 try await workshop.train(
-                    critic, on: [try probe.lesson(0, about: question, for: fixture.policy)], objective: SupervisedFineTuning(), plan: plan)
-            case .blind: try await workshop.blind.train(on: [lesson], objective: SupervisedFineTuning(), plan: plan)
+                    critic, on: [try probe.trainingExample(0, about: question, for: fixture.policy)], objective: SupervisedFineTuning(), plan: plan)
+            case .blind: try await workshop.blind.train(on: [example], objective: SupervisedFineTuning(), plan: plan)
             case .scored:
                 let reference = try await workshop.reference(.base)
-                let scored = try await workshop.scored([lesson], by: reference)
+                let scored = try await workshop.scored([example], by: reference)
                 try await workshop.step(
                     on: scored, objective: SupervisedFineTuning(), optimizer: OptimizerParameters(learningRate: 0.1))
             }

@@ -21,7 +21,7 @@ struct RoundScheduleTests {
     private func workshop(_ policy: ScriptedPolicy) async throws -> (Workshop, base: PolicySnapshot, start: PolicySnapshot) {
         let base = try await policy.snapshot()
         let fixture = try await WorkshopFixture(policy: policy)
-        try await fixture.step(on: [try fixture.lesson(on: try await fixture.workshop.problems(1)[0])])
+        try await fixture.step(on: [try fixture.example(on: try await fixture.workshop.problems(1)[0])])
         let start = try await policy.snapshot()
         let workshop = try Workshop(
             policy: policy, generation: 4, seed: SeedTree(root: 1), family: LetterTask(), start: start, base: base,
@@ -97,9 +97,9 @@ struct RoundScheduleTests {
         let fixture = try await WorkshopFixture(policy: policy)
         let before = try await policy.snapshot()
         let critic = try await fixture.workshop.copy(of: .generationStart)
-        let lesson = try fixture.lesson(on: try await fixture.workshop.problems(1)[0])
+        let example = try fixture.example(on: try await fixture.workshop.problems(1)[0])
         try await fixture.workshop.step(
-            critic, on: [lesson], objective: SupervisedFineTuning(), optimizer: OptimizerParameters(learningRate: 0.1))
+            critic, on: [example], objective: SupervisedFineTuning(), optimizer: OptimizerParameters(learningRate: 0.1))
         #expect(try await policy.snapshot() == before)
         #expect(try await critic.weightsHash != before.weightsHash)
         let metrics = await fixture.workshop.metrics

@@ -22,7 +22,7 @@ struct WorkshopFixture {
     }
 
     /// An example that answers a problem correctly.
-    func lesson(on problem: Problem, prompt: String? = nil) throws -> TrainingExample {
+    func example(on problem: Problem, prompt: String? = nil) throws -> TrainingExample {
         TrainingExample(
             question: problem.question,
             sequence: TrainingSequence(

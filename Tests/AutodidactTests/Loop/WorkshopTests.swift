@@ -41,14 +41,14 @@ struct WorkshopTests {
     @Test("a gradient that is not finite is skipped and counted; the third in a row ends the generation")
     func notFinite() async throws {
         let fixture = try await WorkshopFixture()
-        let lessons = try await fixture.workshop.problems(1).map { try fixture.lesson(on: $0) }
+        let examples = try await fixture.workshop.problems(1).map { try fixture.example(on: $0) }
         let start = try await fixture.policy.snapshot()
-        for _ in 0..<2 { try await fixture.step(on: lessons, objective: Broken()) }
+        for _ in 0..<2 { try await fixture.step(on: examples, objective: Broken()) }
         #expect(try await fixture.policy.snapshot() == start)
-        try await fixture.step(on: lessons)
-        for _ in 0..<2 { try await fixture.step(on: lessons, objective: Broken()) }
+        try await fixture.step(on: examples)
+        for _ in 0..<2 { try await fixture.step(on: examples, objective: Broken()) }
         await #expect(throws: WorkshopError.gradientNotFinite(stepsInARow: 3)) {
-            try await fixture.step(on: lessons, objective: Broken())
+            try await fixture.step(on: examples, objective: Broken())
         }
     }
 
@@ -71,17 +71,17 @@ struct WorkshopTests {
     @Test("references stay where they were taken, also when asked for late")
     func references() async throws {
         let fixture = try await WorkshopFixture()
-        let lessons = try await fixture.workshop.problems(1).map { try fixture.lesson(on: $0) }
-        let scored = lessons.map { ScoredSequence($0.sequence) }
+        let examples = try await fixture.workshop.problems(1).map { try fixture.example(on: $0) }
+        let scored = examples.map { ScoredSequence($0.sequence) }
         let before = try await fixture.policy.logprobs(of: scored)
         let early = try await fixture.workshop.reference(.generationStart)
-        try await fixture.step(on: lessons)
+        try await fixture.step(on: examples)
         let trained = try await fixture.policy.snapshot()
         let late = try await fixture.workshop.reference(.base)
         #expect(try await early.logprobs(of: scored) == before)
         #expect(try await late.logprobs(of: scored) == before)
         #expect(try await fixture.policy.snapshot() == trained)
-        let referenced = try await fixture.workshop.scored(lessons, by: late)
+        let referenced = try await fixture.workshop.scored(examples, by: late)
         #expect(referenced.map(\.sequence.reference) == before)
     }
 
@@ -89,9 +89,9 @@ struct WorkshopTests {
     func missingInput() async throws {
         let fixture = try await WorkshopFixture()
         let problem = try await fixture.workshop.problems(1)[0]
-        let lesson = try fixture.lesson(on: problem)
+        let example = try fixture.example(on: problem)
         await #expect(throws: WorkshopError.missingInput(.advantages, problem: problem.id)) {
-            try await fixture.step(on: [lesson], objective: PolicyGradient())
+            try await fixture.step(on: [example], objective: PolicyGradient())
         }
     }
 

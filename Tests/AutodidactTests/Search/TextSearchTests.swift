@@ -23,11 +23,11 @@ struct TextSearchTests {
             let labelled = try await workshop.problems(50)
             let groups = try await workshop.rollouts(on: labelled, samplesPerProblem: 8, options: workshop.sampling(temperature: 1))
             checked = groups.suffix(10).flatMap { $0 }
-            let lessons = CriticLessons(for: policy)
+            let examples = CriticExamples(for: policy)
             critic = try await workshop.copy(of: .base)
             let plan = TrainingPlan(epochs: 4, sequencesPerStep: 16, optimizer: OptimizerParameters(learningRate: 0.1))
             try await workshop.train(
-                critic, on: try lessons.values(of: groups.dropLast(10).flatMap { $0 }, steps: .line(maximumTokens: 9)),
+                critic, on: try examples.values(of: groups.dropLast(10).flatMap { $0 }, steps: .line(maximumTokens: 9)),
                 objective: SupervisedFineTuning(), plan: plan)
             questions = try await workshop.problems(count).map(\.question)
         }
@@ -214,10 +214,10 @@ struct TextSearchTests {
     }
 }
 
-@Suite("Lessons for critics")
-struct CriticLessonsTests {
+@Suite("Examples for critics")
+struct CriticExamplesTests {
     @Test("whole responses for the outcome critic, every beginning for the value critic, unscorable ones for neither")
-    func lessons() throws {
+    func examples() throws {
         let policy = SpellingPolicy()
         func episode(_ response: String, _ verdict: Verdict) throws -> Episode {
             var generator = SeedTree(root: 1).generator
@@ -238,10 +238,10 @@ struct CriticLessonsTests {
         }
         let prompt = episodes[0].problem.prompt
         func asked(_ text: String) -> String { FeedbackPrompts.yesNo(prompt: prompt, response: text) }
-        let lessons = CriticLessons(for: policy)
-        #expect(texts(try lessons.outcomes(of: episodes)) == [[asked("a\nb"), "yes"], [asked("c\nd"), "no"]])
+        let examples = CriticExamples(for: policy)
+        #expect(texts(try examples.outcomes(of: episodes)) == [[asked("a\nb"), "yes"], [asked("c\nd"), "no"]])
         #expect(
-            texts(try lessons.values(of: episodes, steps: .line(maximumTokens: 9))) == [
+            texts(try examples.values(of: episodes, steps: .line(maximumTokens: 9))) == [
                 [asked(""), "yes"], [asked("a"), "yes"], [asked("a\nb"), "yes"], [asked(""), "no"], [asked("c"), "no"],
                 [asked("c\nd"), "no"],
             ])
@@ -267,12 +267,12 @@ struct CriticLessonsTests {
                 ]),
         ]
         let key = SeedTree(root: 5)
-        let chosen = CriticLessons.contrasts(in: groups, perProblem: 4, key: key)
+        let chosen = CriticExamples.contrasts(in: groups, perProblem: 4, key: key)
         #expect(Set(chosen.map(\.problem.prompt)) == ["mixed"])
         #expect(chosen.count == 4 && chosen.count { $0.verdict.isCorrect } == 2)
         #expect(Set(chosen.map(\.canonicalResponse)).count == 4)
-        #expect(CriticLessons.contrasts(in: groups, perProblem: 1, key: key).count == 2)
-        let again = CriticLessons.contrasts(in: groups.map { $0.reversed() }, perProblem: 4, key: key)
+        #expect(CriticExamples.contrasts(in: groups, perProblem: 1, key: key).count == 2)
+        let again = CriticExamples.contrasts(in: groups.map { $0.reversed() }, perProblem: 4, key: key)
         #expect(again.map(\.canonicalResponse) == chosen.map(\.canonicalResponse))
     }
 

@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// A value critic that is trained on the yes or no outcome of each prefix's rollout learns the share of correct answers after that prefix:
 /// a Monte Carlo return (AlphaLLM, arXiv:2404.12253). Unscorable episodes are skipped.
-public struct CriticLessons: Sendable {
+public struct CriticExamples: Sendable {
     private let policy: any Policy
 
     /// Creates a builder that encodes examples for a policy.
@@ -38,7 +38,7 @@ public struct CriticLessons: Sendable {
     ///
     /// - Throws: The policy's error in encoding a text.
     public func outcomes(of episodes: [Episode]) throws -> [TrainingExample] {
-        try judged(episodes).map { episode, label in try lesson(episode.response, label, of: episode) }
+        try judged(episodes).map { episode, label in try example(episode.response, label, of: episode) }
     }
 
     /// One example for each prefix of a response that is empty or ends with a step, labelled by whether it led to a right answer.
@@ -47,7 +47,7 @@ public struct CriticLessons: Sendable {
     public func values(of episodes: [Episode], steps segmenter: StepSegmenter) throws -> [TrainingExample] {
         try judged(episodes).flatMap { episode, label in
             let beginnings = [""] + ResponsePrefix.all(of: episode, by: segmenter, decode: policy.decode).map(\.text)
-            return try beginnings.map { try lesson($0, label, of: episode) }
+            return try beginnings.map { try example($0, label, of: episode) }
         }
     }
 
@@ -56,7 +56,7 @@ public struct CriticLessons: Sendable {
     /// - Throws: The policy's error in encoding a text.
     public func values(of known: [(beginning: String, question: Question, value: Double)]) throws -> [TrainingExample] {
         try known.flatMap { beginning, question, value in
-            try LabelProbe.isCorrect(beginning, leadingTo: question).lessons(probability: value, about: question, for: policy)
+            try LabelProbe.isCorrect(beginning, leadingTo: question).trainingExamples(probability: value, about: question, for: policy)
         }
     }
 
@@ -66,9 +66,9 @@ public struct CriticLessons: Sendable {
     public func rankings(of pairs: [(right: Episode, wrong: Episode)]) throws -> [TrainingExample] {
         try pairs.enumerated().flatMap { group, pair in
             try [(pair.right, Float(1)), (pair.wrong, -1)].map { episode, reward in
-                var lesson = try lesson(episode.response, 0, of: episode)
-                (lesson.sequence.group, lesson.sequence.reward) = (group, reward)
-                return lesson
+                var example = try example(episode.response, 0, of: episode)
+                (example.sequence.group, example.sequence.reward) = (group, reward)
+                return example
             }
         }
     }
@@ -77,9 +77,9 @@ public struct CriticLessons: Sendable {
         episodes.filter { $0.verdict.reward != nil }.map { ($0, $0.verdict.isCorrect ? 0 : 1) }
     }
 
-    private func lesson(_ text: String, _ label: Int, of episode: Episode) throws -> TrainingExample {
+    private func example(_ text: String, _ label: Int, of episode: Episode) throws -> TrainingExample {
         let question = episode.problem.question
-        return try LabelProbe.isCorrect(text, leadingTo: question).lesson(label, about: question, for: policy)
+        return try LabelProbe.isCorrect(text, leadingTo: question).trainingExample(label, about: question, for: policy)
     }
 }
 
