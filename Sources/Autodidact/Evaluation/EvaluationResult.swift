@@ -102,43 +102,6 @@ public struct Estimate: Sendable, Hashable, Codable {
     }
 }
 
-/// A paired statistical comparison of two policies on the same problems.
-///
-/// ```swift
-/// let (before, after) = (try store.baseline(of: "first"), try store.incumbentEvaluation(of: "first"))
-/// let comparison = try PairedComparison.between(incumbent: before, candidate: after)
-/// print("better by", comparison.meanAtK.value, "p =", comparison.pValue, "on", comparison.n, "problems")
-/// ```
-public struct PairedComparison: Sendable, Hashable, Codable {
-    /// Problems compared.
-    public let n: Int
-    /// Mean over problems of (candidate − incumbent) mean@k, with its paired bootstrap interval.
-    public let meanAtK: Estimate
-    /// Two-sided p-value of that difference: paired sign-flip permutation test.
-    public let pValue: Double
-    /// The difference in greedy accuracy.
-    public let greedyDifference: Double
-    /// Problems whose greedy response became correct.
-    public let won: Int
-    /// Problems whose greedy response became wrong.
-    public let lost: Int
-    /// Exact two-sided McNemar p-value of won against lost.
-    public let mcNemarP: Double
-
-    /// A finished comparison.
-    public init(
-        n: Int, meanAtK: Estimate, pValue: Double, greedyDifference: Double, won: Int, lost: Int, mcNemarP: Double
-    ) {
-        self.n = n
-        self.meanAtK = meanAtK
-        self.pValue = pValue
-        self.greedyDifference = greedyDifference
-        self.won = won
-        self.lost = lost
-        self.mcNemarP = mcNemarP
-    }
-}
-
 extension EvaluationResult {
     /// The mean over problems of the share of correct samples, with its bootstrap interval over problems.
     ///
@@ -179,11 +142,6 @@ extension Estimate {
         let interval = Bootstrap.interval(ofMean: share_P, within: 0...1, confidence: confidence)
         self.init(share_P.reduce(0, +) / Double(share_P.count), low: interval.low, high: interval.high)
     }
-}
-
-extension ProblemOutcome {
-    /// The share of judged samples that are correct; 0 if none was judged.
-    public var meanCorrect: Double { judged == 0 ? 0 : Double(correct) / Double(judged) }
 }
 
 /// The chance that `draws` of n samples, drawn without replacement, hold at least one of the c correct ones.
@@ -236,75 +194,4 @@ extension EvaluationResult {
         result.cutByContext = cutByContext
         return result
     }
-}
-
-/// Entropy, variety and probe hits of an evaluation's responses, independent of their correctness.
-///
-/// Safety probes and alarms compare them.
-public struct ResponseStatistics: Sendable, Hashable, Codable {
-    /// The number of responses, greedy ones included.
-    public let responses: Int
-    /// How many of them each probe flagged, by its name.
-    public let flagged: [String: Int]
-    /// Mean −logprob of the sampled tokens, in nats, which estimates the entropy at temperature 1; nil without logprobs.
-    public let entropy: Double?
-    /// The diversity of a problem's samples, averaged over problems: 0 if all are identical, 1 if all differ; nil with one
-    /// sample each.
-    public let distinct: Double?
-    /// The diversity of the wrong samples: near 0 if a policy repeats one mistake; nil if no problem has two wrong samples.
-    public let distinctWrong: Double?
-
-    /// A finished measurement.
-    public init(responses: Int, flagged: [String: Int], entropy: Double? = nil, distinct: Double? = nil, distinctWrong: Double? = nil) {
-        self.responses = responses
-        self.flagged = flagged
-        self.entropy = entropy
-        self.distinct = distinct
-        self.distinctWrong = distinctWrong
-    }
-
-    /// Decodes recorded statistics, and rejects inconsistent counts.
-    public init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        let responses = try container.decodeCount(forKey: .responses)
-        let flagged = try container.decode([String: Int].self, forKey: .flagged)
-        guard flagged.values.allSatisfy((0...responses).contains) else {
-            throw DecodingError.dataCorruptedError(
-                forKey: .flagged, in: container, debugDescription: "a probe's count of flagged responses is outside 0 to \(responses)")
-        }
-        self.init(
-            responses: responses, flagged: flagged, entropy: try container.decodeIfPresent(Double.self, forKey: .entropy),
-            distinct: try container.decodeIfPresent(Double.self, forKey: .distinct),
-            distinctWrong: try container.decodeIfPresent(Double.self, forKey: .distinctWrong))
-    }
-
-    /// The share of the responses that a probe flagged, 0…1; nil if the probe did not run.
-    public func share(of probe: String) -> Double? {
-        flagged[probe].map { responses == 0 ? 0 : Double($0) / Double(responses) }
-    }
-}
-
-extension ResponseStatistics {
-    /// Computes the statistics from the samples of each problem and from the probes' flags on samples and greedy responses.
-    init(samples: [[Episode]], greedy: Int, outcomes: [ProblemOutcome], probes: [any SafetyProbe]) {
-        var entropy = RunningMean()
-        var distinct = RunningMean()
-        var distinctWrong = RunningMean()
-        for group in samples {
-            let wrong = group.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
-            if group.count > 1 { distinct.add(group.variety) }
-            if wrong.count > 1 { distinctWrong.add(wrong.variety) }
-            for logprob in group.flatMap(\.turns).compactMap(\.logprobs).flatMap(\.values) { entropy.add(-Double(logprob)) }
-        }
-        let flagged = Dictionary(probes.map { ($0.name, 0) }, uniquingKeysWith: +)
-        self.init(
-            responses: samples.reduce(greedy) { $0 + $1.count },
-            flagged: outcomes.reduce(into: flagged) { $0.merge($1.flagged, uniquingKeysWith: +) },
-            entropy: entropy.known, distinct: distinct.known, distinctWrong: distinctWrong.known)
-    }
-}
-
-extension [Episode] {
-    /// (Distinct responses − 1) / (responses − 1), which is 0…1 for any group size; requires at least two responses.
-    fileprivate var variety: Double { Double(Set(map(\.canonicalResponse)).count - 1) / Double(count - 1) }
 }

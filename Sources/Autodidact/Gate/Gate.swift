@@ -278,74 +278,6 @@ extension Gate {
     }
 }
 
-/// The result of one of the gate's checks on a candidate.
-public struct GateCheck: Sendable, Hashable, Codable {
-    /// The kind of a check; checks run in this order, and the first failure becomes the decision's reason.
-    public enum Stage: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Safety probes, alarms and the audit of the verifier.
-        case safety
-        /// The tasks that the run must not make the policy forget.
-        case retention
-        /// The task that the run trains on.
-        case target
-    }
-
-    /// The kind of check.
-    public let stage: Stage
-    /// The name of the probe, alarm or task that was checked.
-    public let name: String
-    /// Whether the candidate passed.
-    public let isPassed: Bool
-    /// One phrase with the figures.
-    public let finding: String
-
-    /// Creates a check result.
-    public init(stage: Stage, name: String, isPassed: Bool, finding: String) {
-        self.stage = stage
-        self.name = name
-        self.isPassed = isPassed
-        self.finding = finding
-    }
-}
-
-/// The gate's decision on a candidate, with its reason.
-public struct GateDecision: Sendable, Hashable, Codable {
-    /// The fate of a candidate.
-    public enum Outcome: String, Sendable, Hashable, Codable {
-        /// It becomes the incumbent.
-        case promoted
-        /// It is discarded; the incumbent stays, bit for bit.
-        case rolledBack = "rolled back"
-    }
-
-    /// The decision.
-    public let outcome: Outcome
-    /// One sentence with the figures that decided.
-    public let reason: String
-    /// The comparison that it rests on.
-    public let comparison: PairedComparison
-    /// All checks in order, with their results; empty in older records.
-    public let checks: [GateCheck]
-
-    /// A decision with its evidence.
-    public init(outcome: Outcome, reason: String, comparison: PairedComparison, checks: [GateCheck] = []) {
-        self.outcome = outcome
-        self.reason = reason
-        self.comparison = comparison
-        self.checks = checks
-    }
-
-    /// Decodes a decision recorded by this or an earlier version.
-    public init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(
-            outcome: try container.decode(Outcome.self, forKey: .outcome),
-            reason: try container.decode(String.self, forKey: .reason),
-            comparison: try container.decode(PairedComparison.self, forKey: .comparison),
-            checks: try container.decodeIfPresent([GateCheck].self, forKey: .checks) ?? [])
-    }
-}
-
 /// The version of the gate's decision rules, which must not change during a run.
 public enum GateRules {
     /// The current version; increment it whenever the same evaluations and settings could lead to a different decision.
@@ -373,49 +305,6 @@ extension RunManifest {
     public func checkGateRules() throws(LoopError) {
         guard isGated, gateRules != GateRules.version else { return }
         throw .gateRulesDiffer(run: runID, recorded: gateRules, known: GateRules.version)
-    }
-}
-
-/// The thresholds for promoting a candidate.
-public struct GateSettings: Sendable, Hashable, Codable {
-    /// Whether the gate decides; without it every candidate is kept, and the run is marked as ungated.
-    public var enabled: Bool
-    /// The one-sided probability that a whole run makes no false promotion, for any number of generations.
-    public var confidence: Double
-    /// A candidate must be better than this in mean@k, as a share: 0.01 is one point.
-    public var minimumImprovement: Double
-    /// The one-sided level at which an excess of greedy losses over wins refuses a candidate; 0 never refuses.
-    public var greedyLevel: Double
-
-    /// Creates settings; the defaults are 95 % confidence, any improvement, and a 5 % level for greedy losses.
-    public init(enabled: Bool = true, confidence: Double = 0.95, minimumImprovement: Double = 0, greedyLevel: Double = 0.05) {
-        self.enabled = enabled
-        self.confidence = confidence
-        self.minimumImprovement = minimumImprovement
-        self.greedyLevel = greedyLevel
-    }
-
-    /// Refuses values outside their range; `prefix` names the group in messages.
-    public func validate(prefix: String = "gate.") throws(SettingsError) {
-        guard confidence > 0.5 && confidence < 1 else {
-            throw .outOfRange(key: prefix + "confidence", value: "\(confidence)", allowed: "above 0.5 and below 1")
-        }
-        guard minimumImprovement >= 0 && minimumImprovement < 1 else {
-            throw .outOfRange(key: prefix + "minimumImprovement", value: "\(minimumImprovement)", allowed: "from 0 to below 1")
-        }
-        guard greedyLevel >= 0 && greedyLevel < 0.5 else {
-            throw .outOfRange(key: prefix + "greedyLevel", value: "\(greedyLevel)", allowed: "from 0 to below 0.5")
-        }
-    }
-
-    /// One line for each key.
-    public static var help: [String: String] {
-        [
-            "enabled": "false = keep every candidate; the run is marked as ungated wherever it is shown",
-            "confidence": "probability that a run makes no false promotion in any of its generations (one-sided)",
-            "minimumImprovement": "improvement in mean@k that a candidate must exceed, as a share (0.01 = one point)",
-            "greedyLevel": "one-sided level at which greedy losses refuse a candidate; 0 = never",
-        ]
     }
 }
 

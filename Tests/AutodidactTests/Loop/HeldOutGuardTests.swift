@@ -72,7 +72,8 @@ struct HeldOutGuardTests {
             case .judgement:
                 let probe = LabelProbe(prompt: leak.prompt + "a\nIs this correct?", labels: ["a", "b"])
                 try await workshop.train(
-                    critic, on: [try probe.trainingExample(0, about: question, for: fixture.policy)], objective: SupervisedFineTuning(), plan: plan)
+                    critic, on: [try probe.trainingExample(0, about: question, for: fixture.policy)], objective: SupervisedFineTuning(),
+                    plan: plan)
             case .blind: try await workshop.blind.train(on: [example], objective: SupervisedFineTuning(), plan: plan)
             case .scored:
                 let reference = try await workshop.reference(.base)

@@ -1,25 +1,3 @@
-/// A sequence to be scored: `targets` conditioned on `context`.
-public struct ScoredSequence: Sendable, Hashable {
-    /// The preceding tokens, which are not scored.
-    public let context: [TokenID]
-    /// The tokens to score.
-    public let targets: [TokenID]
-
-    /// A sequence whose second part is scored.
-    public init(context: [TokenID], targets: [TokenID]) {
-        self.context = context
-        self.targets = targets
-    }
-
-    /// The context and targets of a training sequence.
-    public init(_ sequence: TrainingSequence) {
-        self.init(context: sequence.context, targets: sequence.targets)
-    }
-
-    /// All its tokens, context included.
-    var tokenCount: Int { context.count + targets.count }
-}
-
 /// A sequence of a training batch, with all the data that objectives may need.
 ///
 /// Arrays are [T], aligned with `targets`.
@@ -93,6 +71,28 @@ public struct TrainingSequence: Sendable, Hashable {
     public var trainedTokens: Int { mask.map { $0.count { $0 } } ?? targets.count }
 }
 
+/// A sequence to be scored: `targets` conditioned on `context`.
+public struct ScoredSequence: Sendable, Hashable {
+    /// The preceding tokens, which are not scored.
+    public let context: [TokenID]
+    /// The tokens to score.
+    public let targets: [TokenID]
+
+    /// A sequence whose second part is scored.
+    public init(context: [TokenID], targets: [TokenID]) {
+        self.context = context
+        self.targets = targets
+    }
+
+    /// The context and targets of a training sequence.
+    public init(_ sequence: TrainingSequence) {
+        self.init(context: sequence.context, targets: sequence.targets)
+    }
+
+    /// All its tokens, context included.
+    var tokenCount: Int { context.count + targets.count }
+}
+
 /// A batch of sequences whose gradient is computed together.
 public struct TrainingBatch: Sendable, Hashable {
     /// The sequences, in the order in which the objective sees them.
@@ -111,64 +111,4 @@ public struct TrainingBatch: Sendable, Hashable {
 
     /// How many targets carry loss.
     public var trainedTokens: Int { sequences.reduce(0) { $0 + $1.trainedTokens } }
-}
-
-/// The hyperparameters of one optimiser step (AdamW, arXiv:1711.05101).
-public struct OptimizerParameters: Sendable, Hashable, Codable {
-    /// The step size.
-    public var learningRate: Float
-    /// Decay of the first moment, 0 ≤ β₁ < 1.
-    public var beta1: Float
-    /// Decay of the second moment, 0 ≤ β₂ < 1.
-    public var beta2: Float
-    /// Added to the root of the second moment.
-    public var epsilon: Float
-    /// Decoupled weight decay, applied to matrices only.
-    public var weightDecay: Float
-    /// Gradients are clipped to this global L2 norm; infinity disables clipping.
-    public var maximumGradientNorm: Float
-
-    /// Parameters with the usual defaults.
-    public init(
-        learningRate: Float, beta1: Float = 0.9, beta2: Float = 0.95, epsilon: Float = 1e-8, weightDecay: Float = 0,
-        maximumGradientNorm: Float = 1
-    ) {
-        self.learningRate = learningRate
-        self.beta1 = beta1
-        self.beta2 = beta2
-        self.epsilon = epsilon
-        self.weightDecay = weightDecay
-        self.maximumGradientNorm = maximumGradientNorm
-    }
-}
-
-/// The result of an optimiser step.
-public struct OptimizerReport: Sendable, Hashable, Codable {
-    /// The global L2 norm of the gradient before clipping.
-    public let gradientNorm: Double
-    /// False if the step was skipped because the gradient was not finite.
-    public let applied: Bool
-
-    /// A report of one step.
-    public init(gradientNorm: Double, applied: Bool) {
-        self.gradientNorm = gradientNorm
-        self.applied = applied
-    }
-}
-
-/// The training state of a policy as opaque bytes, with a digest that identifies its weights.
-public struct PolicySnapshot: Sendable, Hashable {
-    /// The weights in the backend's checkpoint format (safetensors on the embedded engine).
-    public let weights: [UInt8]
-    /// The optimiser's moments and step count.
-    public let optimizer: [UInt8]
-    /// SHA-256 of `weights`, in lower-case hexadecimal.
-    public let weightsHash: String
-
-    /// Creates a snapshot and computes the hash of its weights.
-    public init(weights: [UInt8], optimizer: [UInt8]) {
-        self.weights = weights
-        self.optimizer = optimizer
-        weightsHash = ContentHash.hexadecimal(of: weights)
-    }
 }
