@@ -4,8 +4,8 @@ import Synchronization
 
 /// A writer of a run's metrics as a TensorBoard event file.
 ///
-/// The step is the generation, and step 0 is the base. A log starts with a record that makes TensorBoard discard earlier files, so a
-/// resumed run writes all its generations again.
+/// The step is the generation, and step 0 is the base. A log starts with a record that makes TensorBoard discard the earlier files of its
+/// folder, so a resumed run writes all its generations again.
 ///
 /// ```swift
 /// let log = TensorBoardLog(time: Date().timeIntervalSince1970) { bytes in print(bytes.count) }

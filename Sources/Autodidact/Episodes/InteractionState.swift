@@ -103,7 +103,7 @@ public struct InteractionState: Sendable {
         return next
     }
 
-    /// The text of a turn; if the prompt opened a reasoning block that never closes, its tag is prepended so the text is no answer.
+    /// The text of a turn; if the prompt opened a reasoning block that never closes, its tag is prepended to mark it as unfinished.
     private func read(_ turn: Turn, of policy: any Policy, isCut: Bool) -> String {
         let said = policy.response(in: turn.tokens, to: problem.question)
         let asked = policy.decode(Array((steps.last?.observed ?? prompt).suffix(Self.longestMark)))

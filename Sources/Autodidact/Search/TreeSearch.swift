@@ -50,9 +50,9 @@ public struct EvaluationRequest<State: Sendable>: Sendable {
 /// }
 /// ```
 public struct TreeSearch<State: Sendable>: Sendable {
-    /// Makes options for all nodes of a round: one list for each request, in their order.
+    /// A function that expands all nodes of a round, and returns one list of options for each request, in order.
     public typealias Expand = @Sendable (_ requests: [ExpansionRequest<State>]) async throws -> [[SearchOption<State>]]
-    /// Evaluates all new nodes of a round; nil leaves a node unvisited, for example if only finished episodes are scored.
+    /// A function that evaluates all new nodes of a round; nil leaves a node unvisited, as when only finished episodes are scored.
     public typealias Evaluate = @Sendable (_ requests: [EvaluationRequest<State>]) async throws -> [NodeEvaluation<State>?]
 
     private let selection: NodeSelection

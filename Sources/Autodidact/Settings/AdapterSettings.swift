@@ -27,7 +27,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
     /// Whether an adapter is trained.
     public var isUsed: Bool { rank > 0 }
 
-    /// Rank, scale and layers, for people.
+    /// A description of rank, scale and layers.
     package var inWords: String {
         "rank \(rank), alpha \(Self.text(of: alpha))\(rsLoRA ? ", rank-stabilised" : ""), on \(targets.joined(separator: ","))"
     }
