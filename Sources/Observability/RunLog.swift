@@ -1,24 +1,22 @@
 public import Autodidact
-public import Foundation
 public import Logging
 import Synchronization
-import Texts
 
-/// The course of a run as log records: one for each event of the loop, with its figures as metadata.
+/// A structured log of a run, with one record for each loop event and its figures as metadata.
 ///
 /// Messages are few and fixed, so that a log can be searched by them; `docs/METRICS.md` lists them.
 public final class RunLog: Sendable {
     private let logger: Logger
     private let generation = Mutex(0)
 
-    /// The log of one run; its name stands in every record.
+    /// Creates the log of one run, whose id is added to every record.
     public init(_ manifest: RunManifest, logger: Logger) {
         var logger = logger
         logger[metadataKey: "runID"] = "\(manifest.runID)"
         self.logger = logger
     }
 
-    /// The run is composed, its model read, its ledger open.
+    /// Logs the start of a run, after its model is loaded and its ledger is open.
     public func begin(_ manifest: RunManifest, isResumed: Bool) {
         logger.info(
             "run begins",
@@ -63,12 +61,12 @@ public final class RunLog: Sendable {
         }
     }
 
-    /// The run was stopped at a safe point.
+    /// Logs that the run was stopped at a safe point.
     public func stopped() {
         logger.notice("run stopped", metadata: ["generation": .stringConvertible(generation.withLock { $0 })])
     }
 
-    /// The run failed; `sentence` is what the user is told.
+    /// Logs that the run failed; `sentence` is the error shown to the user.
     public func failed(_ sentence: String) {
         logger.error(
             "run failed", metadata: ["generation": .stringConvertible(generation.withLock { $0 }), "error": "\(sentence)"])
@@ -126,148 +124,5 @@ public final class RunLog: Sendable {
 
     private func seconds(_ spent: PhaseSeconds) -> Logger.MetadataValue {
         .dictionary(Dictionary(uniqueKeysWithValues: spent.seconds.map { ($0.rawValue, .stringConvertible($1)) }))
-    }
-}
-
-/// Writes log records as JSON lines, with the time that a clock tells.
-public struct JSONLogHandler: LogHandler {
-    /// Stands in every record; a record's own metadata go before it.
-    public var metadata: Logger.Metadata = [:]
-    /// Records below it are left out.
-    public var logLevel: Logger.Level
-    /// Asked for metadata at each record.
-    public var metadataProvider: Logger.MetadataProvider?
-
-    private let label: String
-    private let clock: any WorldClock
-    private let sink: LogSink
-
-    /// A handler for the logger of a label.
-    public init(label: String, level: Logger.Level, clock: any WorldClock, sink: LogSink) {
-        (self.label, logLevel, self.clock, self.sink) = (label, level, clock, sink)
-    }
-
-    /// One of the metadata.
-    public subscript(metadataKey key: String) -> Logger.MetadataValue? {
-        get { metadata[key] }
-        set { metadata[key] = newValue }
-    }
-
-    /// Writes a record.
-    public func log(event: LogEvent) {
-        let provided = metadataProvider?.get() ?? [:]
-        var all = metadata.merging(provided) { $1 }.merging(event.metadata ?? [:]) { $1 }
-        if let error = event.error { all["error"] = "\(error)" }
-        sink.append(
-            LogText.line(
-                time: Self.time(clock.secondsSince1970()), level: event.level, label: label, message: "\(event.message)", metadata: all))
-    }
-
-    /// ISO 8601 in universal time, to the millisecond.
-    private static func time(_ secondsSince1970: Double) -> String {
-        Date(timeIntervalSince1970: secondsSince1970).formatted(.iso8601WithMilliseconds)
-    }
-}
-
-extension FormatStyle where Self == Date.ISO8601FormatStyle {
-    fileprivate static var iso8601WithMilliseconds: Self { Date.ISO8601FormatStyle(includingFractionalSeconds: true) }
-}
-
-/// Where the lines of a log go, one at a time.
-///
-/// A log that fails in the middle must not end the work that it tells of: the failure is told once, and later lines are still tried,
-/// so that a disk that has room again gets them.
-public final class LogSink: Sendable {
-    private let firstFailure = Mutex<(any Error)?>(nil)
-    private let write: @Sendable (Data) throws -> Void
-    private let failed: @Sendable (any Error) -> Void
-
-    /// A sink.
-    ///
-    /// - Parameters:
-    ///   - write: Writes the bytes of one line, its end included.
-    ///   - failed: Told the first failure, and no other.
-    public init(write: @escaping @Sendable (Data) throws -> Void, failed: @escaping @Sendable (any Error) -> Void) {
-        (self.write, self.failed) = (write, failed)
-    }
-
-    /// The first failure; nil where every line was written.
-    public var failure: (any Error)? { firstFailure.withLock { $0 } }
-
-    /// Adds a line; `line` has no end.
-    func append(_ line: String) { append(bytes: Data((line + "\n").utf8)) }
-
-    /// Adds bytes as they are.
-    package func append(bytes: Data) {
-        firstFailure.withLock { firstFailure in
-            do {
-                try write(bytes)
-            } catch {
-                if firstFailure == nil { failed(error) }
-                firstFailure = firstFailure ?? error
-            }
-        }
-    }
-}
-
-/// One line of a log as JSON: an object with `time`, `level`, `label`, `message` and `metadata`, in this order.
-///
-/// Whatever stands in it is one line of bounded length: texts as `String.shown`, `most` entries of a list, `deepest` levels.
-struct LogText {
-    private static let most = 64
-    private static let deepest = 4
-
-    /// The line, without its end; `time` is written as it is given.
-    static func line(
-        time: String, level: Logger.Level, label: String, message: String, metadata: Logger.Metadata
-    ) -> String {
-        "{\"time\":\(quoted(time)),\"level\":\"\(level.rawValue)\",\"label\":\(quoted(label)),\"message\":\(quoted(message)),"
-            + "\"metadata\":\(object(metadata, depth: 1))}"
-    }
-
-    /// A text in quotes: bounded, without control characters, with JSON's own escapes.
-    static func quoted(_ text: String) -> String {
-        var result = "\""
-        for scalar in text.shown.unicodeScalars {
-            if scalar == "\"" || scalar == "\\" { result.append("\\") }
-            result.unicodeScalars.append(scalar)
-        }
-        return result + "\""
-    }
-
-    private static func object(_ metadata: Logger.Metadata, depth: Int) -> String {
-        let keys = metadata.keys.sorted()
-        let entries = keys.prefix(most).map { "\(quoted($0)):\(value(metadata[$0] ?? "", depth: depth))" }
-        let omitted = keys.count > most ? ["\"…\":\(keys.count - most)"] : []
-        return "{\((entries + omitted).joined(separator: ","))}"
-    }
-
-    private static func value(_ value: Logger.MetadataValue, depth: Int) -> String {
-        switch value {
-        case .string(let text): quoted(text)
-        case .stringConvertible(let value): number(value) ?? quoted("\(value)")
-        case .dictionary, .array: depth >= deepest ? "\"…\"" : container(value, depth: depth + 1)
-        }
-    }
-
-    private static func container(_ value: Logger.MetadataValue, depth: Int) -> String {
-        switch value {
-        case .dictionary(let entries): return object(entries, depth: depth)
-        case .array(let values):
-            let omitted = values.count > most ? ["\"… \(values.count - most) more\""] : []
-            return "[\((values.prefix(most).map { Self.value($0, depth: depth) } + omitted).joined(separator: ","))]"
-        case .string, .stringConvertible: return Self.value(value, depth: depth)
-        }
-    }
-
-    /// Numbers and truth values as JSON has them; nil for all else, such as NaN.
-    private static func number(_ value: any CustomStringConvertible) -> String? {
-        switch value {
-        case let value as any FixedWidthInteger: value.description
-        case let value as Double: value.isFinite ? value.description : nil
-        case let value as Float: value.isFinite ? value.description : nil
-        case let value as Bool: value ? "true" : "false"
-        default: nil
-        }
     }
 }

@@ -1,11 +1,9 @@
-import Synchronization
-
-/// What happened in a generation so far: a value that counts and decides; the workshop acts on it.
+/// The counts and metrics of a generation so far, with the limits that can abort it.
 struct GenerationTally: Sendable {
-    /// How many steps in a row may be skipped for a gradient that is not finite.
+    /// The number of consecutive steps that may be skipped because of a non-finite gradient.
     private static let skippedStepsAllowed = 2
 
-    /// What was drawn, scored and trained on, in the units of a budget.
+    /// The work done so far, in the units of a budget.
     private(set) var spent = GenerationBudget()
     /// The episodes as they were made, by problem and visit.
     private(set) var groups: [[Episode]] = []
@@ -22,7 +20,7 @@ struct GenerationTally: Sendable {
     private(set) var limit = UnscorableLimit()
     private var means = MetricMeans()
 
-    /// The mean length of the episodes of the generation before, in tokens, where that is known.
+    /// The mean episode length of the previous generation in tokens, if known.
     private let earlierLength: Double?
     private var chosen: Set<EpisodeOrigin> = []
     private var rewards: [EpisodeOrigin: Double] = [:]
@@ -30,7 +28,7 @@ struct GenerationTally: Sendable {
     /// How many episodes were made.
     var episodeCount: Int { spent.episodes }
 
-    /// Nothing happened yet.
+    /// Creates an empty tally.
     init(earlierLength: Double? = nil) {
         self.earlierLength = earlierLength
     }
@@ -38,7 +36,7 @@ struct GenerationTally: Sendable {
     /// All episodes, in the order in which they were made.
     var episodes: [Episode] { Array(groups.joined()) }
 
-    /// The named figures of the generation: `docs/METRICS.md`.
+    /// The generation's metrics, as named in `docs/METRICS.md`.
     var metrics: [String: Double] {
         var metrics = means.values
         for (name, value) in monitors { metrics[name] = value }
@@ -50,7 +48,7 @@ struct GenerationTally: Sendable {
         return metrics
     }
 
-    /// What the monitors say of the episodes, of what was chosen among them, and of rewards that are not the verifier's.
+    /// The monitoring metrics of the episodes, of the selection among them, and of the recipe's own rewards.
     private var monitors: [String: Double] {
         let widest = groups.map(\.count).max() ?? 0
         var figures = lengthMetrics(of: groups, earlier: earlierLength)
@@ -63,13 +61,13 @@ struct GenerationTally: Sendable {
         return figures
     }
 
-    /// Notes which episodes were chosen to learn from.
+    /// Records which episodes were selected for training.
     mutating func choose(_ origins: [EpisodeOrigin]) {
         chosen.formUnion(origins)
         record("selection/kept", Double(origins.count))
     }
 
-    /// Notes rewards that are not the verifier's.
+    /// Records the recipe's own rewards.
     mutating func reward(_ rewards: [(origin: EpisodeOrigin, reward: Double)]) {
         for (origin, reward) in rewards {
             self.rewards[origin] = reward
@@ -77,7 +75,7 @@ struct GenerationTally: Sendable {
         }
     }
 
-    /// Records a figure of the recipe's own.
+    /// Records a recipe-specific metric.
     mutating func record(_ name: String, _ value: Double, weight: Double = 1) {
         means.record(name, value, weight: weight)
     }
@@ -85,7 +83,7 @@ struct GenerationTally: Sendable {
     /// Counts problems as they are drawn.
     mutating func addProblems(_ count: Int) { spent.problems += count }
 
-    /// Counts a copy of the policy: a critic in the making, or a reference.
+    /// Counts a copy of the policy: a new critic or a reference.
     mutating func addCopy(isCritic: Bool) {
         if isCritic { spent.critics += 1 } else { spent.references += 1 }
     }
@@ -98,18 +96,18 @@ struct GenerationTally: Sendable {
         try note(groups, options: options)
     }
 
-    /// The same for episodes that searches came upon, whose tokens were counted when they were sampled.
+    /// Counts episodes found by searches, whose tokens were already counted during sampling.
     mutating func addSearched(_ groups: [[Episode]], options: SamplingOptions) throws(WorkshopError) {
         spent.searchedEpisodes += groups.reduce(0) { $0 + $1.count }
         try note(groups, options: options)
     }
 
-    /// Counts verdicts on responses that are no episodes.
+    /// Counts verdicts on responses that are not recorded as episodes.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable`.
     mutating func count(_ verdicts: [Verdict]) throws(WorkshopError) { try limit.count(verdicts) }
 
-    /// Looks at the verdicts of the finished generation, however few they are.
+    /// Checks the verdicts of the finished generation, however few there are.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable`.
     func checkVerdicts() throws(WorkshopError) { try limit.finish() }
@@ -147,7 +145,7 @@ struct GenerationTally: Sendable {
         }
     }
 
-    /// Counts what was sampled outside rollouts as what it was for: `continuations` of the budget, or `writtenScores`.
+    /// Counts completions sampled outside rollouts under a budget item: `continuations` or `writtenScores`.
     mutating func add(_ completions: [Completion], as kind: WritableKeyPath<GenerationBudget, Int>) {
         spent[keyPath: kind] += completions.count
         tokensSampled += completions.reduce(0) { $0 + $1.tokens.count }
@@ -159,19 +157,18 @@ struct GenerationTally: Sendable {
         tokensSampled += groups.joined().reduce(0) { $0 + $1.sampledTokens }
     }
 
-    /// Counts sequences whose logprobs were computed outside training: for a reference where the time is training's, else for a judge.
+    /// Counts sequences scored outside the trainer: as reference sequences in the training phase, otherwise as a judge's probes.
     mutating func addScored(_ sequences: [ScoredSequence], for phase: Phase) {
         if phase == .train { spent.referenceSequences += sequences.count } else { spent.probeSequences += sequences.count }
         tokensScored += sequences.reduce(0) { $0 + $1.tokenCount }
     }
 
-    /// Counts what was left out because it is longer than a context.
+    /// Counts items that were skipped because they exceed a context.
     mutating func addTooLong(_ count: Int, as kind: TooLong) { tooLong[kind, default: 0] += count }
 
     /// Counts an optimiser step of a critic.
     ///
-    /// - Throws: `WorkshopError.gradientNotFinite` for a gradient that cannot be applied: a critic is made anew, nothing is gained by going
-    ///   on.
+    /// - Throws: `WorkshopError.gradientNotFinite` at the first non-finite gradient; critics are trained anew, so continuing gains nothing.
     mutating func addCritic(_ report: ObjectiveReport, _ outcome: OptimizerReport, sequences: Int) throws(WorkshopError) {
         tokensTrained += report.tokens
         spent.criticSequences += sequences
@@ -182,7 +179,7 @@ struct GenerationTally: Sendable {
         if !outcome.applied { throw .gradientNotFinite(stepsInARow: 1) }
     }
 
-    /// Counts a step that is taken back: work, but no step of the policy.
+    /// Counts a trial step that is undone: it uses budget, but is not a step of the policy.
     mutating func addTrial(_ report: ObjectiveReport, sequences: Int) {
         tokensTrained += report.tokens
         spent.trainedSequences += sequences
@@ -191,7 +188,7 @@ struct GenerationTally: Sendable {
 
     /// Counts an optimiser step.
     ///
-    /// - Throws: `WorkshopError.gradientNotFinite` where too many in a row were skipped.
+    /// - Throws: `WorkshopError.gradientNotFinite` if too many consecutive steps were skipped.
     mutating func add(_ report: ObjectiveReport, _ outcome: OptimizerReport, sequences: Int, learningRate: Float) throws(WorkshopError) {
         tokensTrained += report.tokens
         spent.trainedSequences += sequences
@@ -211,11 +208,11 @@ struct GenerationTally: Sendable {
     }
 }
 
-/// Named figures, each the weighted mean of what was recorded under its name.
+/// Named metrics, each the weighted mean of the values recorded under its name.
 struct MetricMeans: Sendable {
     private var sums: [String: (sum: Double, weight: Double)] = [:]
 
-    /// Adds a value; one that is not finite says nothing and is left out.
+    /// Adds a value; non-finite values are ignored.
     mutating func record(_ name: String, _ value: Double, weight: Double = 1) {
         guard value.isFinite && weight > 0 else { return }
         let before = sums[name] ?? (0, 0)
@@ -224,185 +221,4 @@ struct MetricMeans: Sendable {
 
     /// The means.
     var values: [String: Double] { sums.mapValues { $0.sum / $0.weight } }
-}
-
-/// Attributes the time of a run to phases, without gaps.
-///
-/// Invariant: the phases always add up to the wall time, because each charge covers exactly the time since the one before. What a
-/// recipe does between two calls of its workshop thus counts towards the phase of the second.
-public final class PhaseMeter: Sendable {
-    private struct State {
-        var last: Duration
-        var spent = RunExpense()
-    }
-
-    private let clock: any WorldClock
-    private let state: Mutex<State>
-
-    /// A meter that starts now.
-    public init(clock: any WorldClock) {
-        self.clock = clock
-        state = Mutex(State(last: clock.monotonic()))
-    }
-
-    /// Everything charged so far, and what was carried over from before a resume.
-    public var spent: RunExpense { state.withLock { $0.spent } }
-
-    /// Attributes the time since the last charge to a phase.
-    public func charge(_ phase: Phase) {
-        state.withLock { state in
-            let now = clock.monotonic()
-            let elapsed = (now - state.last) / .seconds(1)
-            state.last = now
-            state.spent.seconds[phase] += elapsed
-            state.spent.wall += elapsed
-        }
-    }
-
-    /// Adds what a run had spent before it was resumed.
-    func carry(_ expense: RunExpense) {
-        state.withLock { state in
-            state.spent.seconds = state.spent.seconds + expense.seconds
-            state.spent.wall += expense.wall
-        }
-    }
-}
-
-/// What counts in records may be.
-package enum RecordedCount {
-    /// Far beyond any run, and small enough that no sum of such counts overflows.
-    package static let most = 1 << 50
-}
-
-extension KeyedDecodingContainer {
-    /// A count in a record, from 0 to `RecordedCount.most` unless told otherwise.
-    ///
-    /// Records come from files: a count that cannot be must not reach the arithmetic that trusts it.
-    package func decodeCount(forKey key: Key, in range: ClosedRange<Int> = 0...RecordedCount.most) throws -> Int {
-        let count = try decode(Int.self, forKey: key)
-        guard range.contains(count) else {
-            throw DecodingError.dataCorruptedError(forKey: key, in: self, debugDescription: "\(count) is not \(range.inWords)")
-        }
-        return count
-    }
-}
-
-/// When a verifier fails so often that its verdicts mean nothing any more: above 2 %, once 200 responses were judged, or of a finished
-/// generation or evaluation of fewer where at least five verdicts are missing.
-struct UnscorableLimit: Sendable {
-    private static let share = 0.02
-    private static let leastVerdicts = 200
-    private static let leastMissing = 5
-
-    private(set) var verdicts = 0
-    private(set) var unscorable = 0
-    private var lastReason = ""
-
-    /// Counts the verdicts of episodes.
-    ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is passed.
-    mutating func count(_ episodes: some Sequence<Episode>) throws(WorkshopError) { try count(episodes.map(\.verdict)) }
-
-    /// Counts verdicts.
-    ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is passed.
-    mutating func count(_ given: [Verdict]) throws(WorkshopError) {
-        for verdict in given {
-            verdicts += 1
-            if case .unscorable(let reason) = verdict {
-                unscorable += 1
-                lastReason = reason
-            }
-        }
-        if verdicts >= Self.leastVerdicts { try check() }
-    }
-
-    /// Looks at a finished generation, however few verdicts it has.
-    ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` where the limit is passed.
-    func finish() throws(WorkshopError) {
-        if unscorable >= Self.leastMissing { try check() }
-    }
-
-    /// Looks at a finished evaluation as at a generation; one of which nothing could be judged says nothing, however short it is.
-    ///
-    /// - Throws: `WorkshopError.tooManyUnscorable` where the limit is passed, or all verdicts are missing.
-    func finishEvaluation() throws(WorkshopError) {
-        if unscorable >= Self.leastMissing || unscorable == verdicts { try check() }
-    }
-
-    /// How many verdicts may be missing once `count` more are there; nil where so few are not looked at.
-    ///
-    /// - Parameter isFinal: Whether the evaluation is then finished.
-    func mostMissing(after count: Int, isFinal: Bool) -> Int? {
-        let total = verdicts + count
-        if isFinal { return max(Self.leastMissing - 1, Int(Self.share * Double(total))) }
-        return total >= Self.leastVerdicts ? Int(Self.share * Double(total)) : nil
-    }
-
-    private func check() throws(WorkshopError) {
-        guard Double(unscorable) > Self.share * Double(verdicts) else { return }
-        throw .tooManyUnscorable(unscorable: unscorable, verdicts: verdicts, reason: lastReason)
-    }
-}
-
-/// Watches verdicts as they come, from any task: tells of the first that is missing, and ends the work as soon as more are missing than its
-/// `UnscorableLimit` will allow, however the rest turn out.
-///
-/// So it decides nothing that the limit would not decide at the end, whatever the order in which verdicts come.
-final class VerdictWatch: Sendable {
-    private struct State {
-        var verdicts: Int
-        var missing: Int
-        /// Why the work ends: the same for all that come later.
-        var end: WorkshopError?
-    }
-
-    private let state: Mutex<State>
-    private let mostMissing: Int?
-    private let verifier: any Verifier
-    private let tell: @Sendable (String) -> Void
-
-    /// A watch over the next `count` verdicts; where nobody knows how many they will be, it only tells.
-    ///
-    /// - Parameters:
-    ///   - limit: What was counted before, to which these verdicts will be added.
-    ///   - isFinal: Whether an evaluation is finished with them.
-    ///   - tell: Told the cause of the first missing verdict, where none was missing before.
-    init(
-        _ count: Int?, within limit: UnscorableLimit, isFinal: Bool, of verifier: any Verifier, tell: @escaping @Sendable (String) -> Void
-    ) {
-        state = Mutex(State(verdicts: limit.verdicts, missing: limit.unscorable))
-        mostMissing = count.flatMap { limit.mostMissing(after: $0, isFinal: isFinal) }
-        self.verifier = verifier
-        self.tell = tell
-    }
-
-    /// Counts the verdict on an episode.
-    ///
-    /// - Throws: `WorkshopError.tooManyUnscorable`, or `VerifierError` where the verifier is no longer itself.
-    func note(_ verdict: Verdict) throws {
-        guard case .unscorable(let reason) = verdict else { return state.withLock { $0.verdicts += 1 } }
-        // One that is no longer itself says so, and what it could not judge is beside the point.
-        try verifier.confirm()
-        let (isFirst, end) = state.withLock { state in
-            state.verdicts += 1
-            state.missing += 1
-            if state.end == nil, let mostMissing, state.missing > mostMissing {
-                state.end = .tooManyUnscorable(unscorable: state.missing, verdicts: state.verdicts, reason: reason)
-            }
-            return (state.missing == 1, state.end)
-        }
-        if isFirst { tell(reason) }
-        if let end { throw end }
-    }
-}
-
-extension Workshop {
-    /// A watch over the next verdicts of this generation; `count` is nil where nobody knows how many they will be.
-    func watch(over count: Int?) -> VerdictWatch {
-        VerdictWatch(count, within: tally.limit, isFinal: false, of: family.verifier) { [events] in
-            events(.verdictMissing(phase: .verify, cause: $0))
-        }
-    }
 }
