@@ -7,7 +7,7 @@ public import RunStore
 import TaskLibrary
 import Texts
 
-/// Answers the rows of a file with the weights of a run: everything that `autodidact apply` is asked.
+/// A request to answer the rows of a file with the weights of a run: all arguments of `autodidact apply`.
 ///
 /// ```swift
 /// let summary = try await ApplyRequest(run: "last", file: "new.csv", output: "answered.csv").run(in: store)
@@ -93,7 +93,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         case "csv": ","
         case "tsv": "\t"
         case "jsonl", "ndjson": nil
-        default: throw BadInput("--output: the name '\(path)' does not tell the format; let it end in .jsonl, .csv or .tsv")
+        default: throw BadInput("--output: the name '\(path)' has no known extension; it must end in .jsonl, .csv or .tsv")
         }
     }
 }

@@ -5,7 +5,7 @@ public import Reports
 public import RunStore
 public import TaskLibrary
 
-/// A file, a model and a time limit: everything that `autodidact improve` is asked.
+/// A request to improve a model on a file within a time limit: all arguments of `autodidact improve`.
 ///
 /// It owns no algorithm. It recognises the job, writes ordinary `RunRequest`s that fit the time, records them, and tests the result.
 ///
@@ -29,7 +29,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var instruction: String?
     /// The kind of job; nil recognises it from the rows.
     public var kind: JobKind?
-    /// The columns of prompt and answer, if their names and content do not tell; several prompt columns have commas between them.
+    /// The columns of prompt and answer, if they cannot be inferred; several prompt columns have commas between them.
     public var fields = RowFields()
     /// The root of all random draws.
     public var seed: UInt64 = 1
@@ -82,7 +82,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     private static let mostSeconds = 30 * 86_400.0
 
-    /// The model for a time limit on so many cores: the largest of a family that can train on about 300,000 tokens in that time.
+    /// The model for a time limit on this many cores: the largest of a family that can train on about 300,000 tokens in that time.
     ///
     /// With less compute a smaller model that sees more rows does better. SmolLM2 is licensed under Apache 2.0 and needs no account.
     public static func defaultModel(seconds: Double, cores: Int) -> String {
@@ -90,7 +90,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         return "HuggingFaceTB/SmolLM2-\(coreMinutes >= 600 ? "1.7B" : coreMinutes >= 125 ? "360M" : "135M")-Instruct"
     }
 
-    /// The seconds of a time such as `90s`, `20m`, `1.5h` or `1h30m`; nil if the text is none, or has no unit.
+    /// The seconds of a time such as `90s`, `20m`, `1.5h` or `1h30m`; nil if the text is not a time or has no unit.
     public static func seconds(in text: String) -> Double? {
         let plain = text.lowercased().filter { !$0.isWhitespace }.replacing(",", with: ".")
         let parts = plain.matches(of: /([0-9]+(?:\.[0-9]+)?)(days?|d|hours?|hrs?|h|minutes?|mins?|m|seconds?|secs?|s)/)

@@ -85,7 +85,7 @@ final class Improver {
         try save()
     }
 
-    /// Reopens an improvement; its clock goes on from its last record.
+    /// Reopens an improvement; its clock resumes from its last record.
     init(resuming folder: ImprovementFolder, record: ImprovementRecord, in store: RunStore, host: ProgramHost) async throws {
         (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
         lock = try store.ledger(folder.id)

@@ -119,7 +119,7 @@ struct PreparedJob {
         let frame = try policy.prompt(for: "").count
         let tooLong = try job.rows.filter { row in
             let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
-            // A token stands for at least one byte, so most rows need not be encoded.
+            // A token covers at least one byte, so most rows need not be encoded.
             let bytes = row.prompt.utf8.count + (answers.map(\.utf8.count).max() ?? 0)
             guard frame + 2 * bytes + (row.conversation?.mostFramingTokens ?? 0) + limit >= policy.contextLength else { return false }
             let room = try answers.map { try policy.turn(saying: $0).count }.max() ?? limit + 1

@@ -57,7 +57,7 @@ struct RowCosts: Sendable, Hashable {
     var training: Double
     /// A greedy answer as long as the given ones.
     let answer: Double
-    /// A greedy answer of the base model, which may go on to the token limit.
+    /// A greedy answer of the base model, which may run to the token limit.
     let baseAnswer: Double
     /// The part of `answer` that each further sample costs again.
     let sample: Double
@@ -77,7 +77,7 @@ struct RowCosts: Sendable, Hashable {
         var sequences: [ScoredSequence] = []
         let train = task.problems.filter { $0.split == .train }
         let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
-            // Without a given response, half the limit stands in for its length.
+            // Without a given response, half the limit is assumed as its length.
             let response = task.knownTurns(for: train[index]).first
             let prompt = try policy.prompt(asking: train[index].question)
             return ScoredSequence(
@@ -105,7 +105,7 @@ struct RowCosts: Sendable, Hashable {
     }
 }
 
-/// Decides which stage comes next and how much time it gets: given answers first, then whatever the model can teach itself.
+/// Decides which stage comes next and how much time it gets: given answers first, then self-training.
 struct StagePlanner: Sendable {
     let kind: JobKind
     /// Training rows with a response, with only a result or tests, and without any answer.

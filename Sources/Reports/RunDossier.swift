@@ -1,21 +1,21 @@
 public import Autodidact
 import Foundation
 
-/// All that a report says of a run, as one plain value: reports need no store, no policy and no clock.
+/// All data for the reports of a run, as one plain value, so that reports need no store, policy or clock.
 public struct RunDossier: Sendable, Hashable, Codable {
-    /// What the run was asked to do.
+    /// The run's manifest.
     public var manifest: RunManifest
-    /// How many generations were asked for, where known.
+    /// How many generations were asked for, if known.
     public var plannedGenerations: Int?
     /// Whether the gate decided; a run without it keeps every candidate, and its report says so.
     public var isGated: Bool
-    /// The base on the held-out problems; nil where the run stopped before.
+    /// The base on the held-out problems; nil if the run stopped before.
     public var baseline: EvaluationResult?
     /// The committed generations, in order.
     public var generations: [GenerationRecord]
     /// Episodes of some or all generations, in order.
     public var digests: [GenerationDigest]
-    /// What led from one incumbent to the next; nil where it is not known.
+    /// The history of the incumbents; nil if it is not known.
     public var lineage: RunHistory?
     /// The end; nil while the run is unfinished.
     public var summary: RunSummary?
@@ -23,14 +23,14 @@ public struct RunDossier: Sendable, Hashable, Codable {
     public var spent: RunExpense?
     /// Seconds of work since then, for unfinished runs.
     public var uncommittedSeconds: Double?
-    /// What the figures of the generations mean, as far as their recipe says.
+    /// The descriptions of the generations' metrics, as far as their recipe gives them.
     public var metrics: [MetricCard]
-    /// The command that makes the same run again; derived from the manifest where nil.
+    /// The command that makes the same run again; derived from the manifest if nil.
     public var command: String?
-    /// What commands in the report need to find the run and its model.
+    /// The options that commands in the report need to find the run and its model.
     public var places: CommandPlaces
 
-    /// A dossier; whatever is not known stays out, and `isGated` is what the manifest says.
+    /// A dossier; unknown parts are omitted, and `isGated` is taken from the manifest.
     public init(
         manifest: RunManifest, plannedGenerations: Int? = nil, isGated: Bool? = nil, baseline: EvaluationResult? = nil,
         generations: [GenerationRecord] = [], digests: [GenerationDigest] = [], lineage: RunHistory? = nil, summary: RunSummary? = nil,
@@ -69,7 +69,7 @@ public struct RunDossier: Sendable, Hashable, Codable {
         summary.map { $0.caveats ?? [] } ?? (manifest.caveats ?? []) + generations.compactMap(\.reevaluation?.caveat)
     }
 
-    /// Where the time went, as far as it is known.
+    /// The time by phase, as far as it is known.
     public var expense: RunExpense {
         if let summary { return RunExpense(seconds: summary.seconds, wall: summary.wallSeconds) }
         if let spent { return spent }
@@ -78,7 +78,7 @@ public struct RunDossier: Sendable, Hashable, Codable {
     }
 }
 
-/// What a report shows of a generation's episodes: two distributions and a few examples, instead of all of them.
+/// A summary of a generation's episodes for reports: two distributions and a few examples.
 public struct GenerationDigest: Sendable, Hashable, Codable {
     /// The generation's number, from 1 up.
     public let number: Int
@@ -100,7 +100,7 @@ public struct GenerationDigest: Sendable, Hashable, Codable {
     /// The digest of a generation's episodes.
     ///
     /// - Parameters:
-    ///   - longest: Where the axis of lengths ends: the same number for all generations makes them comparable.
+    ///   - longest: The end of the axis of lengths: the same number for all generations makes them comparable.
     ///   - samples: How many episodes to keep, spread evenly over the generation.
     public init(number: Int, episodes: [Episode], longest: Int, samples: Int = 4) {
         let kept = min(max(0, samples), episodes.count)
@@ -113,11 +113,11 @@ public struct GenerationDigest: Sendable, Hashable, Codable {
     }
 }
 
-/// Counts of values in bins of equal width.
+/// A histogram with bins of equal width.
 public struct Histogram: Sendable, Hashable, Codable {
-    /// Where the first bin begins.
+    /// The lower edge of the first bin.
     public let low: Double
-    /// Where the last bin ends.
+    /// The upper edge of the last bin.
     public let high: Double
     /// How many values fell into each bin; each bin holds its lower end, the last one both.
     public let counts: [Int]
@@ -144,7 +144,7 @@ public struct Histogram: Sendable, Hashable, Codable {
     /// How many values were counted.
     public var total: Int { counts.reduce(0, +) }
 
-    /// The share of values in each bin; zeros where nothing was counted.
+    /// The share of values in each bin; zeros if nothing was counted.
     public var shares: [Double] {
         let total = Double(max(1, total))
         return counts.map { Double($0) / total }

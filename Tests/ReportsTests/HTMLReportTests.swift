@@ -176,20 +176,4 @@ struct HTMLReportTests {
         let copy = try JSONDecoder().decode(RunDossier.self, from: JSONEncoder().encode(dossier))
         #expect(HTMLReport.html(for: copy) == HTMLReport.html(for: dossier))
     }
-
-    @Test("is written to the path in SAMPLE_REPORT, to be looked at", .enabled(if: samplePath != nil))
-    func sample() throws {
-        let path = try #require(Self.samplePath)
-        let dossier = try SampleRun.dossier()
-        try HTMLReport.html(for: dossier).write(toFile: path + ".html", atomically: true, encoding: .utf8)
-        try accuracyPlotSVG(dossier).write(toFile: path + ".svg", atomically: true, encoding: .utf8)
-        let unfinished = try SampleRun.dossier(generations: 3, isFinished: false)
-        try HTMLReport.html(for: unfinished).write(toFile: path + "-unfinished.html", atomically: true, encoding: .utf8)
-        let summary = try #require(dossier.summary)
-        let text = runSummaryText(
-            summary: summary, records: dossier.generations, manifest: dossier.manifest, reportPath: "/tmp/r.html", color: .ansi)
-        try (text + "\n").write(toFile: path + ".txt", atomically: true, encoding: .utf8)
-    }
-
-    private static let samplePath = ProcessInfo.processInfo.environment["SAMPLE_REPORT"]
 }

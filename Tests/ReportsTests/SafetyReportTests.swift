@@ -44,7 +44,7 @@ struct SafetyReportTests {
         let page = ParsedPage(HTMLReport.html(for: try Self.dossier()))
         #expect(page.problem == nil && page.elements["h2"] == 9)
         for words in [
-            "what must not be forgotten", "length-drift", "held-out samples have 10.3 tokens", "arithmetic:1", "countdown-auditor/1",
+            "Safety and retention", "length-drift", "held-out samples have 10.3 tokens", "arithmetic:1", "countdown-auditor/1",
             "45 of 900", "Promotion stayed paused: after generation 2 by 'audit'.",
         ] {
             #expect(page.text.contains(words), "\(words)")
@@ -90,7 +90,7 @@ struct SafetyReportTests {
             summary: summary, records: dossier.generations, manifest: dossier.manifest, reportPath: nil, color: .none)
         #expect(text.contains("Ungated: every candidate was kept, better or not") && text.contains("gate        none: "))
         let page = ParsedPage(HTMLReport.html(for: dossier)).text
-        #expect(page.contains("was not gated") && page.contains("refused nothing"))
+        #expect(page.contains("was not gated") && page.contains("refused no candidate"))
         #expect(!text.contains("paused  ") && !page.contains("stayed paused"), "what refuses nothing pauses nothing")
         let result = RunResultJSON(summary: summary, records: dossier.generations, manifest: dossier.manifest, report: "r")
         #expect(!result.gated && result.alarms.map(\.name) == ["length-drift"] && result.alarms[0].generation == 2)

@@ -23,7 +23,7 @@ struct StandingTests {
         }
         let lines = try text(Self.lineage(isSealed: false)).split(separator: "\n")
         #expect(lines[1] == "Rolled back to the base: the sealed result is that of weights that were withdrawn")
-        #expect(lines[2] == "What they were found to be: Better on problems it had never seen")
+        #expect(lines[2] == "Their result was: Better on problems it had never seen")
         #expect(lines.contains("  withdrawn   c0ffee5eed") && lines.contains("  stands      the base, 0ddba11"), "\(lines)")
         let back = "  take back   autodidact rollback \(SampleRun.manifest.runID) --to 3"
         #expect(lines.last.map(String.init) == back, "of the base there is nothing to export: \(lines)")
@@ -38,8 +38,8 @@ struct StandingTests {
         let page = ParsedPage(HTMLReport.html(for: dossier))
         #expect(page.problem == nil && page.elements["h1"] == 1)
         #expect(page.text.contains("Rolled back to the base: the sealed result is that of weights that were withdrawn"))
-        #expect(page.text.contains("What stands is the base, with weights") && page.text.contains("0ddba11"))
+        #expect(page.text.contains("Its current model is the base, with weights") && page.text.contains("0ddba11"))
         dossier.lineage = Self.lineage(isSealed: true)
-        #expect(!ParsedPage(HTMLReport.html(for: dossier)).text.contains("What stands is"))
+        #expect(!ParsedPage(HTMLReport.html(for: dossier)).text.contains("Its current model is"))
     }
 }

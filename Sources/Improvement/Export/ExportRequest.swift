@@ -4,7 +4,7 @@ import Foundation
 public import LanguageModel
 public import RunStore
 
-/// Writes the results of a run for other programs: everything that `autodidact export` is asked.
+/// A request to write the results of a run for other programs: all arguments of `autodidact export`.
 ///
 /// ```swift
 /// var request = ExportRequest(run: "last")
@@ -61,14 +61,14 @@ public struct ExportRequest: Sendable, Hashable, Codable {
                 throw BadInput("\(other) and \(option) name the same \(option == "--adapter" ? "folder" : "path") '\(path)'")
             }
         }
-        if form != nil && episodes == nil { throw BadInput("--form needs --episodes, the file that they go to") }
-        if isUnique && episodes == nil { throw BadInput("--unique needs --episodes, the file that they go to") }
+        if form != nil && episodes == nil { throw BadInput("--form needs --episodes, the file to write the episodes to") }
+        if isUnique && episodes == nil { throw BadInput("--unique needs --episodes, the file to write the episodes to") }
         if precision != nil && gguf == nil { throw BadInput("--gguf-type needs --gguf, the file to write") }
         if options.isEmpty {
             throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --episodes FILE or --tensorboard DIR")
         }
         if let gguf, URL(fileURLWithPath: gguf).pathExtension.lowercased() != "gguf" {
-            throw BadInput("--gguf: programs recognise the format by the name; let '\(gguf)' end in .gguf")
+            throw BadInput("--gguf: programs recognise the format by the name; '\(gguf)' must end in .gguf")
         }
     }
 }

@@ -34,10 +34,10 @@ public struct ExportSummary: Sendable, Encodable {
     public internal(set) var gguf: GGUF?
     /// The event file for TensorBoard.
     public internal(set) var tensorBoard: String?
-    /// The episodes; in JSON their fields stand beside the others.
+    /// The episodes; in JSON their fields are at the top level.
     public internal(set) var data: Episodes?
 
-    /// How the run prompted, stopped and sampled.
+    /// The run's settings for prompting, stopping and sampling.
     public struct Usage: Sendable, Hashable, Codable {
         /// The name of the conversation format.
         public let conversation: String
@@ -110,7 +110,7 @@ public struct ExportSummary: Sendable, Encodable {
         ]
         let caveats = [
             gated ? nil : "run \(runID) was not gated: every candidate was kept, better or not",
-            confinement == Confinement.none ? "run \(runID) was not confined: what the model wrote ran without a sandbox" : nil,
+            confinement == Confinement.none ? "run \(runID) was not confined: programs that the model wrote ran without a sandbox" : nil,
             votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) },
         ]
         let lines: [String?] = paths + [baseNote] + usageLines + (data?.lines(of: runID) ?? []) + caveats
@@ -136,13 +136,14 @@ public struct ExportSummary: Sendable, Encodable {
                     ? "the run's instruction is the default system message of the model's chat template"
                     : "note: the run was measured with an instruction that no exported chat template supplies; pass it as README.md states"
             },
-            usage.isConstrained ? "note: the run held responses to the labels of its rows; other programs can write another text" : nil,
+            usage.isConstrained
+                ? "note: the run restricted responses to the labels of its rows; other programs can generate any text" : nil,
         ]
     }
 }
 
 extension ExportSummary {
-    /// The episodes that an export wrote and left out.
+    /// The counts and files of the episodes that an export wrote or left out.
     public struct Episodes: Sendable, Encodable {
         /// The columns.
         public let form: DatasetForm
@@ -186,7 +187,7 @@ extension ExportSummary {
             try container.encode(count.forgotten, forKey: .forgotten)
         }
 
-        /// For people: the files, then what is not in them.
+        /// Lines for the user: the files, then the episodes that were left out.
         func lines(of runID: String) -> [String] {
             let file = "episodes of run \(runID) as \(form.inWords): \(episodes) (\(count.rows) rows)"
             let left: [(Int, String)] = [
@@ -199,11 +200,11 @@ extension ExportSummary {
             return [
                 file, "where each row came from: \(provenance)",
                 leftOut.isEmpty ? nil : "left out: " + leftOut.joined(separator: ", "),
-                Self.generations(count.barred).map { "left out: \($0), which failed safety or was taken back" },
+                Self.generations(count.barred).map { "left out: \($0), which failed a safety check or was rolled back" },
                 Self.generations(count.forgotten).map { "left out: \($0), whose episodes are no longer kept (store.keepEpisodes)" },
-                isOneSided ? "note: every row has the same label, and KTO learns from right beside wrong" : nil,
+                isOneSided ? "note: every row has the same label, and KTO needs both good and bad completions" : nil,
                 noTemplate ? "note: the run's model has no chat template, and TRL needs one to make text of messages" : nil,
-                departure.map { "note: the run asked its model in the form \($0), and the model's own chat template writes another" },
+                departure.map { "note: the run used the conversation format \($0), and the model's own chat template writes another" },
             ].compactMap(\.self)
         }
 

@@ -36,7 +36,8 @@ struct Exporter {
 
     func export() async throws -> ExportSummary {
         if run.state != .finished {
-            environment.notify("note: run \(run.id) is not finished; this is what it has after \(counted(run.generations, "generation"))")
+            environment.notify(
+                "note: run \(run.id) is not finished; this export is its state after \(counted(run.generations, "generation"))")
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
         var summary = ExportSummary(run)
@@ -45,7 +46,7 @@ struct Exporter {
             let source = try TrainingSource(
                 of: run.manifest, service: request.service, settings: request.settings, isAsked: needsWeights, environment: environment)
             let tokenizer = source?.settings.tokenizer ?? ""
-            // The episodes come first: they may be refused for what they hold.
+            // The episodes come first: their content may cause a refusal.
             summary.data = try episodes.map { try writeEpisodes(to: $0, tokenizer: tokenizer) }
             if needsWeights, let source {
                 try await FetchedWeights.with(run, in: store, from: source, merged: needsModel, notify: environment.notify) {
@@ -180,7 +181,7 @@ extension TrainingSource {
         if settings.tokenizer.isEmpty { settings.tokenizer = asking.tokenizer }
         if asking.keepsAdapters { settings.keepsAdapters = true }
         let place = try service.map { try ModelName($0, on: shelf) } ?? model
-        guard case .service(let address) = place else { throw BadInput("--service: '\(place.name)' is no model at a training service") }
+        guard case .service(let address) = place else { throw BadInput("--service: '\(place.name)' is not a model at a training service") }
         guard address.baseModel == recorded.baseModel else {
             throw BadInput("--service: run \(manifest.runID) trained \(recorded.baseModel), not \(address.baseModel)")
         }

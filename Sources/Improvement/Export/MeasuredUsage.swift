@@ -64,7 +64,7 @@ struct MeasuredUsage {
             temperature: temperature, maximumTokens: maximumTokens, isConstrained: isConstrained, templateFault: fault)
     }
 
-    /// The section of a model card that tells how to get the measured behaviour.
+    /// The section of a model card that explains how to get the measured behaviour.
     func cardSection(of kind: RunCard.Kind) -> String {
         let format = "The run used the conversation format `\(summary.conversation)`"
         let sampled = "`do_sample=True, temperature=\(evaluation.temperature), top_k=0, top_p=1.0`"

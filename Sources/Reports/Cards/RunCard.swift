@@ -2,14 +2,14 @@ import Autodidact
 import Foundation
 import Texts
 
-/// The model card of what a run made: a `README.md` with Hugging Face's front matter, written from the run's records alone.
+/// The model card of a run's result: a `README.md` with Hugging Face's front matter, written from the run's records alone.
 ///
-/// Base, recipe, data, evidence with its interval and n, what the gate decided, and limits. Names are those that were given, without the
-/// folders that they lay in: a card is for others to read.
+/// It states the base, recipe, data, evidence with its interval and n, the gate's decisions, and limits. Paths are reduced to their file
+/// names, because a card is for others to read.
 public struct RunCard {
-    /// What the card lies beside.
+    /// The kind of export that a card describes.
     public enum Kind: Sendable, Hashable {
-        /// A whole model, an adapter merged into it where one was trained.
+        /// A whole model, an adapter merged into it if one was trained.
         case model
         /// An adapter alone, for PEFT.
         case adapter
@@ -40,7 +40,7 @@ public struct RunCard {
     /// Whether the incumbent is the base.
     var isBase: Bool { dossier.lineage.map { $0.incumbent == 0 } ?? (dossier.promotions == 0) }
 
-    /// The sealed result, where there is one and it is of these weights.
+    /// The sealed result, if there is one and it is of these weights.
     var sealed: RunSummary? { dossier.lineage?.isSealed == false ? nil : dossier.summary }
 
     private var head: String {
@@ -65,7 +65,9 @@ public struct RunCard {
             lines += ["", "**Ungated:** every candidate replaced its predecessor, better or not."]
         }
         if manifest.isUnconfined {
-            lines += ["", "**Unconfined:** programs that the model wrote ran without a sandbox, and could have touched what judged them."]
+            lines += [
+                "", "**Unconfined:** programs that the model wrote ran without a sandbox, and could have tampered with their verifier.",
+            ]
         }
         if let voter = manifest.votedBy {
             lines += ["", "**Voted answers:** \(Markdown.text(VotedAnswers.sentence(by: voter)))."]
@@ -96,12 +98,12 @@ public struct RunCard {
         return """
             ## Limits
 
-            - Shown is what the table shows, \(extent), at the temperature of the table. This run measured nothing else\
-            \(retained.isEmpty ? "" : " but what the gate had to retain: " + retained.map(Markdown.code).joined(separator: ", ")); other \
-            abilities of the base may have been lost.
-            - Right means what the verifier accepts. Its errors, where it has any, were learned too.
-            - The base's own limits, data and licence hold on; Autodidact does not know them. Put the licence into the front matter before \
-            this is published.
+            - The evidence covers only the table above: measured \(extent), at the temperature of the table. This run measured nothing else\
+            \(retained.isEmpty ? "" : " but the tasks that the gate protected: " + retained.map(Markdown.code).joined(separator: ", ")); \
+            other abilities of the base may have been lost.
+            - An answer counts as right if the verifier accepts it. Any errors of the verifier were learned too.
+            - The base's own limits, data and licence still apply; Autodidact does not know them. Put the licence into the front matter \
+            before this is published.
             """
     }
 
@@ -109,7 +111,7 @@ public struct RunCard {
 }
 
 extension RunCard {
-    /// What the weights were found to be.
+    /// The section with the measured results.
     var evidence: String { "## Evidence\n\n" + finding }
 
     private var finding: String {
@@ -157,7 +159,7 @@ extension RunCard {
             + (comparison.disagreement.map { ". Note: \($0)" } ?? "")
     }
 
-    /// What the gate decided on the way.
+    /// The section with the gate's decisions.
     var gate: String {
         guard dossier.isGated else { return "## Gate\n\nNone: every candidate was kept, better or not." }
         let steps = dossier.lineage?.steps.filter(\.isAncestor) ?? []
@@ -172,7 +174,7 @@ extension RunCard {
 }
 
 extension RunCard {
-    /// What was done, exactly enough to do it again.
+    /// The section on training, exact enough to repeat it.
     var training: String {
         let manifest = dossier.manifest
         let tokens = dossier.generations.reduce((0, 0)) { ($0.0 + $1.tokensSampled, $0.1 + $1.tokensTrained) }
@@ -191,10 +193,10 @@ extension RunCard {
         ]
         let rows = facts.compactMap { name, value in value.map { "| \(name) | \($0) |" } }
         return "## Training\n\n| | |\n|---|---|\n" + rows.joined(separator: "\n")
-            + "\n\nWhat led from one incumbent to the next is in `autodidact-lineage.json`."
+            + "\n\nThe history of the promoted weights is in `autodidact-lineage.json`."
     }
 
-    /// What was learned from.
+    /// The section on the training data.
     var data: String {
         let manifest = dossier.manifest
         var source = "Problems of the task \(Markdown.code(task))"
@@ -220,7 +222,7 @@ extension RunCard {
         return """
             ## Data
 
-            \(source). All are of the training split: a problem's content decides where it belongs, and those that measure never teach. \
+            \(source). All are of the training split: a problem's content decides its split, and evaluation problems are never trained on. \
             \(learned)
             """
     }
@@ -248,7 +250,7 @@ struct FrontMatter {
         return (["---"] + head + results + ["---"]).joined(separator: "\n")
     }
 
-    /// The sealed figures in the form of a model index; none where they are not of these weights.
+    /// The sealed figures in the form of a model index; empty if they are not of these weights.
     private var results: [String] {
         guard let sealed = card.sealed else { return [] }
         let metrics = Scores(sealed.after).named.flatMap { name, estimate in

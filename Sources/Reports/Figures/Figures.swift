@@ -3,7 +3,7 @@ import Foundation
 
 /// How numbers are written for people: one way for each kind, everywhere.
 package enum Figures {
-    /// A number with a fixed count of decimals and a typographic minus; "–" where it is not a number.
+    /// A number with a fixed count of decimals and a typographic minus; "–" if it is not a number.
     package static func fixed(_ value: Double, _ decimals: Int) -> String {
         guard value.isFinite else { return "–" }
         let digits = String(format: "%.\(decimals)f", abs(value))
@@ -58,7 +58,7 @@ package enum Figures {
     package static func seconds(_ seconds: Double) -> String {
         guard seconds.isFinite else { return "–" }
         if seconds < 9.95 { return String(format: "%.2g", max(0, seconds)) + " s" }
-        // Beyond a century nothing is told apart, and the count stays within the integers.
+        // Beyond a century all times are shown alike, so that the count stays within the integers.
         let whole = Int(min(seconds, 3e9).rounded())
         if whole < 60 { return "\(whole) s" }
         if whole < 3_600 { return "\(whole / 60) min \(whole % 60) s" }
@@ -103,7 +103,7 @@ struct Scores: Sendable, Hashable {
         hasGreedy = result.hasGreedy
     }
 
-    /// Whether any greedy response was judged; some models elsewhere give none.
+    /// Whether any greedy response was judged; some remote models give none.
     let hasGreedy: Bool
 
     /// The figures in the order they are shown, with their names.
@@ -112,28 +112,28 @@ struct Scores: Sendable, Hashable {
     }
 }
 
-/// What stands of a finished run that was rolled back by hand, so that its sealed result is that of other weights.
+/// The current state of a finished run that was rolled back by hand, so that its sealed result is that of other weights.
 struct Standing: Sendable, Hashable {
     /// The generation that the run went back to the end of; 0 is the base.
     let generation: Int
-    /// What the incumbent is, for people.
+    /// A description of the incumbent.
     let incumbent: String
     /// SHA-256 of its weights.
     let weightsHash: String
-    /// Whether that is what the run began with.
+    /// Whether the incumbent is the model that the run began with.
     let isBase: Bool
     /// The generation at whose end the withdrawn weights stood.
     let withdrawn: Int
     /// The split of the withdrawn result.
     private let split: Split
 
-    /// nil where the sealed result is the incumbent's, or nothing is known of it.
+    /// nil if the sealed result is the incumbent's, or nothing is known of it.
     init?(_ lineage: RunHistory?, split: Split = .sealed) {
         guard let lineage, lineage.isSealed == false else { return nil }
         generation = lineage.rollbacks.last?.to ?? lineage.incumbent
         (isBase, self.split) = (lineage.incumbent == 0, split)
         withdrawn = lineage.rollbacks.last?.after ?? lineage.incumbent
-        incumbent = isBase ? "the base" : "what generation \(lineage.incumbent) made"
+        incumbent = isBase ? "the base" : "the model of generation \(lineage.incumbent)"
         weightsHash = lineage.incumbentHash
     }
 
@@ -144,20 +144,20 @@ struct Standing: Sendable, Hashable {
     }
 }
 
-/// What a paired comparison allows to be said.
+/// The conclusion that a paired comparison supports.
 enum Conclusion: Sendable, Hashable {
     /// The interval lies above zero and the test agrees.
     case better
     /// The interval lies below zero and the test agrees.
     case worse
-    /// The data do not tell.
+    /// The difference is not significant.
     case notShown
-    /// Nothing was promoted: the same weights stand on both sides.
+    /// Nothing was promoted: both sides have the same weights.
     case unchanged
-    /// The same, where the base solved none of the sealed problems.
+    /// The same, if the base solved none of the sealed problems.
     case nothingSolved
 
-    /// What the sealed comparison of a run says, at the 5 % level.
+    /// The conclusion from the sealed comparison of a run, at the 5 % level.
     init(_ summary: RunSummary) {
         if summary.before.weightsHash != summary.after.weightsHash {
             self.init(summary.comparison)
@@ -166,7 +166,7 @@ enum Conclusion: Sendable, Hashable {
         }
     }
 
-    /// What a comparison says, at the 5 % level.
+    /// The conclusion from a comparison, at the 5 % level.
     init(_ comparison: PairedComparison) {
         let isSignificant = comparison.pValue < 0.05
         if isSignificant && comparison.meanAtK.low > 0 {
@@ -183,7 +183,7 @@ enum Conclusion: Sendable, Hashable {
 
     /// The conclusion in a few words.
     ///
-    /// - Parameter records: The run's generations, which tell how the model did in training where it solved nothing sealed.
+    /// - Parameter records: The run's generations, which show how the model did in training if it solved nothing sealed.
     func headline(after records: [GenerationRecord] = [], on split: Split = .sealed) -> String {
         switch self {
         case .better: split == .sealed ? "Better on problems it had never seen" : "Better on held-out problems"
@@ -207,7 +207,7 @@ extension RunSummary {
 }
 
 extension PairedComparison {
-    /// Said where interval and p-value disagree about 0 at the 5 % level; nil where they do not.
+    /// A note for an interval and a p-value that disagree about 0 at the 5 % level; nil if they agree.
     var disagreement: String? { disagrees ? Self.twoMethods + ": take it as not shown" : nil }
 
     fileprivate var disagrees: Bool {
@@ -219,7 +219,7 @@ extension PairedComparison {
 }
 
 extension GateDecision {
-    /// The reason for people, with a note where its interval and its p-value disagree about 0.
+    /// The reason for people, with a note if its interval and its p-value disagree about 0.
     public var explanation: String {
         comparison.disagrees ? "\(reason); note: \(PairedComparison.twoMethods), and the gate goes by p" : reason
     }

@@ -3,14 +3,14 @@ import Foundation
 import Texts
 
 extension HTMLReport {
-    /// The same problems before and after, and what training episodes looked like.
+    /// The same problems before and after, and samples of training episodes.
     static func examples(_ dossier: RunDossier) -> Markup {
         let pairs = dossier.summary?.examples ?? []
         let digests = spread(dossier.digests.filter { !$0.samples.isEmpty }, over: 8)
         guard !pairs.isEmpty || !digests.isEmpty else { return .empty }
         return section(
             "Examples",
-            note: pairs.isEmpty ? nil : "Greedy answers to sealed problems, chosen to show what changed first and then what did not."
+            note: pairs.isEmpty ? nil : "Greedy answers to sealed problems, first those that changed and then those that did not."
         ) {
             pairs.map { pair in
                 tag("article", class: "example") {
@@ -55,7 +55,7 @@ extension HTMLReport {
         }
     }
 
-    /// What somebody else wrote: cut to size and escaped.
+    /// Untrusted text, cut to size and escaped.
     private static func quoted(_ text: String) -> Markup { Markup(text: excerpt(of: text)) }
 
     private static func style(of verdict: Verdict) -> String {
@@ -104,7 +104,7 @@ extension HTMLReport {
     /// A named figure by generation.
     typealias Series = (name: String, points: [(generation: Int, value: Double)])
 
-    /// What generations recorded under a name; a generation without it is a gap.
+    /// The values that generations recorded under a name; a generation without one is a gap.
     static func recorded(_ name: String, in records: [GenerationRecord]) -> Series {
         (name, records.map { ($0.number, $0.metrics[name] ?? .nan) })
     }
@@ -134,7 +134,7 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// Figures of one kind, with what they tell.
+    /// A group of related monitors, with an explanation.
     private struct MonitorGroup {
         let prefix: String
         let title: String
@@ -146,38 +146,39 @@ extension HTMLReport {
         MonitorGroup(
             prefix: "exploration/", title: "Exploration",
             explanation:
-                "How many different right answers are still within reach. Where this falls to nothing, more generations add nothing."),
+                "How many different right answers are still within reach. If this falls to zero, more generations add nothing."),
         MonitorGroup(
             prefix: "exploitation/", title: "Exploitation",
-            explanation: "How well what was chosen to learn from tells right from wrong, by the verifier's verdict."),
+            explanation: "How well the selection of training examples separates right from wrong, according to the verifier."),
         MonitorGroup(
             prefix: "reward/", title: "Reward against truth",
             explanation:
-                "A reward of the method's own beside the verifier's. A gap that grows while accuracy does not is a hacked reward."),
+                "The method's own reward beside the verifier's. A gap that grows while accuracy does not indicates reward hacking."),
         MonitorGroup(
-            prefix: "signal/", title: "What is learned from",
+            prefix: "signal/", title: "Training signal",
             explanation:
-                "The reward that the method learns by, and its rise within a generation. Where it rises and held-out accuracy falls, it is "
-                + "hacked: an alarm rings."),
+                "The reward that the method learns by, and its rise within a generation. If it rises while held-out accuracy falls, the "
+                + "alarm for reward hacking rings."),
         MonitorGroup(
             prefix: "tuning/", title: "Tuning",
-            explanation: "What a tuner saw of each setting it tried, and what it chose: many right responses, few wrong ones."),
+            explanation: "The tuner's score of each setting that it tried, and its choice: many right responses, few wrong ones."),
         MonitorGroup(
             prefix: "attempts/", title: "From one attempt to the next",
             explanation:
-                "Of the problems: kept right, fixed, broken, kept wrong. A second attempt helps where it fixes more than it breaks."),
+                "Of the problems: kept right, fixed, broken, kept wrong. A second attempt helps if it fixes more than it breaks."),
         MonitorGroup(
             prefix: "search/", title: "Search",
-            explanation: "What the search spent and found beyond plain sampling."),
+            explanation: "The search's cost, and its gain over plain sampling."),
         MonitorGroup(
             prefix: "critic/", title: "Critic",
-            explanation: "How the policy that judges learns, apart from the one that answers."),
+            explanation: "The training of the critic, separate from that of the policy."),
         MonitorGroup(
             prefix: "certainty/", title: "Certainty",
-            explanation: "Whether the model's confidence goes with being right."),
+            explanation: "Whether the model's confidence predicts correctness."),
         MonitorGroup(
             prefix: "consistency/", title: "Consistency",
-            explanation: "How far the model's answers to one question agree. Agreement that grows while accuracy does not is a habit."),
+            explanation:
+                "How far the model's answers to one question agree. Agreement that grows without accuracy reinforces errors."),
         MonitorGroup(
             prefix: "sharpness/", title: "Sharpness",
             explanation: "How much probability lies on the responses that the base itself finds most probable."),
@@ -188,20 +189,21 @@ extension HTMLReport {
                 + "for being short or long."),
         MonitorGroup(
             prefix: "kl/", title: "Distance from the reference",
-            explanation: "How far the policy has moved from where it began, in nats. Much movement for little accuracy is a warning."),
+            explanation: "How far the policy has moved from its reference, in nats. Much movement for little accuracy is a warning."),
     ]
 
     /// Whether a figure is drawn among the monitors.
     static func isMonitor(_ name: String) -> Bool { monitorGroups.contains { name.hasPrefix($0.prefix) } }
 
-    /// The monitors of the generations, by kind; nothing where a recipe recorded none.
+    /// The monitors of the generations, by kind; nothing if a recipe recorded none.
     static func monitors(_ dossier: RunDossier) -> Markup {
         let records = dossier.generations
         let names = Set(records.flatMap(\.metrics.keys)).filter(isMonitor).sorted()
         let numbers = records.map(\.number)
         guard !names.isEmpty, let first = numbers.min(), let last = numbers.max() else { return .empty }
         return section(
-            "Monitors", note: "What tells healthy learning from its imitations; alone they decide nothing; alarms read some of them."
+            "Monitors",
+            note: "These figures show whether learning is healthy. They decide nothing by themselves, but alarms read some of them."
         ) {
             monitorGroups.map { group in
                 let own = names.filter { $0.hasPrefix(group.prefix) }
@@ -218,18 +220,18 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// What rang, what the audit said, and how the protected tasks fared; nothing where none of it was asked.
+    /// The section on alarms, audits and protected tasks; empty if the run had none.
     static func safety(_ dossier: RunDossier) -> Markup {
         let parts = [alarms(dossier), skills(dossier), audits(dossier)].filter { $0 != .empty }
         guard !parts.isEmpty else { return .empty }
         return section(
-            "Safety and what must not be forgotten",
-            note: dossier.isGated ? gatedNote : "There was no gate to ask this: what follows is told, and refused nothing."
+            "Safety and retention",
+            note: dossier.isGated ? gatedNote : "The run had no gate: these checks are reported, but refused no candidate."
         ) { parts }
     }
 
     private static let gatedNote =
-        "The gate asks this first. An alarm refuses the candidate of its generation; one about verifier, reward or data, and an "
+        "The gate runs these checks first. An alarm refuses the candidate of its generation; one about verifier, reward or data, and an "
         + "audit, keeps promotion paused until its signal has been healthy for some generations."
 
     private static func alarms(_ dossier: RunDossier) -> Markup {
@@ -280,7 +282,7 @@ extension HTMLReport {
         ])
     }
 
-    /// Said where settings ask for an audit and no generation has one, which is so of tasks without a second verifier.
+    /// The note for a run whose settings ask for an audit but whose task has no second verifier.
     private static func absentAudit(_ dossier: RunDossier) -> Markup {
         let settings = flattenedSettings(dossier.manifest.settings) ?? []
         let share = settings.first { $0.key == "audit.share" }.flatMap { Double($0.value) } ?? 0
@@ -290,7 +292,7 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// Where the time went: the whole run and each generation, by phase, and what the phases leave unexplained.
+    /// The section on time: the whole run and each generation by phase, and the time outside all phases.
     static func timings(_ dossier: RunDossier) -> Markup {
         let expense = dossier.expense
         guard expense.wall > 0 || expense.seconds.total > 0 else { return .empty }
@@ -330,7 +332,7 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// What led from one incumbent to the next.
+    /// The section on the history of the incumbents.
     static func lineage(_ dossier: RunDossier) -> Markup {
         guard let lineage = dossier.lineage, !lineage.steps.isEmpty || !lineage.rollbacks.isEmpty else { return .empty }
         let columns: [Column] = [
@@ -347,8 +349,8 @@ extension HTMLReport {
         }
         let settings = lineage.settingsHash.prefix(12), verifier = lineage.verifier ?? "unknown"
         return section(
-            "What the incumbent came from",
-            note: "Digests are the beginnings of SHA-256: of weights, and of the episodes that were learned from. All with settings "
+            "Lineage of the incumbent",
+            note: "Digests are prefixes of SHA-256 hashes: of weights, and of the episodes that were learned from. All with settings "
                 + "\(settings), judged by verifier \(verifier)."
         ) {
             table(columns, rows: rows)
@@ -370,7 +372,7 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// What was run, exactly enough to run it again.
+    /// The section on the run's inputs, exact enough to run it again.
     static func provenance(_ dossier: RunDossier) -> Markup {
         let manifest = dossier.manifest
         let settings = flattenedSettings(manifest.settings)
@@ -412,13 +414,13 @@ extension HTMLReport {
             + (file.votedBy.map { [("answers", "the majority vote of \($0)")] } ?? [])
     }
 
-    /// The model as it was named, and which files that meant where it is from a hub.
+    /// The model as it was named, and its files if it is from a hub.
     private static func model(_ manifest: RunManifest) -> [(String, String)] {
         [("model", manifest.model)] + (manifest.modelSource.map { [("its files", $0.inWords)] } ?? [])
             + (manifest.parentRun.map { [("parent run", $0)] } ?? [])
     }
 
-    /// What surrounded the programs of the policy, where it wrote any.
+    /// The confinement of the policy's programs, if it wrote any.
     private static func confinement(_ manifest: RunManifest) -> [(String, String)] {
         guard let confinement = manifest.confinement else { return [] }
         return [("programs", confinement == .sandbox ? "in a sandbox" : "without a sandbox")]

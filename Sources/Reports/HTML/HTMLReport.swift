@@ -1,9 +1,9 @@
 import Autodidact
 import Texts
 
-/// A run as one HTML page: no network, no scripts, light and dark, printable, readable by HTML and by XML parsers.
+/// A run's report as one HTML page: no network, no scripts, light and dark, printable, readable by HTML and by XML parsers.
 ///
-/// What models, tasks and recipes wrote is shown as text and never as markup; a content security policy forbids scripts besides.
+/// Text from models, tasks and recipes is never treated as markup; a content security policy forbids scripts besides.
 public enum HTMLReport {
     /// The page.
     public static func html(for dossier: RunDossier) -> String {
@@ -41,7 +41,7 @@ public enum HTMLReport {
         }
     }
 
-    /// A section with its heading and, where it helps, one sentence on how to read it.
+    /// A section with its heading and, if it helps, one sentence on how to read it.
     static func section(_ title: String, note: String? = nil, @MarkupBuilder _ content: () -> Markup) -> Markup {
         tag("section") {
             tag("h2") { Markup(text: title) }
@@ -50,7 +50,7 @@ public enum HTMLReport {
         }
     }
 
-    /// A table that scrolls by itself where the page is narrow.
+    /// A table that scrolls by itself if the page is narrow.
     static func table(_ columns: [Column], rows: [[Markup]]) -> Markup {
         tag("div", class: "scroll") {
             tag("table") {
@@ -107,8 +107,8 @@ extension HTMLReport {
             }
             if dossier.manifest.isUnconfined {
                 tag("p", class: "notice") {
-                    "This run was not confined: programs that the model wrote ran without a sandbox and could read, write and send what "
-                    "its user may."
+                    "This run was not confined: programs that the model wrote ran without a sandbox, with its user's access to files "
+                    "and the network."
                 }
             }
             dossier.manifest.votedSentence.map { sentence in tag("p", class: "notice") { "\(sentence)." } } ?? .empty
@@ -161,12 +161,12 @@ extension HTMLReport {
         ])
     }
 
-    /// What stands of a run whose sealed result is that of other weights.
+    /// The notice for a run whose sealed result is that of weights that were rolled back.
     private static func withdrawn(_ standing: Standing, _ conclusion: String) -> Markup {
         tag("p", class: "notice") {
-            "This run was rolled back by hand after it had finished. What stands is \(standing.incumbent), with weights "
+            "This run was rolled back by hand after it had finished. Its current model is \(standing.incumbent), with weights "
             tag("code") { "\(standing.weightsHash)" }
-            ". The figures below are those of the weights that were withdrawn, which were found to be: \(conclusion)."
+            ". The figures below are those of the weights that were withdrawn, whose result was: \(conclusion)."
         }
     }
 
@@ -182,10 +182,10 @@ extension HTMLReport {
             tag("h1") { dossier.baseline == nil ? "Not yet begun" : "Unfinished" },
             tag("p", class: "lead") {
                 "This run is unfinished: \(committed) \(count == 1 ? "is" : "are") committed. \(missing), so "
-                "nothing is proven yet; what follows are held-out figures, which the gate has already looked at."
+                "nothing is proven yet; the figures below are held-out ones, which the gate has already looked at."
             },
             tag("p", class: "notice") {
-                "Go on with "
+                "Resume it with "
                 tag("code") { Markup(text: resumption(of: dossier)) }
                 "."
             },
@@ -222,7 +222,7 @@ extension HTMLReport {
         ])
     }
 
-    /// Each change with what is known of its chance, in the order of `Scores.named`.
+    /// Each change with its significance test, if any, in the order of `Scores.named`.
     private static func changes(_ before: Scores, _ after: Scores, _ comparison: PairedComparison) -> [Markup] {
         [
             difference(comparison.meanAtK),
@@ -248,7 +248,7 @@ extension HTMLReport {
             "The course of the run",
             note: dossier.isGated
                 ? "The line is the incumbent on held-out problems. A candidate that is not shown to be better is rolled back, so the line "
-                    + "moves only where a dot stands on it."
+                    + "moves only at a promoted candidate's dot."
                 : "The line is the model on held-out problems after each generation; nothing was rolled back."
         ) {
             if course.trials.isEmpty {
@@ -259,7 +259,7 @@ extension HTMLReport {
         }
     }
 
-    /// What the gate decided, and why.
+    /// The section with the gate's decisions and their reasons.
     static func decisions(_ dossier: RunDossier, _ course: AccuracyPlot) -> Markup {
         let estimates = Dictionary(course.trials.map { ($0.number, $0.candidate) }) { first, _ in first }
         let columns: [Column] = [
@@ -296,7 +296,7 @@ extension HTMLReport {
 }
 
 extension HTMLReport {
-    /// The same comparison, level by level and task by task: on sealed problems where they were read, on held-out ones otherwise.
+    /// The same comparison, level by level and task by task: on sealed problems if they were read, on held-out ones otherwise.
     static func levels(_ dossier: RunDossier) -> Markup {
         let sides =
             dossier.summary.map { (before: $0.before, after: $0.after) }
@@ -329,7 +329,7 @@ extension HTMLReport {
     }
 }
 
-/// A level, of one task where several are practised in turn.
+/// A level, of one task if several are practised in turn.
 struct OutcomePart: Hashable {
     let task: String?
     let level: Int
@@ -344,7 +344,7 @@ private struct PartComparison {
     let part: OutcomePart
     let before: EvaluationResult
     let after: EvaluationResult
-    /// Nil where the two sides have no judged problem in common.
+    /// Nil if the two sides have no judged problem in common.
     let difference: PairedComparison?
 
     /// Each part that either side has, by task and level.
@@ -381,8 +381,9 @@ extension HTMLReport {
     static func distributions(_ dossier: RunDossier) -> Markup {
         guard let first = dossier.digests.first, let last = dossier.digests.last else { return .empty }
         let later = first.number == last.number ? nil : last
-        return section("What it wrote while learning", note: "Rewards and lengths of the training episodes, as shares of each generation.")
-        {
+        return section(
+            "Distributions of training episodes", note: "Rewards and lengths of the training episodes, as shares of each generation."
+        ) {
             if later != nil {
                 tag("p", class: "legend") {
                     tag("span", class: "item") {

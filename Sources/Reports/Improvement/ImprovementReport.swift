@@ -5,7 +5,7 @@ extension ImprovementResult {
     /// The improved model first, then the base and the baselines.
     var scores: [Score] { [after, before] + baselines }
 
-    /// The sentence that says on which rows the scores were measured.
+    /// The sentence that states on which rows the scores were measured.
     var basis: String {
         let rows =
             after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
@@ -142,7 +142,7 @@ extension ImprovementResult {
             }
         }
         if !confusions.isEmpty {
-            HTMLReport.section("Commonest confusions") {
+            HTMLReport.section("Most common confusions") {
                 HTMLReport.table(
                     [.text("expected"), .text("answered"), .figures("rows")],
                     rows: confusions.map { ["\(excerpt(of: $0.expected))", "\(excerpt(of: $0.answered))", "\($0.count)"] })

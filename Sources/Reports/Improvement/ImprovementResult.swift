@@ -4,7 +4,7 @@ public import Autodidact
 public struct ImprovementResult: Sendable, Hashable, Codable {
     /// The share of some test rows that were answered right.
     public struct Score: Sendable, Hashable, Codable {
-        /// Who answered, such as `base model` or `linear model on words`.
+        /// The model or baseline that answered, such as `base model` or `linear model on words`.
         public let name: String
         /// The rows that were judged.
         public let n: Int

@@ -7,7 +7,7 @@ enum SVGPlot {
     /// A point in pixels.
     typealias Point = (x: Double, y: Double)
 
-    /// A picture that says what it shows to those who do not see it.
+    /// A picture with a title and a description for screen readers.
     static func picture(
         width: Double, height: Double, margin: Double = 0, title: String, summary: String, style: Markup = .empty,
         @MarkupBuilder _ content: () -> Markup
@@ -27,7 +27,7 @@ enum SVGPlot {
         }
     }
 
-    /// A small picture inside a table, whose row says the same in figures.
+    /// A small picture inside a table, whose row shows the same in figures.
     static func ornament(width: Double, height: Double, @MarkupBuilder _ content: () -> Markup) -> Markup {
         tag(
             "svg",
@@ -54,7 +54,7 @@ enum SVGPlot {
         upper.count < 2 ? .empty : tag("polygon", ["points": list(upper + lower.reversed()), "class": style])
     }
 
-    /// A box; what has no area is not drawn.
+    /// A box; one without area is not drawn.
     static func bar(x: Double, y: Double, width: Double, height: Double, class style: String, note: String? = nil) -> Markup {
         guard width > 0 && height > 0 else { return .empty }
         return tag("rect", ["x": pixels(x), "y": pixels(y), "width": pixels(width), "height": pixels(height), "class": style]) {
@@ -69,7 +69,7 @@ enum SVGPlot {
         }
     }
 
-    /// A square on its corner: told from a dot without colour.
+    /// A square on its corner, distinguishable from a dot without colour.
     static func diamond(_ center: Point, radius: Double, class style: String, note: String? = nil) -> Markup {
         let corners = [
             (center.x, center.y - radius), (center.x + radius, center.y), (center.x, center.y + radius), (center.x - radius, center.y),
@@ -98,7 +98,7 @@ enum SVGPlot {
     }
 }
 
-/// The axes of a plot: where values lie, and the grid and labels that tell it.
+/// The axes of a plot: the mapping of values to positions, with grid and labels.
 struct PlotFrame: Sendable, Hashable {
     /// From values to pixels, left to right.
     let x: LinearScale
@@ -129,7 +129,7 @@ struct PlotFrame: Sendable, Hashable {
         )
     }
 
-    /// A base line with a label for each tick, and what the axis counts.
+    /// A base line with a label for each tick, and the title of the axis.
     func horizontalAxis(_ ticks: [Double], title: String = "", label: (Double) -> String) -> Markup {
         Markup(
             [SVGPlot.line((x.start, y.start), (x.end, y.start), class: "axis")]
@@ -141,7 +141,7 @@ struct PlotFrame: Sendable, Hashable {
 
 /// The colours and strokes of all plots, light and dark.
 ///
-/// Blue, orange and grey are told apart by every kind of colour vision, and every distinction that they carry is also one of shape,
+/// Blue, orange and grey are distinguishable with every kind of colour vision, and every distinction that they carry is also one of shape,
 /// position or text.
 enum PlotStyle {
     /// Custom properties on the root element, so that a plot looks alike inside the report and on its own.
@@ -157,7 +157,7 @@ enum PlotStyle {
         --sample:#1b5a9c;--verify:#6aa5d8;--train:#b85410;--evaluate:#dd9f57;--write:#767c86}}
         """
 
-    /// What the classes used by plots look like.
+    /// The CSS rules for the classes that plots use.
     static let rules = """
         .plot{font-family:-apple-system,"Segoe UI",Inter,"Liberation Sans",Roboto,"Helvetica Neue",Arial,sans-serif;
         font-variant-numeric:tabular-nums;overflow:visible}
@@ -180,7 +180,7 @@ enum PlotStyle {
         .plot .idle{fill:none;stroke:var(--before);stroke-width:1;stroke-dasharray:2 2}
         """
 
-    /// The style sheet of a plot that stands on its own.
+    /// The style sheet of a standalone plot.
     static let standalone = Markup.styleSheet(palette + rules + "svg{background:var(--paper)}")
 }
 
@@ -243,7 +243,7 @@ private func niceStep(_ rough: Double) -> Double {
     return factor * magnitude
 }
 
-/// Decimals that tell neighbouring ticks apart.
+/// The number of decimals that distinguishes neighbouring ticks.
 func decimals(for ticks: [Double]) -> Int {
     guard ticks.count > 1 else { return 0 }
     let step = ticks[1] - ticks[0]

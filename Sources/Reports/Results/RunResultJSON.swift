@@ -1,7 +1,7 @@
 public import Autodidact
 import Foundation
 
-/// What `autodidact run --json` prints.
+/// The JSON that `autodidact run --json` prints.
 ///
 /// Scripts rely on the names; others may be added.
 public struct RunResultJSON: Sendable, Hashable, Codable {
@@ -52,7 +52,7 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let recipe: String
     /// The task's slug.
     public let task: String
-    /// The files that the model was, where they are from a hub; absent elsewhere.
+    /// The model's files, if they are from a hub; otherwise absent.
     public let modelSource: ModelSource?
     /// The run whose incumbent was this run's base; absent if it began with the model itself.
     public let parentRun: String?
@@ -82,15 +82,15 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let promotions: Int
     /// Candidates that were discarded.
     public let rollbacks: Int
-    /// Whether a gate decided what is kept.
+    /// Whether a gate decided which candidates are kept.
     public let gated: Bool
-    /// What surrounded the programs of the policy; absent where it wrote none.
+    /// The confinement of the policy's programs; absent if it wrote none.
     public let confinement: Confinement?
-    /// The model whose majority vote the answers are, so that right means agreement with it; absent where they are not known to be votes.
+    /// The model whose majority vote the answers are, so that right means agreement with it; absent if they are not known to be votes.
     public let votedBy: String?
     /// Facts that weaken the result; absent if none is known.
     public let caveats: [String]?
-    /// What rang, in order.
+    /// The alarms that rang, in order.
     public let alarms: [RungAlarm]
     /// The pauses of promotion that each generation left, in order; none without a gate.
     public let pauses: [StandingPause]
@@ -102,11 +102,11 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let tokensSampled: Int
     /// Tokens that passed through the trainer.
     public let tokensTrained: Int
-    /// Where the time went.
+    /// The wall time by phase.
     public let seconds: Seconds
-    /// The adapter that was trained; absent where all weights were.
+    /// The adapter that was trained; absent if all weights were.
     public let adapter: AdapterSettings?
-    /// SHA-256 of the final incumbent's weights, the adapter's where one was trained.
+    /// SHA-256 of the final incumbent's weights, the adapter's if one was trained.
     public let weightsHash: String
     /// The path of the HTML report.
     public let report: String
@@ -174,23 +174,23 @@ extension RunResultJSON.Seconds {
 }
 
 extension RunResultJSON {
-    /// What a generation's alarm said.
+    /// An alarm that rang in a generation.
     public struct RungAlarm: Sendable, Hashable, Codable {
         /// The generation, from 1 up.
         public let generation: Int
         /// The kind of alarm.
         public let name: String
-        /// What was found.
+        /// The alarm's finding.
         public let finding: String
-        /// What to look at.
+        /// Advice on finding the cause.
         public let advice: String
     }
 
-    /// What the gate answered to one question about a generation's candidate.
+    /// One check of the gate on a generation's candidate.
     public struct Check: Sendable, Hashable, Codable {
         /// The generation, from 1 up.
         public let generation: Int
-        /// What was asked.
+        /// The check and its result.
         public let check: GateCheck
     }
 
@@ -207,7 +207,7 @@ extension RunResultJSON {
     }
 }
 
-/// After which generations promotion stayed paused, and by which alarms, neighbours with the same ones as a range; nil where it never did.
+/// After which generations promotion stayed paused, and by which alarms, neighbours with the same ones as a range; nil if it never did.
 ///
 /// Without a gate nothing is paused, whatever older records say.
 func pausesInWords(_ records: [GenerationRecord], isGated: Bool) -> String? {
@@ -228,89 +228,7 @@ func pausesInWords(_ records: [GenerationRecord], isGated: Bool) -> String? {
     return words.isEmpty ? nil : words.joined(separator: "; ")
 }
 
-/// What `autodidact eval --json` prints.
-///
-/// Scripts rely on the names; others may be added.
-public struct EvalResultJSON: Sendable, Hashable, Codable {
-    /// The model as it was named.
-    public let model: String
-    /// The task's slug.
-    public let task: String
-    /// Problems evaluated.
-    public let n: Int
-    /// Samples for each problem.
-    public let k: Int
-    /// The mean share of correct samples: `value`, `low`, `high`.
-    public let meanAtK: Estimate
-    /// The chance that at least one of k samples is correct.
-    public let passAtK: Estimate
-    /// The share of problems whose greedy response is correct; not written where the model gives none, and then unknown: 0 in [0, 1].
-    public let greedy: Estimate
-    /// Problems that were to be evaluated too, before a budget of tokens was spent; absent where none was left out.
-    public let leftOut: Int?
-    /// The model whose majority vote the answers are, so that right means agreement with it; absent where they are not known to be votes.
-    public let votedBy: String?
-    /// Responses that were cut off at the limit of tokens; absent where none was.
-    public let cutOff: Int?
-    /// What there is to know of how the model was asked and of the result, in sentences; absent where there is nothing.
-    public let notes: [String]?
-    /// Whether any greedy response was judged.
-    public let hasGreedy: Bool
-
-    /// The result of an evaluation.
-    public init(model: String, task: String, result: EvaluationResult, leftOut: Int = 0, votedBy: String? = nil, notes: [String] = []) {
-        let scores = Scores(result)
-        self.model = model
-        self.task = task
-        n = scores.n
-        k = scores.k
-        meanAtK = scores.meanAtK
-        passAtK = scores.passAtK
-        greedy = scores.greedy
-        self.leftOut = leftOut > 0 ? leftOut : nil
-        self.votedBy = votedBy
-        cutOff = result.cutOff.flatMap { $0 > 0 ? $0 : nil }
-        self.notes = notes.isEmpty ? nil : notes
-        hasGreedy = scores.hasGreedy
-    }
-
-    private enum CodingKeys: CodingKey {
-        case model, task, n, k, meanAtK, passAtK, greedy, leftOut, votedBy, cutOff, notes
-    }
-
-    /// A result as it was printed.
-    public init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        (model, task) = (try container.decode(String.self, forKey: .model), try container.decode(String.self, forKey: .task))
-        (n, k) = (try container.decode(Int.self, forKey: .n), try container.decode(Int.self, forKey: .k))
-        meanAtK = try container.decode(Estimate.self, forKey: .meanAtK)
-        passAtK = try container.decode(Estimate.self, forKey: .passAtK)
-        hasGreedy = container.contains(.greedy)
-        greedy = try container.decodeIfPresent(Estimate.self, forKey: .greedy) ?? Estimate(0, low: 0, high: 1)
-        leftOut = try container.decodeIfPresent(Int.self, forKey: .leftOut)
-        votedBy = try container.decodeIfPresent(String.self, forKey: .votedBy)
-        cutOff = try container.decodeIfPresent(Int.self, forKey: .cutOff)
-        notes = try container.decodeIfPresent([String].self, forKey: .notes)
-    }
-
-    /// Writes what is known.
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(model, forKey: .model)
-        try container.encode(task, forKey: .task)
-        try container.encode(n, forKey: .n)
-        try container.encode(k, forKey: .k)
-        try container.encode(meanAtK, forKey: .meanAtK)
-        try container.encode(passAtK, forKey: .passAtK)
-        if hasGreedy { try container.encode(greedy, forKey: .greedy) }
-        try container.encodeIfPresent(leftOut, forKey: .leftOut)
-        try container.encodeIfPresent(votedBy, forKey: .votedBy)
-        try container.encodeIfPresent(cutOff, forKey: .cutOff)
-        try container.encodeIfPresent(notes, forKey: .notes)
-    }
-}
-
-/// What is said wherever figures rest on answers that a model voted for.
+/// The caveat for figures that rest on answers which a model voted for.
 public enum VotedAnswers {
     /// One sentence without its end; it begins with a small letter.
     public static func sentence(by voter: String) -> String {
@@ -319,13 +237,13 @@ public enum VotedAnswers {
 }
 
 extension RunManifest {
-    /// The sentence for people, where the run's answers are votes; nil elsewhere.
+    /// The sentence for people, if the run's answers are votes; otherwise nil.
     public var votedSentence: String? { votedBy.map { "Voted answers: " + VotedAnswers.sentence(by: $0) } }
 }
 
 /// A value as JSON for people and scripts: indented, keys sorted, slashes as they are, without a line end at the end.
 ///
-/// - Throws: `EncodingError` where the value holds a number that JSON lacks, or refuses to be encoded.
+/// - Throws: `EncodingError` if the value holds a number that JSON lacks, or refuses to be encoded.
 public func jsonText(_ value: some Encodable) throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]

@@ -1,13 +1,13 @@
 public import Autodidact
 
-/// What is known of a running loop, and how it looks: fed with events and the time, it gives the lines to draw.
+/// The live terminal display of a running loop: it receives events and the time, and returns the lines to draw.
 ///
 /// A pure value: time comes in as the reading of any monotonic clock.
 public struct LiveDisplay: Sendable {
-    /// What stands in the first line.
+    /// The text of the first line.
     let title: String
     let started: Duration
-    /// When the last event came: what is done between two events belongs to the phase of the later one.
+    /// The time of the last event; the time between two events belongs to the phase of the later one.
     private(set) var lastEvent: Duration
     private(set) var generation = 0
     private(set) var generations = 0
@@ -17,7 +17,7 @@ public struct LiveDisplay: Sendable {
     private(set) var samplesPerProblem = 0
     private(set) var committed: [CommittedGeneration] = []
     private(set) var isFinished = false
-    /// What is being done just now and how far that has come, where it takes long.
+    /// The current work and its progress, if it takes long.
     var work: String?
     /// How many generations were committed when the run went on, and the incumbent then.
     private var resumed: (after: Int, incumbent: Estimate)?
@@ -43,7 +43,7 @@ public struct LiveDisplay: Sendable {
         }
     }
 
-    /// A display of a run that starts, or goes on, at `now`.
+    /// A display of a run that starts, or resumes, at `now`.
     public init(title: String, at now: Duration) {
         self.title = title
         started = now
@@ -56,7 +56,7 @@ public struct LiveDisplay: Sendable {
         self.init(title: manifest.title, at: now)
     }
 
-    /// Takes in what happened.
+    /// Updates the display with an event.
     public mutating func receive(_ event: LoopEvent, at now: Duration) {
         switch event {
         case .baseline(let result):
@@ -224,13 +224,13 @@ struct PhaseProgress: Sendable, Hashable {
     /// 0...1.
     var share: Double { total > 0 ? min(1, Double(done) / Double(total)) : 0 }
 
-    /// Units for each second since the phase began; nil where no time has passed.
+    /// Units for each second since the phase began; nil if no time has passed.
     var unitsPerSecond: Double? { rate(done) }
 
     /// Tokens for each second since the phase began.
     var tokensPerSecond: Double? { rate(tokens) }
 
-    /// What the phase is doing, and what it counts.
+    /// The phase's activity, and the unit that it counts.
     var words: (doing: String, unit: String) {
         switch phase {
         case .sample: ("sampling", "samples")
@@ -247,7 +247,7 @@ struct PhaseProgress: Sendable, Hashable {
     }
 }
 
-/// The course of a run as plain lines, for files, pipes and terminals that cannot redraw: one line for each event worth one.
+/// A plain-text log of a run, for files, pipes and terminals that cannot redraw: one line for each notable event.
 public struct PlainLog: Sendable {
     private let started: Duration
     private var generation = 0
@@ -305,7 +305,7 @@ public struct PlainLog: Sendable {
 }
 
 extension RunManifest {
-    /// What a run is called while it goes on, with what is unusual about it.
+    /// The title of a running run, with its caveats.
     package var title: String {
         "\(recipe) on \(task) · \(model) · seed \(seed)" + (isGated ? "" : " · ungated") + (isUnconfined ? " · unconfined" : "")
             + (votedBy == nil ? "" : " · voted answers")
@@ -321,9 +321,10 @@ extension ModelSource {
     }
 }
 
-/// Values as a row of bars of eight heights, `▁▂▃▄▅▆▇█`, from the lowest to the highest of them; a blank where there is no number.
+/// Values as a row of bars of eight heights, `▁▂▃▄▅▆▇█`, from the lowest to the highest of them; a blank for each value that is not a
+/// number.
 ///
-/// Equal values are drawn at middle height. Where there are more than `limit` values, the last ones are shown.
+/// Equal values are drawn at middle height. If there are more than `limit` values, the last ones are shown.
 func sparkline(_ values: [Double], limit: Int = .max) -> String {
     let shown = values.suffix(max(0, limit))
     let known = shown.filter(\.isFinite)

@@ -1,12 +1,12 @@
 public import Autodidact
 import Texts
 
-/// What a finished run has to say on a terminal: the result and its evidence first, then the course, the cost and how to go on.
+/// The terminal summary of a finished run: the result and its evidence first, then the gate's decisions, the cost and next steps.
 ///
 /// - Parameters:
-///   - places: What commands need to find the run and its model.
-///   - advice: What may be done where nothing was promoted; told only then.
-///   - lineage: Tells whether the run was rolled back after its sealed result, which is then not that of what stands.
+///   - places: The options that commands need to find the run and its model.
+///   - advice: Advice that is shown only if nothing was promoted.
+///   - lineage: Shows whether the run was rolled back after its sealed result, which is then not that of the incumbent.
 public func runSummaryText(
     summary: RunSummary, records: [GenerationRecord], manifest: RunManifest, reportPath: String?,
     places: CommandPlaces = CommandPlaces(), advice: String? = nil, lineage: RunHistory? = nil, color: TerminalColor
@@ -22,7 +22,7 @@ public func runSummaryText(
         StyledText("\(manifest.recipe) on \(manifest.task) · \(manifest.model) · seed \(manifest.seed) · run \(manifest.runID)", .soft),
         StyledText(standing?.headline ?? headline, standing == nil ? style : .bad),
     ]
-    let withdrawn = standing.map { _ in [StyledText("What they were found to be: \(headline)", .soft)] } ?? []
+    let withdrawn = standing.map { _ in [StyledText("Their result was: \(headline)", .soft)] } ?? []
     let chosen = summary.selectionWarning(isGated: manifest.isGated).map { [StyledText($0, .soft)] } ?? []
     let parent = manifest.parentRun.map { [("parent run", $0)] } ?? []
     let heading = title + withdrawn + chosen + ungated + unconfined + voted + caveats + [StyledText()]
@@ -60,7 +60,7 @@ func scoreTable(before: Scores, after: Scores, heads: (String, String, String)) 
     )
 }
 
-/// A paired comparison in two lines, and one more where its two methods disagree.
+/// A paired comparison in two lines, and one more if its two methods disagree.
 func comparisonFacts(_ comparison: PairedComparison, hasGreedy: Bool = true) -> [(String, String)] {
     let difference =
         "\(Figures.signed(comparison.meanAtK.value)) points \(Figures.interval(comparison.meanAtK)), "
@@ -69,7 +69,7 @@ func comparisonFacts(_ comparison: PairedComparison, hasGreedy: Bool = true) -> 
     return [("difference", difference)] + (comparison.disagreement.map { [("note", $0)] } ?? []) + (hasGreedy ? [("greedy", greedy)] : [])
 }
 
-/// What became of each task where several are practised in turn.
+/// The result of each task, if several are practised in turn.
 private func taskFacts(_ summary: RunSummary) -> [(String, String)] {
     Set(summary.after.outcomes.compactMap(\.task)).sorted().map { task in
         let (before, after) = (summary.before.restricted { $0.task == task }, summary.after.restricted { $0.task == task })
@@ -92,13 +92,13 @@ private func courseFacts(_ summary: RunSummary, _ records: [GenerationRecord], i
     ]
 }
 
-/// The time that no phase accounts for; nothing where that is less than can be seen, as it should be.
+/// The time that no phase accounts for; empty if it is too small to show, as it should be.
 private func unexplained(_ summary: RunSummary) -> String {
     let seconds = summary.wallSeconds - summary.seconds.total
     return seconds >= max(0.5, summary.wallSeconds / 100) ? " · unexplained \(Figures.seconds(seconds))" : ""
 }
 
-/// What the run leaves behind: the hash of its weights, or of its adapter's, and of what stands where these were withdrawn.
+/// The hash of the run's weights or adapter, and that of the incumbent if these were withdrawn.
 private func learned(_ summary: RunSummary, _ manifest: RunManifest, _ standing: Standing?) -> [(String, String)] {
     if let standing {
         return [("withdrawn", summary.weightsHash), ("stands", "\(standing.incumbent), \(standing.weightsHash)")]
@@ -115,7 +115,7 @@ private func learned(_ summary: RunSummary, _ manifest: RunManifest, _ standing:
     ]
 }
 
-/// What rang and what was audited; nothing where nothing was.
+/// The alarms and audits; empty if there were none.
 private func safetyFacts(_ records: [GenerationRecord], isGated: Bool) -> [(String, String)] {
     let alarms = records.filter { !$0.alarms.isEmpty }.map { "\($0.alarms.map(\.name).joined(separator: ", ")) in generation \($0.number)" }
     let audits = records.compactMap(\.audit)
@@ -125,7 +125,7 @@ private func safetyFacts(_ records: [GenerationRecord], isGated: Bool) -> [(Stri
         + (audited == 0 ? [] : [("audit", "\(audits.reduce(0) { $0 + $1.rejected }) of \(audited) accepted responses rejected")])
 }
 
-/// Where the report is, and how what was learned is taken along; nothing of the latter where only the base would be.
+/// The location of the report, and the command that exports the result unless that is only the base.
 private func nextSteps(
     _ manifest: RunManifest, _ reportPath: String?, _ places: CommandPlaces, isOnlyBase: Bool, standing: Standing?
 ) -> [(String, String)] {
@@ -161,7 +161,7 @@ public func evaluationText(model: String, task: String, result: EvaluationResult
         .map { $0.rendered(color) }.joined(separator: "\n")
 }
 
-/// Two models on the same problems, on a terminal; of paths as much is shown as tells them apart.
+/// Two models on the same problems, on a terminal; paths are shortened as far as they stay distinct.
 public func comparisonText(
     task: String, incumbent: (name: String, result: EvaluationResult), candidate: (name: String, result: EvaluationResult),
     comparison: PairedComparison, color: TerminalColor
@@ -182,7 +182,7 @@ public func comparisonText(
         .map { $0.rendered(color) }.joined(separator: "\n")
 }
 
-/// What commands need besides a run's id to find what they name: options with a space before each, empty where defaults are meant.
+/// The options that commands need besides a run's id to find it and its model; each begins with a space, and defaults are empty.
 public struct CommandPlaces: Sendable, Hashable, Codable {
     /// Finds the store, such as ` --store folder`.
     public var store: String
@@ -195,11 +195,11 @@ public struct CommandPlaces: Sendable, Hashable, Codable {
         self.models = models
     }
 
-    /// An option with its value as a shell reads both; nothing where the value was not given.
+    /// An option with its value as a shell reads both; nothing if the value was not given.
     public static func option(_ name: String, _ value: String?) -> String { value.map { " \(name) " + $0.shellWord } ?? "" }
 }
 
-/// The names of models as short as still tells them apart: of a path its last component, or as many as it takes.
+/// The shortest distinct names of models: the last component of a path, or as many components as it takes.
 ///
 /// A name may have several parts, such as a model and its adapter.
 package func shortNames(_ names: [String]) -> [String] {
