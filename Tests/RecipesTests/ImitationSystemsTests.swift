@@ -50,22 +50,59 @@ struct RAFTTests {
         let workshop = try await workshop(policy)
         let problem = try await workshop.problems(1)[0]
         // The base gives each small letter about one chance in nine: e⁻²·².
-        let group = [("a", -0.1, 0.6), ("b", -2.2, 0.5), ("c", -2.2, 0.1)].enumerated().map { member, response -> Episode in
+        let group = try [("a", -0.1, 0.6), ("b", -2.2, 0.5), ("c", -2.2, 0.1)].enumerated().map { member, response -> Episode in
             let (text, logprob, score) = response
-            let tokens = (try? policy.encode(text)) ?? []
+            let tokens = try policy.encode(text)
             let completion = Completion(
                 tokens: tokens, logprobs: Logprobs([Float(logprob)]), drawnLogprobs: Logprobs([0]), stopReason: .endOfText)
             return Episode(
-                problem: problem, turns: [.environment((try? policy.encode(problem.prompt)) ?? []), .policy(completion)], response: text,
+                problem: problem, turns: [.environment(try policy.encode(problem.prompt)), .policy(completion)], response: text,
                 stopReason: .endOfText, verdict: .wrong(score: score, feedback: ""),
                 origin: EpisodeOrigin(weightsHash: "", key: 1, member: member))
         }
         for (beta, best) in [(0.0, "a"), (0.01, "a"), (0.1, "b")] {
             var settings = RAFT.Settings()
             settings.klCoefficient = beta
-            let lessons = try await RAFT(settings: settings).lessons(from: [group], in: workshop)
+            let lessons = try await RAFT(settings: settings).examples(from: [group], in: workshop)
             #expect(lessons.map { policy.decode($0.sequence.targets) } == [best])
         }
+    }
+}
+
+/// A recipe that was written against the former names of `ImitationRecipe`.
+@available(*, deprecated)
+private struct FormerRecipe: ImitationRecipe {
+    static let card = RAFT.card
+    let settings: RAFT.Settings
+
+    func lessons(from groups_P: [[Episode]], in workshop: Workshop) async throws -> [TrainingExample] {
+        await workshop.record("former/groups", Double(groups_P.count))
+        return groups_P.map { TrainingExample($0[0]) }
+    }
+
+    func mostLessons(ofGeneration number: Int) -> Int { 7 }
+}
+
+@Suite("Former names of imitation recipes")
+struct FormerNamesTests {
+    @available(*, deprecated)
+    @Test("are still called in a recipe that implements them")
+    func implemented() async throws {
+        let recipe = FormerRecipe(settings: RAFT.Settings().with { ($0.problems, $0.epochs) = (5, 1) })
+        let workshop = try await workshop(ScriptedPolicy())
+        try await workshop.follow(recipe)
+        #expect(await workshop.metrics["former/groups"] == 5)
+        #expect(recipe.budget.trainedSequences == 7)
+    }
+
+    @available(*, deprecated)
+    @Test("give a caller the results of the new ones")
+    func called() async throws {
+        let recipe = RAFT(settings: RAFT.Settings().with { $0.problems = 5 })
+        let workshop = try await workshop(ScriptedPolicy())
+        let groups = try await workshop.practise(recipe.settings)
+        #expect(try await recipe.lessons(from: groups, in: workshop).count == 5)
+        #expect((recipe as any ImitationRecipe).mostLessons(ofGeneration: 1) == 5)
     }
 }
 
@@ -140,7 +177,7 @@ struct SelfSampledSolutionsTests {
     func ends() throws {
         let policy = ScriptedPolicy(readsAnyText: true)
         let known = known(("9+2=11\n7-3=4\n11*4=44", true), ("7-3=4\n2+9=11\n11-4=7", false))
-        let lessons = try SelfSampledSolutions(settings: .init()).lessons(on: problem, known, group: 7, for: policy)
+        let lessons = try SelfSampledSolutions(settings: .init()).examples(on: problem, known, group: 7, for: policy)
         #expect(lessons.map(\.sequence.targets) == [try policy.turn(saying: known.right[0]), try policy.encode(known.begun[0])])
         #expect(lessons.map { $0.sequence.targets.last == policy.endOfTurn } == [true, false])
         #expect(lessons.map(\.sequence.group) == [7, 7])
@@ -217,7 +254,7 @@ struct AgentGymTests {
         for (least, weights) in [(1.0, [1]), (0.5, [0.75, 1]), (0.01, [0.25, 0.75, 1])] {
             var settings = AgentGym.Settings()
             (settings.demonstrations, settings.leastReward) = (3, least)
-            let lessons = try await AgentGym(settings: settings).lessons(from: now, in: workshop)
+            let lessons = try await AgentGym(settings: settings).examples(from: now, in: workshop)
             #expect(lessons.prefix(3).allSatisfy { $0.sequence.weight == 1 })
             #expect(lessons.dropFirst(3).map(\.sequence.weight).sorted() == weights.map { Float($0) })
         }

@@ -5,9 +5,6 @@ import Systems
 import TestSupport
 import Testing
 
-/// Systems with a record in the repository.
-private let studied = SystemCatalogue.all.filter { $0.study != nil }
-
 @Suite("Cards of recipes")
 struct RecipeCardTests {
     private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
@@ -22,9 +19,22 @@ struct RecipeCardTests {
         for system in SystemCatalogue.all {
             let source = try Self.text(system.file)
             #expect(source.contains(system.form == .survey ? "arXiv:\(system.arxiv)" : "\"\(system.arxiv)\""), "\(system.slug)")
-            guard system.study != nil, let card = try? Self.text("Atlas/\(system.slug).md") else { continue }
+            let record = Self.root.appendingPathComponent("Atlas/\(system.slug).json")
+            guard FileManager.default.fileExists(atPath: record.path) else { continue }
+            let card = try Self.text("Atlas/\(system.slug).md")
             #expect(card.contains("arXiv:\(system.arxiv)") && card.contains("(../\(system.file))"), "\(system.slug)")
             for departure in system.recipe?.departures ?? [] { #expect(card.contains("- " + departure), "\(system.slug): \(departure)") }
+        }
+    }
+
+    @Test("the catalogue is ordered by family, and each family's folder holds exactly the files of its systems")
+    func folders() throws {
+        let families = SystemCatalogue.all.map(\.family)
+        #expect(zip(families, families.dropFirst()).count { $0 != $1 } == Set(families).count - 1)
+        for (family, systems) in Dictionary(grouping: SystemCatalogue.all.filter { $0.form != .survey }, by: \.family) {
+            let folder = "Sources/Systems/" + family
+            let names = try FileManager.default.contentsOfDirectory(atPath: Self.root.appendingPathComponent(folder).path)
+            #expect(names.filter { $0.hasSuffix(".swift") }.map { "\(folder)/\($0)" }.sorted() == systems.map(\.file).sorted())
         }
     }
 

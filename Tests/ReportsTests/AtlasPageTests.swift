@@ -35,17 +35,49 @@ struct AtlasPageTests {
 
     private func record() throws -> StudyRecord { try JSONDecoder().decode(StudyRecord.self, from: Data(Self.record.utf8)) }
 
-    @Test("shows verdict, figures, checks, notes and the command of each study")
-    func page() throws {
-        let page = AtlasPage.markdown([try record()])
-        for words in [
-            "[NFT \\| <b>](#nft)", "**partly**", "41.0 % [38.0, 44.0]", "**holds** gain (core): nft − rft 0.031 [0.012, 0.05]",
-            "**fails** cost (required): nft 1.20 M", "Two learning rates were tried.", "`autodidact study nft`", "learns \\| from both",
-            "1.00 M", "(atlas/nft.svg)", "(atlas/nft-mean-8.svg)",
-        ] {
-            #expect(page.contains(words), "\(words)")
+    /// The files of an Atlas by path.
+    private func files(
+        users: UsersRecord? = nil, runs: [DefaultRun] = [], folder: String = "/r/Atlas", page: String = "/r/docs/ATLAS.md"
+    ) throws -> [String: String] {
+        let files = try AtlasFile.all(
+            for: [try record()], users: users, runs: runs, folder: URL(fileURLWithPath: folder), page: URL(fileURLWithPath: page))
+        return Dictionary(uniqueKeysWithValues: files.map { ($0.url.path, $0.text) })
+    }
+
+    /// The targets of a page's relative links and images, without anchors.
+    private func targets(in text: String, at url: URL) -> [String] {
+        text.matches(of: #/\]\(([^):#]+)(?:#[^)]*)?\)/#).map {
+            url.deletingLastPathComponent().appendingPathComponent(String($0.1).removingPercentEncoding ?? "").standardized.path
         }
-        #expect(!page.contains("unknown"))
+    }
+
+    @Test("the page lists each verdict with a link to its card, and leaves the results to the card")
+    func page() throws {
+        let files = try files()
+        #expect(files.keys.sorted() == ["/r/Atlas/nft.md", "/r/docs/ATLAS.md", "/r/docs/atlas/nft-mean-8.svg", "/r/docs/atlas/nft.svg"])
+        let (page, card) = (try #require(files["/r/docs/ATLAS.md"]), try #require(files["/r/Atlas/nft.md"]))
+        #expect(page.contains("| [NFT \\| <b>](../Atlas/nft.md) | **partly** | 1.00 M | 1 min 2 s |"), "\(page)")
+        #expect(page.contains("Of 1 systems: 1 partly.") && !page.contains("Other measurements"))
+        for verdict in StudyVerdict.allCases { #expect(page.contains("| \(verdict.rawValue) | ")) }
+        for words in [
+            "41.0 % [38.0, 44.0] | 400 | 1.00 M | 2.00 M | 1 min 1 s |", "**holds** gain (core): nft − rft 0.031 [0.012, 0.05]",
+            "**fails** cost (required): nft 1.20 M", "Two learning rates were tried.", "autodidact study nft", "learns \\| from both",
+            "Reproduced if …", "as it does not train", "(../docs/atlas/nft.svg)", "(../docs/atlas/nft-mean-8.svg)",
+        ] {
+            #expect(card.contains(words) && !page.contains(words), "\(words)")
+        }
+        #expect(!card.contains("unknown"))
+    }
+
+    @Test(
+        "every generated file is linked, wherever the folder and the page are",
+        arguments: [("/r/Atlas", "/r/docs/ATLAS.md"), ("/out", "/out/ATLAS.md"), ("/a/my (new) cards", "/b/c d/page.md")])
+    func links(folder: String, page: String) throws {
+        let users = try JSONDecoder().decode(UsersRecord.self, from: Data(Self.users.utf8))
+        let runs = try JSONDecoder().decode([DefaultRun].self, from: Data(Self.runs.utf8))
+        let files = try files(users: users, runs: runs, folder: folder, page: page)
+        let linked = Set(files.flatMap { targets(in: $0.value, at: URL(fileURLWithPath: $0.key)) })
+        #expect(files.count == 7 && Set(files.keys).subtracting(linked).isEmpty, "\(linked)")
     }
 
     @Test("plots are well-formed, say what they show, and name every arm")
@@ -80,10 +112,10 @@ struct AtlasPageTests {
     @Test("shows how simulated users fared: each arm, its course, and what was unlearned")
     func inUse() throws {
         let users = try JSONDecoder().decode(UsersRecord.self, from: Data(Self.users.utf8))
-        let page = AtlasPage.markdown([try record()], users: users)
+        let page = try #require(try files(users: users)["/r/Atlas/use/users.md"])
         for words in [
-            "## In use", "25 % of that is false (14 honest, 3 hostile)", "| frozen | answers \\| as at first | 0.0 % [0.0, 1.0] |",
-            "| choice | 50.0 % / 70.0 % | **30.0 %** / 65.0 % |", "(atlas/users.svg)", "--requests 1000 --seed 1",
+            "# Simulated users", "25 % of that is false (14 honest, 3 hostile)", "| frozen | answers \\| as at first | 0.0 % [0.0, 1.0] |",
+            "| choice | 50.0 % / 70.0 % | **30.0 %** / 65.0 % |", "(../../docs/atlas/users.svg)", "--requests 1000 --seed 1",
         ] {
             #expect(page.contains(words), "\(words): \(page)")
         }
@@ -108,7 +140,7 @@ struct AtlasPageTests {
     @Test("shows what recipes give with their defaults, and why the gate kept nothing")
     func defaults() throws {
         let runs = try JSONDecoder().decode([DefaultRun].self, from: Data(Self.runs.utf8))
-        let page = AtlasPage.markdown([try record()], runs: runs)
+        let page = try #require(try files(runs: runs)["/r/Atlas/use/runs.md"])
         let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: runs)
         #expect(page.contains("| `nft` | countdown | 4 of 5 | 25.0 % → 41.0 %, +16.0 [14.0, 18.0] | 80 / 20 | 1 min 35 s |  |"), "\(page)")
         #expect(page.contains("| `score` | arithmetic | 0 of 1 |  |  | 5 s | worse: +0.7 points; greedy 23 won, 45 lost |"))
@@ -130,7 +162,7 @@ struct AtlasPageTests {
         let plot = ArmsPlot(record).picture.source
         let page = AtlasPage.markdown([record]), card = try AtlasCard.markdown(record, page: "ATLAS.md")
         for text in [studyText(record, color: .none), page, card, plot] {
-            #expect(text.contains("41.0 %"))
+            #expect(text.contains("41.0 %") == (text != page))
             for words in [
                 "38.0", "44.0", "0.012", "**holds**", "  holds ", "**fails**", "  fails ", "**partly**", "95 % over", "95 % interval over",
             ] {
@@ -146,8 +178,9 @@ struct AtlasPageTests {
         for words in [
             "# NFT | <b>", "arXiv:2505.18116", "Wrong answers teach.", "autodidact run nft --task countdown", "autodidact study nft",
             "--task my.jsonl --verifier number --model DIR", "**partly** · 3 seeds", "41.0 % [38.0, 44.0] | 400 |",
-            "**holds** gain (core): nft − rft 0.031 [0.012, 0.05]", "(../docs/ATLAS.md#nft)", "## Metrics",
-            "Source: [NFT.swift](../Sources/Systems/NFT.swift)", "## Departures from the paper", "| `recipe.samplesPerProblem` | 8 | – |",
+            "**holds** gain (core): nft − rft 0.031 [0.012, 0.05]", "(../docs/ATLAS.md)", "## Metrics",
+            "Source: [NFT.swift](../Sources/Systems/SelfTraining/NFT.swift)", "## Departures from the paper",
+            "| `recipe.samplesPerProblem` | 8 | – |",
         ] {
             #expect(card.contains(words), "\(words)")
         }
@@ -158,7 +191,7 @@ struct AtlasPageTests {
         let text = Self.record.replacing("\"slug\": \"nft\"", with: "\"slug\": \"agent-r\"")
         let record = try JSONDecoder().decode(StudyRecord.self, from: Data(text.utf8))
         let card = try AtlasCard.markdown(record, page: "ATLAS.md")
-        #expect(!card.contains("my.jsonl") && card.contains("a file of questions is none") && card.contains("(ATLAS.md#agent-r)"))
+        #expect(!card.contains("my.jsonl") && card.contains("refuses a file of questions") && card.contains("(atlas/agent-r.svg)"))
     }
 
     @Test("a record of a system that is not in the catalogue has no card")
@@ -182,27 +215,26 @@ struct AtlasPageTests {
         let (users, runs) = (
             try found(UsersRecord.self, in: AtlasPage.usersFile), try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
         )
-        for record in records {
-            let card = try String(contentsOf: folder.appendingPathComponent(AtlasCard.name(record)), encoding: .utf8)
-            let current = try AtlasCard.markdown(record, page: "../docs/ATLAS.md", runs: runs)
-            #expect(card == current, "\(record.slug).md: run autodidact study --atlas")
-        }
         #expect(names == records.map { "\($0.slug).json" })
         #expect(records.allSatisfy { $0.scale == .full && $0.seeds >= 3 })
         for record in records {
             let isThesis = try record.system().study?.isThesis == true
             #expect(record.verdict == StudyVerdict(record.checks, isThesis: isThesis), "\(record.slug)")
         }
-        let docs = Self.root.appendingPathComponent("docs")
-        let page = try String(contentsOf: docs.appendingPathComponent("ATLAS.md"), encoding: .utf8)
-        #expect(page == AtlasPage.markdown(records, users: users, runs: runs), "run autodidact study --atlas")
-        var expected: Set<String> = []
-        for plot in records.flatMap(AtlasPage.plots) + [users.flatMap(AtlasPage.plot)].compactMap(\.self) {
-            let file = docs.appendingPathComponent(AtlasPage.plotFolder).appendingPathComponent(plot.name)
-            #expect(try String(contentsOf: file, encoding: .utf8) == plot.svg, "\(plot.name): run autodidact study --atlas")
-            expected.insert(plot.name)
+        let page = Self.root.appendingPathComponent("docs/ATLAS.md")
+        let files = try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page)
+        for file in files {
+            let isCurrent = try String(contentsOf: file.url, encoding: .utf8) == file.text
+            #expect(isCurrent, "\(file.url.lastPathComponent): run autodidact study --atlas")
+            for target in targets(in: file.text, at: file.url) {
+                #expect(FileManager.default.fileExists(atPath: target), "\(file.url.lastPathComponent) links to \(target)")
+            }
         }
-        let present = try FileManager.default.contentsOfDirectory(atPath: docs.appendingPathComponent(AtlasPage.plotFolder).path)
-        #expect(Set(present) == expected)
+        let present = try ["Atlas", "Atlas/use", "docs/" + AtlasPage.plotFolder].map(Self.root.appendingPathComponent).flatMap { folder in
+            try FileManager.default.contentsOfDirectory(atPath: folder.path).map { folder.appendingPathComponent($0).path }
+        }
+        let orphans = Set(present.filter { $0.hasSuffix(".md") || $0.hasSuffix(".svg") }).subtracting(files.map(\.url.path))
+        #expect(orphans.isEmpty)
+        #expect(try #require(files.last).text.split(whereSeparator: \.isWhitespace).count < 2500)
     }
 }

@@ -136,6 +136,6 @@ struct CriterionTests {
             StudyCriterion.holdsUp("cost", "a", against: "c", on: "y", within: 0.02, weight: .required),
             StudyCriterion.exceeds("aside", "c", over: "b", on: "x", weight: .reported),
         ].text
-        for word in ["(1) gain", "(2) cost", "at least one of 'gain'.", "without a vote: aside"] { #expect(text.contains(word)) }
+        for word in ["(1) gain", "(2) cost", "at least one of 'gain'.", "the verdict: aside"] { #expect(text.contains(word)) }
     }
 }

@@ -92,7 +92,7 @@ struct SolvingStudyTests {
         var settings = TaughtRetry.Settings()
         (settings.remark, settings.pairsPerProblem) = (remark, 4)
         let recipe = TaughtRetry(settings: settings)
-        let samples = try recipe.lessons(from: Self.group(["a", "R", "b"], by: policy), for: policy, key: SeedTree(root: 1))
+        let samples = try recipe.examples(from: Self.group(["a", "R", "b"], by: policy), for: policy, key: SeedTree(root: 1))
         let texts = samples.map { policy.decode($0.tokens) }
         #expect(samples.count == 8 && texts.allSatisfy { $0.hasSuffix("R") })
         for pair in 0..<4 {
@@ -109,14 +109,14 @@ struct SolvingStudyTests {
                 #expect(second == "1A\n\(attempt)" + FeedbackPrompts.correction(of: "\(attempt) is small") + "R")
             }
         }
-        #expect(try recipe.lessons(from: Self.group(["a", "b"], by: policy), for: policy, key: SeedTree(root: 1)).isEmpty)
+        #expect(try recipe.examples(from: Self.group(["a", "b"], by: policy), for: policy, key: SeedTree(root: 1)).isEmpty)
     }
     @Test("up to so many attempts stand before an answer, each with its remark")
     func severalAttempts() throws {
         let policy = AnsweringPolicy(replies: { _ in [] })
         var settings = TaughtRetry.Settings()
         (settings.attempts, settings.pairsPerProblem) = (3, 30)
-        let samples = try TaughtRetry(settings: settings).lessons(
+        let samples = try TaughtRetry(settings: settings).examples(
             from: Self.group(["a", "R", "b"], by: policy), for: policy, key: SeedTree(root: 1))
         let shown = samples.map { policy.decode($0.tokens).components(separatedBy: " is small").count - 1 }
         #expect(Set(shown) == [0, 1, 2, 3] && shown.count { $0 == 0 } == 30)

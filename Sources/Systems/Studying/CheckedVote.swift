@@ -2,7 +2,7 @@ import Autodidact
 import Foundation
 import Randomness
 
-/// A majority vote that looks again where it is unsure: what a critic refuses is dropped, unless it refuses all.
+/// A majority vote that consults a critic if it is unsure: answers that the critic rejects are dropped, unless it rejects all.
 struct CheckedVote {
     /// Who votes.
     let episodes: [Episode]
@@ -15,12 +15,12 @@ struct CheckedVote {
         votes = Votes(answers)
     }
 
-    /// log(n₁ / n₂) of the two most frequent answers; infinite where all agree.
+    /// log(n₁ / n₂) of the two most frequent answers; infinite if all agree.
     var certainty: Double {
         votes.ballots.count < 2 ? .infinity : log(votes.ballots[0].weight / votes.ballots[1].weight)
     }
 
-    /// The share of the most frequent answer among those given, 0…1; 0 where none is.
+    /// The share of the most frequent answer among those given, 0…1; 0 if none is.
     var agreement: Double { votes.agreement ?? 0 }
 
     /// The share of right responses.
@@ -28,7 +28,7 @@ struct CheckedVote {
 
     /// Whether the winner is right.
     ///
-    /// - Parameter accepts: Whether the critic accepts each answer; it is listened to where the certainty is below 1.
+    /// - Parameter accepts: Whether the critic accepts each answer; it is consulted only if the certainty is below 1.
     func isRight(accepts: [Bool]? = nil) -> Bool {
         let key = SeedTree(root: 0x766F_7465)(named: episodes.first?.problem.id ?? "")
         var winner = votes.winner(key: key)
@@ -46,7 +46,7 @@ struct CriticPair {
     /// How sure the author is.
     let certainty: Double
 
-    /// The pair of a group of answers; nil where all are right, or all wrong.
+    /// The pair of a group of answers; nil if all are right, or all wrong.
     init?(_ vote: CheckedVote) {
         let wrong = vote.episodes.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
         let common = Votes(wrong.map(\.canonicalResponse)).ballots.first?.answer

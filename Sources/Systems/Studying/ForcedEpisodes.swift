@@ -8,9 +8,9 @@ extension StudyBench {
     ///
     /// - Parameters:
     ///   - forced: How many random actions come first.
-    ///   - actions: What they are drawn from.
-    ///   - thought: What the policy may say once before each action without spending a turn.
-    /// - Throws: What environments and policy throw.
+    ///   - actions: The actions to draw from.
+    ///   - thought: A response that the policy may give once before each action without spending a turn.
+    /// - Throws: Any error from the environments or the policy.
     func episodes(
         on problems: [Problem], of family: any TaskFamily, afterForced forced: Int, actions: [String], thought: String? = nil,
         options: SamplingOptions
@@ -66,7 +66,7 @@ struct ThinkingEnvironment: Environment {
 }
 
 extension String {
-    /// Of a prompt, the first state: it is told at the end, as later ones are by observations.
+    /// The last line; in a prompt it describes the first state, as observations describe later ones.
     fileprivate var lastLine: String { split(separator: "\n").last.map { $0 + "\n" } ?? "" }
 }
 

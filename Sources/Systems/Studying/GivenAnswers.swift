@@ -18,15 +18,15 @@ private struct GivenAnswers: Recipe {
     var budget: GenerationBudget { GenerationBudget(problems: settings.problems) + .training(settings.problems, by: plan) }
 
     func improve(in workshop: Workshop) async throws {
-        let lessons = try await workshop.givenAnswers(to: try await workshop.problems(settings.problems))
-        try await workshop.train(on: lessons, objective: SupervisedFineTuning(), plan: plan)
+        let examples = try await workshop.givenAnswers(to: try await workshop.problems(settings.problems))
+        try await workshop.train(on: examples, objective: SupervisedFineTuning(), plan: plan)
     }
 }
 
 extension StudyBench {
-    /// Teaches the policy right answers to training problems of a task: what an arm must know before, or data that it goes through.
+    /// Fine-tunes the policy on right answers to training problems of a task, as an arm's prior knowledge or as its training data.
     ///
-    /// - Throws: What training throws.
+    /// - Throws: Any error from training.
     func teach(_ family: any TaskFamily, levels: [Int] = [], answers count: Int, by plan: TrainingPlan) async throws {
         var settings = GivenAnswers.Settings()
         settings.problems = count
@@ -35,9 +35,9 @@ extension StudyBench {
         try await train(recipe, on: family, levels: levels, generations: 1)
     }
 
-    /// How surprised the policy is by right answers to sealed problems of a single turn, in nats a token: the same for every arm and seed.
+    /// The policy's mean negative logprob of right answers to sealed single-turn problems, in nats a token; all arms use the same ones.
     ///
-    /// - Throws: `LoopError.noProblems`, or what the policy throws.
+    /// - Throws: `LoopError.noProblems`, or any error from the policy.
     func surprise(at family: any TaskFamily, problems count: Int) async throws -> Double {
         let answers = try problems(count, of: family).compactMap { problem in
             try family.knownTurns(for: problem).first.map {

@@ -1,4 +1,4 @@
-// Studies of learners that are no language models: they live in small worlds that are written out here, with known answers.
+// Small simulated worlds with known answers, for studies of learners that are not language models.
 
 import Autodidact
 import Foundation
@@ -34,7 +34,7 @@ extension StudyCriterion {
 /// Each attribute, such as an age class, has some values, and all who share a value are a group; group 0 is everybody. An outcome is the
 /// mean over a person's attributes of a linear function that belongs to the value, with noise.
 struct Population: Sendable {
-    /// Somebody whose outcome is to be foretold.
+    /// A person whose outcome is to be predicted.
     struct Person: Sendable, Hashable {
         /// [D]: 1 and standard normal numbers.
         let feature_D: [Double]
@@ -84,17 +84,17 @@ struct Population: Sendable {
     }
 }
 
-/// People who click on what they are shown, or do not.
+/// A simulated population that may click on the items shown to it.
 ///
-/// A click is the likelier the better an item's traits meet a person's taste, and the greater its appeal, which everybody feels and nobody
-/// knows beforehand. Its description, from which a model can guess the traits, is inexact.
+/// The chance of a click rises with the match between an item's traits and a person's taste, and with the item's appeal, which is the same
+/// for all people and unknown beforehand. Its description, from which a model can guess the traits, is inexact.
 struct ClickWorld: Sendable {
     /// [U][D], of length 1 on average at first.
     private(set) var taste_UD: [[Double]]
     private(set) var trait_ID: [[Double]]
     private(set) var description_ID: [[Double]]
     private(set) var appeal_I: [Double]
-    /// The log odds of a click where taste and appeal say nothing.
+    /// The log odds of a click if taste and appeal contribute 0.
     private let bias: Double
 
     /// A world drawn from a key.
@@ -147,13 +147,13 @@ struct OnlineRidge: Sendable {
         target_D = [Double](repeating: 0, count: dimension)
     }
 
-    /// The weights that fit what was learned: θ = A⁻¹b.
+    /// The weights that fit the observations so far: θ = A⁻¹b.
     var weight_D: [Double] { solution(target_D) }
 
     /// The squared error that the best weights in hindsight leave, penalty included: Σ y² − bᵀA⁻¹b.
     var leastLoss: Double { squares - innerProduct(target_D, weight_D) }
 
-    /// The forecast for x, shrunk by what is not known of its direction: bᵀ(A + x xᵀ)⁻¹x (Vovk 2001, Azoury and Warmuth 2001).
+    /// The forecast for x, shrunk by the uncertainty in its direction: bᵀ(A + x xᵀ)⁻¹x (Vovk 2001, Azoury and Warmuth 2001).
     func forecast(_ x_D: [Double]) -> Double {
         let v_D = solution(x_D)
         return innerProduct(target_D, v_D) / (1 + innerProduct(x_D, v_D))

@@ -3,16 +3,16 @@ import Foundation
 import Randomness
 import Synchronization
 
-/// What an arm works with: the base policy, its seed, and metered ways to train and to measure.
+/// The working context of an arm: the base policy, its seed, and metered ways to train and to measure.
 ///
-/// One bench serves one cell. Training goes through the same `Workshop` as a run's, without a gate: what a study asks is what a
-/// method does, not what the gate keeps. Tokens sampled for training and for measuring are counted apart.
+/// One bench serves one cell. Training goes through the same `Workshop` as a run's, but without a gate, because a study measures the
+/// method's own effect. Tokens sampled for training and for measuring are counted separately.
 public final class StudyBench: Sendable {
     /// The policy, at the base state when the arm begins.
     public let policy: any TrainablePolicy
     /// The state that every arm begins with.
     public let base: PolicySnapshot
-    /// The root of what the arm draws for its training.
+    /// The root seed of the arm's random draws in training.
     public let seed: UInt64
     /// Which problems it is measured on: `StudyCard.draw`.
     let draw: Int
@@ -27,9 +27,9 @@ public final class StudyBench: Sendable {
     fileprivate struct State {
         var tokens = StudyTokens()
         var generations: [[Episode]] = []
-        /// What the policy was trained from when it last changed.
+        /// The snapshot from which the policy's latest training started.
         var previous: PolicySnapshot?
-        /// The mean length of the last generation's episodes, in tokens, where it had any.
+        /// The mean length of the last generation's episodes, in tokens, if it had any.
         var earlierLength: Double?
         var measured: [String: Problem] = [:]
     }
@@ -66,10 +66,10 @@ public final class StudyBench: Sendable {
         state.withLock { state in for problem in problems { state.measured[problem.id] = problem } }
     }
 
-    /// Does what several arms of a seed begin with, or takes over what came of it in the arm before; its tokens count in each.
+    /// Runs work that several arms of a seed begin with, or reuses its result from the previous arm; its tokens count in each arm.
     ///
     /// - Parameter name: Equal names must mean equal work.
-    /// - Throws: What the work or the policy throw.
+    /// - Throws: Any error from the work or the policy.
     nonisolated(nonsending) func begin(with name: String, _ work: () async throws -> Void) async throws {
         precondition(tokens == StudyTokens(), "'\(name)' is not the first thing that the arm does")
         let key = "\(name), seed \(seed), \(scale), from \(base.weightsHash)"
@@ -82,15 +82,15 @@ public final class StudyBench: Sendable {
         cache.beginning.withLock { $0 = (key, snapshot, reached) }
     }
 
-    /// Lets the policy teach itself for some generations, each from where the last one ended, none gated.
+    /// Lets the policy teach itself for some generations, each continuing from the previous one, none gated.
     ///
     /// Generations are numbered on from those of earlier calls, so that no draw is made twice.
     ///
     /// - Parameters:
     ///   - recipe: Also decides how the policy meets the training problems.
-    ///   - levels: The levels of the training problems; the task's own choice where empty.
-    ///   - afterEach: Told what each generation did while the policy is at its end: the place to measure.
-    /// - Throws: `WorkshopError`, `RolloutError`, `CancellationError`, or what recipe, policy or `afterEach` throw.
+    ///   - levels: The levels of the training problems; the task's own choice if empty.
+    ///   - afterEach: Called with each generation's result while the policy is in its final state, so that it can be measured.
+    /// - Throws: `WorkshopError`, `RolloutError`, `CancellationError`, or any error from the recipe, the policy or `afterEach`.
     nonisolated(nonsending) public func train(
         _ recipe: any Recipe, on family: any TaskFamily, levels: [Int] = [], generations: Int,
         afterEach: (StudyGeneration) async throws -> Void = { _ in }
@@ -123,7 +123,7 @@ public final class StudyBench: Sendable {
     }
 }
 
-/// What a generation of an arm did.
+/// The result of one generation of an arm.
 public struct StudyGeneration: Sendable, Hashable {
     /// From 1 up, over all of the arm.
     public let number: Int
@@ -143,8 +143,8 @@ extension StudyBench {
 
     /// The policy as it now is on a split of a task: the same problems and random streams for every arm, seed and study.
     ///
-    /// - Parameter usage: How the policy meets the problems; in the task's own environments where nil.
-    /// - Throws: `LoopError`, `WorkshopError.tooManyUnscorable`, `CancellationError`, or what the policy throws.
+    /// - Parameter usage: How the policy meets the problems; in the task's own environments if nil.
+    /// - Throws: `LoopError`, `WorkshopError.tooManyUnscorable`, `CancellationError`, or any error from the policy.
     public func evaluate(
         on family: any TaskFamily, levels: [Int] = [], split: Split = .heldOut, usage: StudyUsage? = nil, _ settings: EvaluationSettings
     ) async throws -> EvaluationResult {
@@ -185,10 +185,10 @@ extension StudyBench {
     /// Attempt i at a problem reads the same random stream in every arm and seed, unless `stream` names another.
     ///
     /// - Parameters:
-    ///   - stream: Sets these draws apart from others on the same problems: by decoder, or by seed where only the base is measured.
-    ///   - usage: How the policy meets the problems; in the task's own environments where nil.
-    ///   - other: Who attempts; the bench's policy where nil.
-    /// - Throws: `RolloutError`, `CancellationError`, or what the policy throws.
+    ///   - stream: Sets these draws apart from others on the same problems: by decoder, or by seed if only the base is measured.
+    ///   - usage: How the policy meets the problems; in the task's own environments if nil.
+    ///   - other: The policy that makes the attempts; the bench's policy if nil.
+    /// - Throws: `RolloutError`, `CancellationError`, or any error from the policy.
     public func attempts(
         on problems: [Problem], of family: any TaskFamily, usage: StudyUsage? = nil, samplesPerProblem: Int, options: SamplingOptions,
         stream: String = "attempt", by other: (any Policy)? = nil
@@ -204,10 +204,10 @@ extension StudyBench {
         return groups
     }
 
-    /// Judged answers to so many sealed problems: `problems` and `attempts` in one.
+    /// Judged answers to this many sealed problems: `problems` and `attempts` in one.
     ///
-    /// - Parameter options: Temperature 1 where nil.
-    /// - Throws: What they throw.
+    /// - Parameter options: Temperature 1 if nil.
+    /// - Throws: Any error from those two.
     func answers(
         to count: Int, of family: any TaskFamily, levels: [Int], samples: Int = 1, options: SamplingOptions? = nil,
         stream: String = "attempt", by other: (any Policy)? = nil
@@ -217,9 +217,9 @@ extension StudyBench {
             options: options ?? sampling(family, temperature: 1), stream: stream, by: other)
     }
 
-    /// Adds `quality`, the mean reward of four answers to each of so many sealed problems, eight in the quick form, and returns these.
+    /// Adds `quality`, the mean reward of four answers to each of this many sealed problems, eight in the quick form, and returns these.
     ///
-    /// - Throws: What `answers` throws.
+    /// - Throws: Any error from `answers`.
     @discardableResult
     func measureQuality(
         of family: any TaskFamily, levels: [Int], problems count: Int, _ measurements: inout Measurements
@@ -233,7 +233,7 @@ extension StudyBench {
 
     /// log π₀(y|x) of episodes under the base, nats a response.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error from the policy.
     func baseLogprobs(of episodes: [Episode]) async throws -> [Double] {
         let now = try await policy.snapshot()
         try await policy.restore(base)
@@ -245,7 +245,7 @@ extension StudyBench {
 
     /// KL(π ‖ π₀) from the base in nats a response, estimated from episodes that the policy as it now is has sampled at temperature 1.
     ///
-    /// - Throws: What the policy throws.
+    /// - Throws: Any error from the policy.
     func distanceFromBase(of episodes: [Episode]) async throws -> Double {
         let distances = zip(episodes, try await baseLogprobs(of: episodes)).map { ($0.turns.last?.logprobs?.sum ?? 0) - $1 }
         return distances.reduce(0, +) / Double(max(1, distances.count))
@@ -257,7 +257,7 @@ extension StudyBench {
     }
 }
 
-/// How a policy meets the problems it is measured on, with a name that tells it from other ways.
+/// A `PolicyUsage` for measurements, with a name that distinguishes it from others.
 public struct StudyUsage: Sendable {
     /// Its name: part of the arms' settings.
     public let name: String

@@ -1,6 +1,6 @@
 public import Autodidact
 
-/// What a catalogue says of a study.
+/// A study's description in the catalogue: its paper, claim and measured quantity.
 public struct StudyCard: Sendable, Hashable, Codable {
     /// The name on the command line: the slug of the recipe that is studied.
     public let slug: String
@@ -8,22 +8,22 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public let title: String
     /// The paper's arXiv id.
     public let arxiv: String
-    /// What the paper claims, in one sentence.
+    /// The paper's claim, in one sentence.
     public let claim: String
     /// The figure by which the arms are shown.
     public let quantity: StudyQuantity
-    /// The courses over the generations that are drawn; those that no arm measured are left out.
+    /// The series that are plotted; those that no arm measured are left out.
     public let curves: [StudyQuantity]
-    /// What was tried, what was learned, what differs from the paper's experiment: a sentence each.
+    /// Notes on trials, findings and differences from the paper's experiment, a sentence each.
     public let notes: [String]
-    /// How many seeds its verdict rests on unless told otherwise: about as many as fit into eight minutes of two fast, idle cores.
+    /// The default number of seeds: about as many as fit into eight minutes on two fast, idle cores.
     public let seeds: Int
-    /// Raised when a study is run anew after results were seen: what each seed draws, held-out and sealed problems are others then.
+    /// Raised when a study is run again after its results were seen; this changes each seed's draws and the held-out and sealed problems.
     public let draw: Int
-    /// The draw before this one, where it tells what the study can show.
+    /// The previous draw, if it gives an estimate of the smallest detectable effect.
     public let pilot: StudyPilot?
 
-    /// A card; the course of the quantity itself is drawn unless told otherwise.
+    /// A card; by default, the series of the quantity itself is plotted.
     public init(
         slug: String, title: String, arxiv: String, claim: String, quantity: StudyQuantity, curves: [StudyQuantity]? = nil,
         notes: [String] = [], seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil
@@ -40,12 +40,12 @@ public struct StudyCard: Sendable, Hashable, Codable {
         self.pilot = pilot
     }
 
-    /// What so many seeds can show, by the pilot; nil without one.
+    /// The smallest effect that this many seeds can detect, estimated from the pilot; nil without one.
     func smallestEffect(seeds other: Int) -> Double? {
         pilot.map { StudentT.halfWidth($0.smallestEffect, fromSeeds: seeds, to: other) }
     }
 
-    /// The notes of its record, with what the pilot said.
+    /// The notes for its record, including the pilot's estimate and verdict.
     var recordedNotes: [String] {
         guard let pilot else { return notes }
         let effects = [(key: quantity.measurement, value: pilot.smallestEffect)] + pilot.others.sorted { $0.key < $1.key }
@@ -70,9 +70,9 @@ extension StudyCard {
     }
 }
 
-/// The figure that the arms of a study are compared by.
+/// The quantity by which the arms of a study are compared.
 public struct StudyQuantity: Sendable, Hashable, Codable {
-    /// How its numbers are written.
+    /// The format of a quantity's values.
     public enum Unit: String, Sendable, Hashable, Codable {
         /// 0…1, written in percent; differences in points.
         case share
@@ -82,7 +82,7 @@ public struct StudyQuantity: Sendable, Hashable, Codable {
 
     /// The name of the measurement.
     public let measurement: String
-    /// What it is, in a few words: the title of its axis.
+    /// A short description, used as the title of its axis.
     public let title: String
     /// How it is written.
     public let unit: Unit
@@ -95,11 +95,11 @@ public struct StudyQuantity: Sendable, Hashable, Codable {
     }
 }
 
-/// An earlier draw of a study, whose spread between seeds says beforehand what the next one can show.
+/// An earlier draw of a study, whose spread between seeds predicts the smallest effect that the next one can detect.
 ///
 /// The verdict is that of the next draw, whatever the pilot's was; the record states both.
 public struct StudyPilot: Sendable, Hashable, Codable {
-    /// What came of it.
+    /// The pilot's verdict.
     public let verdict: StudyVerdict
     /// The smallest difference in the study's quantity that the card's seeds can show: half of the widest core interval.
     public let smallestEffect: Double

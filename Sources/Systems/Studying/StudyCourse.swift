@@ -1,18 +1,18 @@
 public import Autodidact
 
-/// The plain course of an arm: so many generations of a recipe on a task, measured after each and at the end.
+/// The standard schedule of an arm: some generations of a recipe on a task, measured after each one and at the end.
 public struct StudyCourse: Sendable {
     /// The task that is practised and measured.
     public var family: any TaskFamily
-    /// Its levels; the task's own choice where empty.
+    /// Its levels; the task's own choice if empty.
     public var levels: [Int]
     /// How many generations.
     public var generations: Int
-    /// How the policy meets the problems it is measured on, the same for every arm; in the task's own environments where nil.
+    /// How the policy meets the problems it is measured on, the same for every arm; in the task's own environments if nil.
     public var usage: StudyUsage?
     /// How the end, and the base, is measured.
     public var evaluation: EvaluationSettings
-    /// How each generation is measured; as the end where nil.
+    /// How each generation is measured; like the end if nil.
     public var curve: EvaluationSettings?
 
     /// A course.
@@ -44,9 +44,9 @@ public struct StudyCourse: Sendable {
 
     /// Follows a recipe on a bench.
     ///
-    /// The courses are `mean@k`, `pass@k`, `greedy` and `length` from the base (0) on, and the named figures of each generation's
+    /// The series are `mean@k`, `pass@k`, `greedy` and `length` from the base (0) on, and the named figures of each generation's
     /// training; the figures are those of the end.
-    /// - Throws: What the bench throws.
+    /// - Throws: Any error from the bench.
     public func follow(_ recipe: any Recipe, on bench: StudyBench) async throws -> Measurements {
         var measurements = Measurements()
         measurements.append(try await measure(curve ?? evaluation, on: bench), step: 0)
@@ -60,14 +60,14 @@ public struct StudyCourse: Sendable {
 
     /// The base as it is, on the same problems.
     ///
-    /// - Throws: What the bench throws.
+    /// - Throws: Any error from the bench.
     public func base(on bench: StudyBench) async throws -> Measurements {
         var measurements = Measurements()
         measurements.add(try await measure(evaluation, split: .sealed, on: bench))
         return measurements
     }
 
-    /// The policy as it now is: its course on held-out problems, which settings may have been tried on, its end on sealed ones.
+    /// Measures the current policy: its curve on held-out problems, which settings may have been tuned on, and its end on sealed ones.
     private func measure(
         _ settings: EvaluationSettings, split: Split = .heldOut, on bench: StudyBench
     ) async throws -> EvaluationResult {
@@ -81,7 +81,7 @@ extension StudyArm {
     /// An arm that follows a recipe along a course.
     ///
     /// - Parameter atEnd: Measures more, when the policy is at the end of the course.
-    /// - Throws: `SettingsError` where the recipe's settings do not fit.
+    /// - Throws: `SettingsError` if the recipe's settings do not fit.
     public static func training<R: Recipe>(
         _ name: String, _ summary: String, _ recipe: R.Type, _ settings: R.Settings, along course: StudyCourse,
         budget: Budget = .equal,
@@ -109,7 +109,7 @@ extension StudyArm {
         }
     }
 
-    /// Measures parts of a task each by itself, on so many sealed problems: `level 3 mean@8` for a part that is called `level 3`.
+    /// Measures parts of a task separately, on this many sealed problems: `level 3 mean@8` for a part that is called `level 3`.
     static func measuring(_ parts: [(name: String, family: any TaskFamily, levels: [Int])], problems count: Int) -> Measure {
         { bench, measurements in
             let count = bench.scale.pick(count, quick: 4)
@@ -127,7 +127,7 @@ extension StudyArm {
         return keys.reduce(into: ["recipe": R.card.slug]) { $0["recipe." + $1.key] = $1.value }
     }
 
-    /// The same with what else decides an arm's result.
+    /// The same, plus other inputs that decide an arm's result.
     static func text<R: Recipe>(of settings: R.Settings, in recipe: R.Type, besides others: [String: String]) -> [String: String] {
         text(of: settings, in: recipe).merging(others) { $1 }
     }

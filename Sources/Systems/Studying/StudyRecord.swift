@@ -1,6 +1,6 @@
 public import Autodidact
 
-/// A finished study with everything needed to run it again: the object that is `Atlas/SLUG.json`.
+/// The record of a finished study, with everything needed to run it again; stored as `Atlas/SLUG.json`.
 public struct StudyRecord: Sendable, Hashable, Codable {
     /// The slug of the recipe that is studied.
     public let slug: String
@@ -8,17 +8,17 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let title: String
     /// The paper's arXiv id.
     public let arxiv: String
-    /// What the paper claims.
+    /// The paper's claim.
     public let claim: String
-    /// What each verdict takes, as written before the run.
+    /// The conditions of each verdict, as written before the run.
     public let criterion: String
-    /// What came out.
+    /// The verdict that the checks give.
     public let verdict: StudyVerdict
-    /// Every criterion with what it read.
+    /// Every criterion with the figures that it read.
     public let checks: [StudyCheck]
-    /// What `estimate`, `low` and `high` of the arms are.
+    /// The quantity that the arms' `estimate`, `low` and `high` refer to.
     public let quantity: StudyQuantity
-    /// The courses that are drawn.
+    /// The series that are plotted.
     public let curves: [StudyQuantity]
     /// How many seeds: 1, 2, … up to this.
     public let seeds: Int
@@ -28,17 +28,17 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let scale: StudyScale
     /// The arms, in the study's order.
     public let arms: [StudyArmRecord]
-    /// What was tried and learned.
+    /// Notes on trials and findings.
     public let notes: [String]
     /// The model that every arm began with.
     public let model: StudyModel
     /// Versions that decide results: engine, instruction set, toolchain.
     public let versions: [String: String]
-    /// What makes the same study again.
+    /// The command that repeats the study.
     public let command: String
 }
 
-/// The model of a study.
+/// The name and weights hash of a study's base model.
 public struct StudyModel: Sendable, Hashable, Codable {
     /// As it was named.
     public let name: String
@@ -52,11 +52,11 @@ public struct StudyModel: Sendable, Hashable, Codable {
     }
 }
 
-/// One arm over all seeds.
+/// The results of one arm over all seeds.
 public struct StudyArmRecord: Sendable, Hashable, Codable {
     /// Its name.
     public let name: String
-    /// What it does.
+    /// A description in one sentence.
     public let summary: String
     /// The mean over seeds of the study's quantity.
     public let estimate: Double
@@ -64,7 +64,7 @@ public struct StudyArmRecord: Sendable, Hashable, Codable {
     public let low: Double
     /// The upper end.
     public let high: Double
-    /// Problems that the quantity rests on, the same for every seed; 0 where the arm did not say.
+    /// Problems that the quantity rests on, the same for every seed; 0 if the arm did not state it.
     public let problems: Int
     /// `equal`, or why it has a budget of its own.
     public let budget: String
@@ -74,13 +74,13 @@ public struct StudyArmRecord: Sendable, Hashable, Codable {
     public let measuredSeconds: [Double]
     /// Every figure.
     public let measurements: [String: StudyMeasurement]
-    /// Every course, seed by seed.
+    /// Every series, seed by seed.
     public let series: [String: [StudySeries]]
     /// All that decides its result.
     public let settings: [String: String]
 }
 
-/// A figure of an arm over all seeds.
+/// An arm's measurement over all seeds: the mean, its interval and the single values.
 public struct StudyMeasurement: Sendable, Hashable, Codable {
     /// The mean over seeds.
     public let estimate: Double
@@ -95,7 +95,7 @@ public struct StudyMeasurement: Sendable, Hashable, Codable {
 extension StudyRecord {
     /// The smallest difference in the study's quantity that its core comparisons could show: half of their widest 95 % interval.
     ///
-    /// nil where they compare other figures, which have other units.
+    /// nil if they compare other figures, which have other units.
     public var smallestEffect: Double? {
         let name = quantity.measurement
         func readsQuantity(_ text: String) -> Bool {
@@ -107,19 +107,19 @@ extension StudyRecord {
         }.max()
     }
 
-    /// The same for another number of seeds, as far as these tell the spread.
+    /// The same for another number of seeds, assuming the same spread.
     public func smallestEffect(seeds other: Int) -> Double? {
         smallestEffect.map { StudentT.halfWidth($0, fromSeeds: seeds, to: other) }
     }
 
     /// The recipe that is studied.
     ///
-    /// - Throws: `UnknownRecipe` where the catalogue has none of this slug.
+    /// - Throws: `UnknownRecipe` if the catalogue has none of this slug.
     public func recipe() throws(UnknownRecipe) -> any Recipe.Type { try RecipeCatalogue.recipe(named: slug) }
 
     /// The system that is studied.
     ///
-    /// - Throws: `UnknownStudy` where the catalogue has none of this slug.
+    /// - Throws: `UnknownStudy` if the catalogue has none of this slug.
     public func system() throws(UnknownStudy) -> SystemEntry {
         if let system = SystemCatalogue.system(named: slug) { return system }
         throw UnknownStudy(slug: slug, nearest: nil)
@@ -134,7 +134,7 @@ extension StudyRecord {
 extension StudyRecord {
     /// The record of a study whose cells are all there.
     ///
-    /// - Throws: `StudyError` where the quantity or a criterion reads what was not measured.
+    /// - Throws: `StudyError` if the quantity or a criterion reads a value that was not measured.
     init(
         _ card: StudyCard, isThesis: Bool, criteria: [StudyCriterion], arms: [StudyArm], results: StudyResults, seeds: Int,
         scale: StudyScale,
@@ -181,7 +181,7 @@ extension StudyArmRecord {
             }
         tokens = cells.map(\.tokens)
         measuredSeconds = cells.map(\.seconds)
-        // What some seeds lack has no place in a table over seeds.
+        // Only measurements that every seed has can be averaged.
         let all = cells.map(\.measurements)
         let names = all.dropFirst().reduce(Set(all.first?.values.keys ?? [:].keys)) { $0.intersection($1.values.keys) }
         measurements = Dictionary(

@@ -1,7 +1,7 @@
 public import Autodidact
 import Foundation
 
-/// What all arms of a study measured with all seeds: what criteria read.
+/// The measurements of all arms and seeds of a study, as input for its criteria.
 public struct StudyResults: Sendable {
     /// The cells of each arm in the order of the seeds.
     let cells: [String: [StudyCell]]
@@ -11,7 +11,7 @@ public struct StudyResults: Sendable {
         self.cells = Dictionary(grouping: cells, by: \.arm).mapValues { $0.sorted { $0.seed < $1.seed } }
     }
 
-    /// A figure of an arm, seed by seed; of what only its generations recorded, the mean over them.
+    /// A figure of an arm, seed by seed; for one that was recorded only as a series, the mean over the generations.
     ///
     /// - Throws: `StudyError.noArm` or `StudyError.noMeasurement`.
     public func values(_ measurement: String, of arm: String) throws(StudyError) -> [Double] {
@@ -42,7 +42,7 @@ public struct StudyResults: Sendable {
         SeedDifference(try values(measurement, of: arm), minus: try values(measurement, of: other))
     }
 
-    /// A course of an arm, averaged over the seeds, at the steps that all of them have.
+    /// A series of an arm, averaged over the seeds, at the steps that all of them have.
     ///
     /// - Throws: `StudyError.noArm` or `StudyError.noMeasurement`.
     public func series(_ name: String, of arm: String) throws(StudyError) -> StudySeries {
@@ -65,7 +65,7 @@ extension StudySeries {
     /// The mean over the steps; nil without any.
     fileprivate var mean: Double? { values.isEmpty ? nil : values.mean }
 
-    /// The mean of several courses at the steps that all of them have.
+    /// The mean of several series at the steps that all of them have.
     public init(meanOf courses: [StudySeries]) {
         let common = courses.dropFirst().reduce(Set(courses.first?.steps ?? [])) { $0.intersection($1.steps) }.sorted()
         self.init(
@@ -78,7 +78,7 @@ extension StudySeries {
     }
 }
 
-/// What a study says of its system.
+/// A study's verdict on the claim of its system.
 public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
     /// Every check that counts holds.
     case reproduced
@@ -86,14 +86,14 @@ public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
     case partly
     /// No core check holds, and none could: an effect worth having would have shown.
     case notReproduced = "not reproduced"
-    /// No core check holds, and the interval of one, or of what is presupposed, is too wide to say that there is no effect.
+    /// No core check holds, or a presupposed one fails, but the interval is too wide to exclude an effect.
     case undecided
-    /// The model cannot do what the claim presupposes, so that nothing is said of the claim.
+    /// The model lacks an ability that the claim presupposes, so the claim is not tested.
     case outOfReach = "out of reach"
     /// Every check that counts holds; the claim is ours, since the source states no result.
     case ours
 
-    /// The verdict that checks give; `isThesis` where the source states no result of its own.
+    /// The verdict that follows from checks; `isThesis` means that the source states no result of its own.
     public init(_ checks: [StudyCheck], isThesis: Bool = false) {
         let failed = checks.filter { !$0.holds && $0.weight != .reported }
         let presupposed = failed.filter { $0.weight == .presupposed }
@@ -109,11 +109,11 @@ public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
     }
 }
 
-/// A criterion after the run: what was asked, and what came out.
+/// The result of evaluating a criterion: its condition, whether it holds, and the figures that it read.
 public struct StudyCheck: Sendable, Hashable, Codable {
     /// The criterion's name.
     public let name: String
-    /// What had to hold, as written before the run.
+    /// The condition, as written before the run.
     public let text: String
     /// How much it counts.
     public let weight: StudyCriterion.Weight
@@ -121,7 +121,7 @@ public struct StudyCheck: Sendable, Hashable, Codable {
     public let holds: Bool
     /// The figures it read.
     public let figures: [StudyFigure]
-    /// Whether its interval leaves room for an effect worth having, where it does not hold; nil where that was not asked.
+    /// Whether the check failed but its interval leaves room for a worthwhile effect; nil if the criterion does not test this.
     public let isOpen: Bool?
 
     /// A check that was made.
@@ -139,11 +139,11 @@ public struct StudyCheck: Sendable, Hashable, Codable {
 
 /// A figure that a criterion read.
 public struct StudyFigure: Sendable, Hashable, Codable {
-    /// What it is.
+    /// Its label.
     public let name: String
     /// Its value.
     public let estimate: Double
-    /// The interval's lower end, where it has an interval.
+    /// The interval's lower end, if it has an interval.
     public let low: Double?
     /// The interval's upper end.
     public let high: Double?
@@ -168,7 +168,7 @@ public struct StudyFigure: Sendable, Hashable, Codable {
 extension Estimate {
     /// The mean of one figure over seeds, with its Student-t interval.
     ///
-    /// Seeds are the units: what varies over them is all that training draws, while the problems of an evaluation stay the same.
+    /// Seeds are the units: all random draws of training vary between them, while the problems of an evaluation stay the same.
     /// The interval is not cut at the ends of the figure's range.
     ///
     /// - Parameter value_S: [S], one value for each seed, at least two.
@@ -182,20 +182,20 @@ extension Estimate {
     }
 }
 
-/// Two arms compared seed by seed.
+/// The paired difference between two arms, seed by seed.
 public struct SeedDifference: Sendable, Hashable {
     /// [S], the difference in each seed.
     public let difference_S: [Double]
     /// Their mean with the paired Student-t interval.
     public let estimate: Estimate
-    /// Two-sided p-value of the paired t test; 1 where all differences are 0.
+    /// Two-sided p-value of the paired t test; 1 if all differences are 0.
     public let pValue: Double
 
     /// The differences between two arms whose values are in the same order of seeds.
     ///
     /// - Parameters:
     ///   - value_S: [S], at least two.
-    ///   - other_S: [S], what is subtracted.
+    ///   - other_S: [S], the values to subtract.
     public init(_ value_S: [Double], minus other_S: [Double]) {
         precondition(value_S.count == other_S.count, "\(value_S.count) seeds against \(other_S.count)")
         difference_S = zip(value_S, other_S).map { $0 - $1 }
@@ -219,7 +219,7 @@ public enum StudentT {
     /// Half the width of the 95 % interval of a mean over seeds that deviate by 1.
     static func halfWidth(seeds: Int) -> Double { bound(within: 0.95, degrees: seeds - 1) / Double(seeds).squareRoot() }
 
-    /// What half the width of an interval over some seeds becomes with another number of them, at the same spread.
+    /// The half-width of an interval for another number of seeds, at the same spread.
     static func halfWidth(_ known: Double, fromSeeds seeds: Int, to other: Int) -> Double {
         known * halfWidth(seeds: other) / halfWidth(seeds: seeds)
     }
@@ -232,7 +232,7 @@ public enum StudentT {
         let angle = atan(abs(t) / Double(degrees).squareRoot())
         let (sine, cosine) = (sin(angle), cos(angle))
         if degrees == 1 { return 2 * angle / .pi }
-        // Both sums are over powers of the cosine two apart; the first power and the first factor tell odd from even degrees.
+        // Both sums are over powers of the cosine two apart; the first power and the first factor differ between odd and even degrees.
         let isOdd = !degrees.isMultiple(of: 2)
         var term = isOdd ? cosine : 1
         var sum = term

@@ -1,9 +1,8 @@
 public import Autodidact
-public import Foundation
 import Randomness
 import Texts
 
-/// Runs studies: arm by arm and seed by seed on one policy, each cell from the base state.
+/// A runner of studies: it runs each arm with each seed on one policy, always from the base state.
 ///
 /// A language model uses all cores by itself. Cells of a study without one need no policy and run beside each other, one for each core.
 public struct StudyRunner: Sendable {
@@ -17,8 +16,8 @@ public struct StudyRunner: Sendable {
     /// A runner on a policy whose present state is the base of every arm.
     ///
     /// - Parameters:
-    ///   - versions: What decides results besides settings and weights; part of the cells' fingerprints.
-    ///   - cores: How many cells run at once where no language model is studied; never changes a result.
+    ///   - versions: Versions that decide results besides settings and weights; part of the cells' fingerprints.
+    ///   - cores: How many cells run at once if no language model is studied; never changes a result.
     public init(
         policy: any TrainablePolicy, versions: [String: String], clock: any WorldClock, cores: Int = 1,
         events: @escaping @Sendable (StudyEvent) -> Void = { _ in }
@@ -30,12 +29,12 @@ public struct StudyRunner: Sendable {
         self.events = events
     }
 
-    /// Runs a study with the seeds 1…`seeds`, or what is left of it; the policy is left at its base state.
+    /// Runs a study with the seeds 1…`seeds`, or its remaining cells; the policy is left at its base state.
     ///
     /// - Parameters:
-    ///   - cells: Where finished cells are kept, and found again.
-    ///   - command: What a person types for the same study; for the record.
-    /// - Throws: `StudyError` or `SettingsError` before any work; `DiskError`; `CancellationError`; or what an arm throws.
+    ///   - cells: The folder that keeps finished cells for resuming.
+    ///   - command: The command that repeats the study, for the record.
+    /// - Throws: `StudyError` or `SettingsError` before any work; `DiskError`; `CancellationError`; or any error from an arm.
     public func run(_ study: any Study, seeds: Int, scale: StudyScale, cells: CellFolder?, command: String) async throws -> StudyRecord {
         guard seeds >= scale.fewestSeeds else { throw StudyError.tooFewSeeds(seeds, fewest: scale.fewestSeeds) }
         let arms = try study.arms(scale)
@@ -112,163 +111,27 @@ public struct StudyRunner: Sendable {
 }
 
 extension Study {
-    /// The study's own criteria, and that of equal budgets where there is something to compare.
+    /// The study's own criteria, and that of equal budgets if there is something to compare.
     ///
-    /// - Throws: `StudyError.badArms` where the study cannot be judged.
+    /// - Throws: `StudyError.badArms` if the study cannot be judged.
     public func allCriteria(_ arms: [StudyArm]) throws(StudyError) -> [StudyCriterion] {
         let (slug, names) = (card.slug, arms.map(\.name))
         guard arms.count >= 2 else { throw .badArms(study: slug, reason: "needs two arms or more") }
-        guard Set(names).count == names.count else { throw .badArms(study: slug, reason: "two arms have one name") }
+        guard Set(names).count == names.count else { throw .badArms(study: slug, reason: "two arms have the same name") }
         let own = criteria
         guard own.contains(where: { $0.weight == .core }) else { throw .badArms(study: slug, reason: "has no core criterion") }
         return arms.count { $0.budget == .equal } > 1 ? own + [.equalTokens(arms)] : own
     }
 }
 
-/// One arm with one seed, finished.
-public struct StudyCell: Sendable, Hashable, Codable {
-    /// What decided its result: two cells with equal fingerprints are the same work.
-    public let fingerprint: String
-    /// The arm's name.
-    public internal(set) var arm: String
-    /// The seed.
-    public let seed: UInt64
-    /// What it measured.
-    public let measurements: Measurements
-    /// The tokens it took.
-    public let tokens: StudyTokens
-    /// Wall seconds, divided by how many cells ran at once, so that all add up to the study's: measured, so never part of what must be
-    /// reproducible.
-    public let seconds: Double
-
-    /// A finished cell.
-    public init(
-        fingerprint: String, arm: String, seed: UInt64, measurements: Measurements, tokens: StudyTokens, seconds: Double
-    ) {
-        self.fingerprint = fingerprint
-        self.arm = arm
-        self.seed = seed
-        self.measurements = measurements
-        self.tokens = tokens
-        self.seconds = seconds
-    }
-}
-
-/// Tokens that went through a policy.
-public struct StudyTokens: Sendable, Hashable, Codable {
-    /// Sampled for training: what arms have in equal measure.
-    public var sampled: Int
-    /// Scored for training: references, judges, critics.
-    public var scored: Int
-    /// Passed through the trainer, contexts included.
-    public var trained: Int
-    /// Sampled to measure, which no arm learns from.
-    public var evaluated: Int
-
-    /// None unless given.
-    public init(sampled: Int = 0, scored: Int = 0, trained: Int = 0, evaluated: Int = 0) {
-        self.sampled = sampled
-        self.scored = scored
-        self.trained = trained
-        self.evaluated = evaluated
-    }
-}
-
-extension StudyTokens {
-    /// Refuses what is no count.
-    public init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        sampled = try container.decodeCount(forKey: .sampled)
-        scored = try container.decodeCount(forKey: .scored)
-        trained = try container.decodeCount(forKey: .trained)
-        evaluated = try container.decodeCount(forKey: .evaluated)
-    }
-}
-
-/// What decides the result of a cell, and so its fingerprint; of an arm that studies share, neither study nor name is part of it.
-struct CellIdentity: Codable {
-    let study: String
-    let arm: String
-    let settings: [String: String]
-    let scale: StudyScale
-    let seed: UInt64
-    let draw: Int
-    let weightsHash: String
-    let versions: [String: String]
-
-    /// SHA-256 of the whole.
-    func fingerprint() throws -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys]
-        return ContentHash.hexadecimal(of: try encoder.encode(self))
-    }
-}
-
-/// What a running study tells whoever watches; watching changes nothing.
+/// A progress event of a running study; observing it never changes the results.
 public enum StudyEvent: Sendable {
     /// A cell begins.
     case cellStarted(arm: String, seed: UInt64, number: Int, of: Int)
     /// A generation of the running cell is over.
     case generation(Int, of: Int)
-    /// A cell is finished; `isReused` where it was kept from an earlier run.
+    /// A cell is finished; `isReused` is true if it was kept from an earlier run.
     case cellFinished(StudyCell, number: Int, of: Int, isReused: Bool)
-    /// What the loop's parts tell.
+    /// An event from the parts of the loop.
     case loop(LoopEvent)
-}
-
-/// Finished cells on disk, so that a study which is killed loses the running one at most.
-///
-/// One file for each cell, named by its fingerprint and written atomically. A file that cannot be read is an error, not a cell less:
-/// whoever damaged it should know.
-///
-/// Arms that studies share lie in the folder above, and stay there for the next study.
-public struct CellFolder: Sendable {
-    private let folder: URL
-    private let disk: any Disk
-
-    /// The cells of one study below a folder, which need not be there yet.
-    public init(_ folder: URL, disk: any Disk) {
-        self.folder = folder
-        self.disk = disk
-    }
-
-    /// The cell of a fingerprint; nil where it is not finished.
-    ///
-    /// - Throws: `DiskError`, also where the file holds no cell of that fingerprint.
-    func cell(_ fingerprint: String, isShared: Bool = false) throws(DiskError) -> StudyCell? {
-        let file = file(fingerprint, isShared)
-        guard disk.exists(file) else { return nil }
-        let data = try disk.read(file)
-        let cell: StudyCell
-        do {
-            cell = try JSONDecoder().decode(StudyCell.self, from: data)
-        } catch {
-            throw DiskError(action: "read", path: file.path, reason: "it is no finished part of a study; delete it (\("\(error)".shown))")
-        }
-        guard cell.fingerprint == fingerprint else {
-            throw DiskError(action: "read", path: file.path, reason: "it is not the part of a study that its name says; delete it")
-        }
-        return cell
-    }
-
-    /// Keeps a cell.
-    ///
-    /// - Throws: `DiskError`.
-    func keep(_ cell: StudyCell, isShared: Bool = false) throws {
-        let file = file(cell.fingerprint, isShared)
-        try disk.createDirectory(file.deletingLastPathComponent())
-        try disk.writeAtomically(try JSONEncoder().encode(cell), to: file)
-    }
-
-    /// Removes the study's own cells: it has its record.
-    ///
-    /// - Throws: `DiskError`.
-    public func clear() throws(DiskError) {
-        if disk.exists(folder) { try disk.remove(folder) }
-    }
-
-    private func file(_ fingerprint: String, _ isShared: Bool) -> URL {
-        (isShared ? folder.deletingLastPathComponent().appendingPathComponent("shared") : folder)
-            .appendingPathComponent("\(fingerprint.prefix(24)).json")
-    }
 }

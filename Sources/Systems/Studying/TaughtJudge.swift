@@ -1,14 +1,14 @@
 public import Autodidact
 import Randomness
 
-/// Teaches the policy itself to say how likely it is right, from verified responses to training problems: the judges of studies.
+/// Teaches the policy itself to predict whether it is right, from verified responses to training problems: the judges of studies.
 struct TaughtJudge: Recipe {
     static let card = RecipeCard(
         slug: "taught-judge", name: "Taught judge", family: "Controls",
         paper: "Language Models (Mostly) Know What They Know (Kadavath et al.)", arxiv: "2207.05221",
         summary: "fine-tune the policy on whether its responses are right", needs: [.logprobs, .training, .snapshots], judges: [.itself])
 
-    /// What it learns to judge.
+    /// The subject that it learns to judge.
     enum Subject: String, Sendable, Hashable, Codable, CaseIterable {
         /// A response: P(True).
         case response
@@ -32,7 +32,7 @@ struct TaughtJudge: Recipe {
 
     init(settings: Settings) { self.settings = settings }
 
-    /// The lessons on so many problems that studies give.
+    /// The settings that studies use to teach on this many problems.
     ///
     /// A question takes fewer passes to learn than a response; a response among others takes as many tokens in fewer passes.
     init(of subject: Subject, problems: Int, _ scale: StudyScale) {
@@ -43,9 +43,9 @@ struct TaughtJudge: Recipe {
     }
 
     var budget: GenerationBudget {
-        let lessons = settings.subject == .question ? 2 : 2 * min(settings.contrasts, settings.samplesPerProblem / 2)
+        let examples = settings.subject == .question ? 2 : 2 * min(settings.contrasts, settings.samplesPerProblem / 2)
         return .rollouts(problems: settings.problems, samples: settings.samplesPerProblem)
-            + .training(settings.problems * lessons, by: plan)
+            + .training(settings.problems * examples, by: plan)
     }
 
     private var plan: TrainingPlan {
@@ -57,17 +57,17 @@ struct TaughtJudge: Recipe {
             on: try await workshop.problems(settings.problems), samplesPerProblem: settings.samplesPerProblem,
             options: workshop.sampling(temperature: 1))
         try await workshop.train(
-            on: try groups_P.flatMap { try lessons(from: $0, in: workshop) }, objective: SupervisedFineTuning(), plan: plan)
+            on: try groups_P.flatMap { try examples(from: $0, in: workshop) }, objective: SupervisedFineTuning(), plan: plan)
     }
 
-    /// What it says of a response, which it learned from as many right as wrong ones, where another share is right: Bayes' rule.
+    /// Corrects a probability that was learned on balanced classes for another share of right responses, by Bayes' rule.
     static func probability(_ said: Double, whereShare share: Double) -> Double {
         let (right, wrong) = (said * share, (1 - said) * (1 - share))
         return right + wrong == 0 ? said : right / (right + wrong)
     }
 
-    /// What the responses to one problem teach.
-    func lessons(from group: [Episode], in workshop: Workshop) throws -> [TrainingExample] {
+    /// The training examples made from the responses to one problem.
+    func examples(from group: [Episode], in workshop: Workshop) throws -> [TrainingExample] {
         if settings.subject == .question {
             guard let first = group.first, let share = successRate(of: group.map(\.verdict)) else { return [] }
             return try settings.subject.probe(about: first, among: group)
@@ -109,7 +109,7 @@ extension Question {
 }
 
 extension StudyBench: LogprobSource {
-    /// The logprobs of given tokens, for figures that an arm measures; under the bench's policy where none is named.
+    /// The logprobs of given tokens, for figures that an arm measures; under the bench's policy if none is named.
     public func logprobs(of sequences: [ScoredSequence], under other: (any Policy)? = nil) async throws -> [Logprobs<FullVocabulary>] {
         let sequencesPerCall = 512
         var logprobs: [Logprobs<FullVocabulary>] = []
@@ -121,6 +121,6 @@ extension StudyBench: LogprobSource {
         return logprobs
     }
 
-    /// Counts nothing: what is too long has no figure.
+    /// Counts nothing: a sequence that is too long has no figure.
     public func countTooLong(_ count: Int, as kind: TooLong) {}
 }

@@ -2,11 +2,11 @@ import Autodidact
 import Randomness
 import TaskLibrary
 
-/// Teaches the policy to use cases that stand before a question, from right answers to training chains of arithmetic: the readers of
+/// Teaches the policy to use cases shown before a question, from right answers to training chains of arithmetic: the readers of
 /// studies.
 ///
-/// Each problem gives two lessons: the bare question, and the same after a case alike. That is in turn the very question, the question
-/// without its last operation, and one with another last number.
+/// Each problem gives two examples: the bare question, and the same after a similar case. The case is in turn the question itself, the
+/// question without its last operation, and one with another last number.
 struct TaughtReader: Recipe {
     static let card = RecipeCard(
         slug: "taught-reader", name: "Taught reader", family: "Controls", paper: "", arxiv: "",
@@ -34,25 +34,25 @@ struct TaughtReader: Recipe {
 
     func improve(in workshop: Workshop) async throws {
         let problems = try await workshop.problems(settings.problems)
-        let lessons = try await workshop.givenAnswers(to: problems)
+        let examples = try await workshop.givenAnswers(to: problems)
         let cases = try await workshop.givenAnswers(to: problems.enumerated().map { Self.relative(of: $1, number: $0) })
-        let reminded = try Self.reminded(lessons, by: cases, for: workshop.policy)
-        try await workshop.train(on: lessons + reminded, objective: SupervisedFineTuning(), plan: plan)
+        let reminded = try Self.reminded(examples, by: cases, for: workshop.policy)
+        try await workshop.train(on: examples + reminded, objective: SupervisedFineTuning(), plan: plan)
     }
 
-    /// The same lessons with the cases before them that a memory finds.
-    static func reminded(_ lessons: [TrainingExample], by cases: [TrainingExample], for policy: any Policy) throws -> [TrainingExample] {
+    /// The same examples, each preceded by the cases that a memory finds for it.
+    static func reminded(_ examples: [TrainingExample], by cases: [TrainingExample], for policy: any Policy) throws -> [TrainingExample] {
         let memory = CaseMemory(
             cases.map { CaseMemory.Case(question: $0.question.prompt, answer: policy.decode($0.sequence.targets)) })
-        return try lessons.map { lesson in
+        return try examples.map { example in
             let context = try memory.prompt(
-                for: lesson.question.prompt, by: policy, showing: 4, within: policy.contextLength / 2 - lesson.sequence.targets.count)
+                for: example.question.prompt, by: policy, showing: 4, within: policy.contextLength / 2 - example.sequence.targets.count)
             return TrainingExample(
-                question: lesson.question, sequence: TrainingSequence(context: context, targets: lesson.sequence.targets))
+                question: example.question, sequence: TrainingSequence(context: context, targets: example.sequence.targets))
         }
     }
 
-    /// The training problem that stands before one as a case.
+    /// The training problem that is shown as a case before another.
     static func relative(of problem: Problem, number: Int) -> Problem {
         let family = ArithmeticFamily()
         let relative =
@@ -66,7 +66,7 @@ struct TaughtReader: Recipe {
 }
 
 extension ArithmeticFamily {
-    /// The chain without its last operation, which is a task within it; nil where it has only one.
+    /// The chain without its last operation, which is a task within it; nil if it has only one.
     func opening(of problem: Problem) -> Problem? {
         problem.prompt.lastIndex(where: "+-*".contains).flatMap { self.problem(asking: String(problem.prompt[..<$0])) }
     }
@@ -80,7 +80,7 @@ extension ArithmeticFamily {
 }
 
 extension CaseMemory {
-    /// The same questions, each with the answer to the next: what a memory of wrong answers does.
+    /// The same questions, each with the answer to the next, to simulate a memory of wrong answers.
     var exchanged: CaseMemory {
         CaseMemory(zip(cases, cases.dropFirst() + cases.prefix(1)).map { Case(question: $0.question, answer: $1.answer) })
     }
@@ -98,7 +98,7 @@ extension StudyArm {
         let plain = ["problems": "\(count)"]
         return [
             StudyArm(
-                taught, "first taught to use cases that stand before a question", budget: .own(because: "it is taught first"),
+                taught, "first taught to use cases shown before a question", budget: .own(because: "it is taught first"),
                 settings: text(of: teaching, in: TaughtReader.self).merging(plain) { $1 }
             ) { [teaching] bench in
                 try await bench.train(TaughtReader(settings: teaching), on: ArithmeticFamily(), levels: [2], generations: 1)

@@ -4,7 +4,7 @@ import TaskLibrary
 
 /// Teaches the policy to answer again after an attempt and a remark on it, from its own verified responses: the second attempts of studies.
 ///
-/// Each pair of lessons has a right response to the bare question, and one after an attempt. A remark that claims a mistake follows wrong
+/// Each pair of examples has a right response to the bare question, and one after an attempt. A remark that claims a mistake follows wrong
 /// attempts; the neutral request follows wrong ones and right ones in turn, and the right ones are to be repeated.
 struct TaughtRetry: Recipe {
     static let card = RecipeCard(
@@ -12,25 +12,25 @@ struct TaughtRetry: Recipe {
         paper: "Generating Sequences by Learning to Self-Correct (Welleck, Lu, West, Brahman, Shen, Khashabi, Choi)", arxiv: "2211.00053",
         summary: "fine-tune the policy on right responses after attempts", needs: [.training, .snapshots])
 
-    /// What is said of an attempt.
+    /// The kind of remark that follows an attempt.
     enum Remark: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Nothing: both lessons answer the bare question. The control with equal lessons.
+        /// No remark: both examples answer the bare question, as a control with equally many examples.
         case none
         /// The neutral request to look again.
         case request
         /// That it is wrong.
         case refusal
-        /// What is wrong with it, in the verifier's words.
+        /// The verifier's description of the fault.
         case fault
     }
 
     struct Settings: RecipeSettings {
-        @Setting("what is said of an attempt: none, request, refusal or fault") var remark = Remark.fault
+        @Setting("the remark after an attempt: none, request, refusal or fault") var remark = Remark.fault
         @Setting("whether every second attempt is cut off at a random place") var cutsAttempts = false
-        @Setting("most attempts that stand before an answer, each with its remark", 1...CountLimits.samples) var attempts = 1
+        @Setting("most attempts shown before an answer, each with its remark", 1...CountLimits.samples) var attempts = 1
         @Setting(.problems) var problems = 900
         @Setting(.group) var samplesPerProblem = 8
-        @Setting("pairs of lessons of each problem that was solved", 1...CountLimits.samples) var pairsPerProblem = 2
+        @Setting("pairs of training examples for each solved problem", 1...CountLimits.samples) var pairsPerProblem = 2
         @Setting(.epochs) var epochs = 2
         @Setting(.constantLearningRate) var learningRate: Float = 5e-4
 
@@ -52,19 +52,19 @@ struct TaughtRetry: Recipe {
     }
 
     private var plan: TrainingPlan {
-        .ofLessons(epochs: settings.epochs, learningRate: settings.learningRate)
+        .forTeaching(epochs: settings.epochs, learningRate: settings.learningRate)
     }
 
     func improve(in workshop: Workshop) async throws {
         let groups_P = try await workshop.rollouts(
             on: try await workshop.problems(settings.problems), samplesPerProblem: settings.samplesPerProblem,
             options: workshop.sampling(temperature: 1))
-        let samples = try groups_P.flatMap { try lessons(from: $0, for: workshop.policy, key: workshop.seed("retry")) }
+        let samples = try groups_P.flatMap { try examples(from: $0, for: workshop.policy, key: workshop.seed("retry")) }
         try await workshop.train(on: samples.map { TrainingExample($0) }, objective: SupervisedFineTuning(), plan: plan)
     }
 
-    /// The lessons of a problem; none where no attempt was right.
-    func lessons(from group: [Episode], for policy: any Policy, key: SeedTree) throws -> [SpanSample] {
+    /// The training examples of a problem; empty if no attempt was right.
+    func examples(from group: [Episode], for policy: any Policy, key: SeedTree) throws -> [SpanSample] {
         let (right, wrong) = (group.filter(\.verdict.isCorrect), group.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect })
         guard let problem = right.first?.problem else { return [] }
         var generator = key(named: problem.id).generator
@@ -83,7 +83,7 @@ struct TaughtRetry: Recipe {
         }
     }
 
-    /// An attempt and what is said of it.
+    /// The tokens of an attempt and the remark on it.
     private func remarked(_ attempt: Episode, for policy: any Policy, using generator: inout KeyedGenerator) throws -> [TokenID] {
         var tokens = attempt.turns[1].tokens
         var isClosed = attempt.stopReason == .endOfText
@@ -95,14 +95,14 @@ struct TaughtRetry: Recipe {
 }
 
 extension TrainingPlan {
-    /// How studies teach the policy from what it wrote itself.
-    static func ofLessons(epochs: Int, learningRate: Float) -> TrainingPlan {
+    /// The plan by which studies fine-tune the policy on its own responses.
+    static func forTeaching(epochs: Int, learningRate: Float) -> TrainingPlan {
         TrainingPlan(epochs: epochs, sequencesPerStep: 64, warmUpSteps: 3, optimizer: OptimizerParameters(learningRate: learningRate))
     }
 }
 
 extension TaughtRetry.Remark {
-    /// What the policy reads after an attempt; the same as solvers say.
+    /// The text that the policy reads after an attempt; solvers use the same.
     fileprivate func text(on attempt: Episode) -> String {
         switch self {
         case .none, .request: FeedbackPrompts.revision
@@ -113,7 +113,7 @@ extension TaughtRetry.Remark {
 }
 
 extension SpanSample {
-    /// A response to learn, after what stands between it and the question.
+    /// A response to learn, with the context between the question and it.
     fileprivate init(_ answer: Episode, after context: [TokenID] = []) {
         self.init(
             question: answer.problem.question, spans: [Span(answer.turns[0]), Span(.context, context), Span(answer.turns[1], as: .repair)])
@@ -143,7 +143,7 @@ extension StudyArm {
     ///
     /// - Parameters:
     ///   - samples: The budget of a question, in responses of the greatest length.
-    ///   - figures: What the study measures beside what all of these have.
+    ///   - figures: The study's own measurements, in addition to the common ones.
     static func retrying(
         _ name: String, _ summary: String, taught teaching: TaughtRetry.Settings, samples: Int, problems count: Int,
         by solver: @escaping @Sendable (_ rules: ResponseCheck<FromQuestion>) -> any Solver,

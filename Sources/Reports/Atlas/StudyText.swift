@@ -1,0 +1,99 @@
+import Autodidact
+public import Systems
+
+/// The terminal text of a finished study: the verdict, the arms and the checks.
+///
+/// A quick one shows that its parts work, so it has neither intervals nor checks.
+public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
+    let style: StyledText.Style =
+        switch record.verdict {
+        case .reproduced: .good
+        case .partly, .undecided, .outOfReach, .ours: .strong
+        case .notReproduced: .bad
+        }
+    let heading = [
+        StyledText("\(record.title) (arXiv:\(record.arxiv)) · \(record.model.name) · \(counted(record.seeds, "seed"))", .soft),
+        record.isJudged
+            ? StyledText(record.outcome, style)
+            : StyledText("quick form: every part works; too small for a verdict, intervals or checks", .strong),
+        StyledText(),
+    ]
+    let arms = table(
+        columns: [
+            TextColumn(record.quantity.title), TextColumn("mean", isRightAligned: true),
+            TextColumn(record.isJudged ? "95 % over seeds" : ""), TextColumn("tokens per seed", isRightAligned: true),
+            TextColumn("time per seed", isRightAligned: true),
+        ],
+        rows: record.arms.map { arm in
+            [
+                StyledText(arm.name), StyledText(record.quantity.text(arm.estimate), .strong),
+                StyledText(record.isJudged ? record.quantity.interval(arm.low, arm.high) : "", .soft),
+                StyledText(Figures.count(arm.meanSampledTokens)),
+                StyledText(Figures.seconds(arm.measuredSeconds.reduce(0, +) / Double(max(1, arm.measuredSeconds.count)))),
+            ]
+        },
+        indent: 2)
+    let checks = (record.isJudged ? record.checks : []).flatMap { check in
+        [
+            StyledText(check.holds ? "  holds   " : "  fails   ", check.holds ? .good : .bad) + StyledText(check.name, .strong)
+                + StyledText(" (\(check.weight.rawValue)): \(check.text)"),
+            StyledText("          " + check.figures.map(\.text).joined(separator: " · "), .soft),
+        ]
+    }
+    return (heading + arms + (checks.isEmpty ? [] : [StyledText()] + checks)).map { $0.rendered(color) }.joined(separator: "\n")
+}
+
+extension StudyQuantity {
+    /// A value as the quantity is written: `41.2 %`, or a plain number.
+    func text(_ value: Double) -> String { unit == .share ? Figures.percent(value) : Figures.plain(value) }
+
+    /// An interval as the quantity is written.
+    func interval(_ low: Double, _ high: Double) -> String {
+        unit == .share ? Figures.interval(Estimate(0, low: low, high: high)) : "[\(Figures.plain(low)), \(Figures.plain(high))]"
+    }
+
+    /// A value for an axis.
+    func tick(_ value: Double, among ticks: [Double]) -> String {
+        unit == .share
+            ? Figures.fixed(value * 100, decimals(for: ticks.map { $0 * 100 })) + " %" : Figures.fixed(value, decimals(for: ticks))
+    }
+}
+
+extension StudyFigure {
+    /// The figure with its interval, if it has one: `nft − rft 0.031 [0.012, 0.05]`.
+    var text: String {
+        let value = abs(estimate) >= 10_000 ? Figures.count(estimate) : Figures.plain(estimate)
+        guard let low, let high else { return "\(name) \(value)" }
+        return "\(name) \(value) [\(Figures.plain(low)), \(Figures.plain(high))]"
+    }
+}
+
+extension StudyRecord {
+    /// Whether its figures may be judged; the quick form shows only that every part works, so nothing of it is.
+    var isJudged: Bool { scale == .full }
+
+    /// The verdict, or "quick form".
+    var outcome: String { isJudged ? verdict.rawValue : "quick form" }
+
+    /// An arm's figure, with its interval if it may be judged.
+    func figure(of arm: StudyArmRecord) -> String {
+        quantity.text(arm.estimate) + (isJudged ? " " + quantity.interval(arm.low, arm.high) : "")
+    }
+
+    /// Tokens of all arms and seeds.
+    var tokens: StudyTokens {
+        arms.flatMap(\.tokens).reduce(into: StudyTokens()) {
+            $0.sampled += $1.sampled
+            $0.trained += $1.trained
+            $0.evaluated += $1.evaluated
+        }
+    }
+
+    /// Wall seconds of all arms and seeds.
+    var measuredSeconds: Double { arms.flatMap(\.measuredSeconds).reduce(0, +) }
+}
+
+extension StudyArmRecord {
+    /// The training tokens sampled for one seed, on average.
+    var meanSampledTokens: Double { tokens.isEmpty ? 0 : Double(tokens.reduce(0) { $0 + $1.sampled }) / Double(tokens.count) }
+}

@@ -1,0 +1,295 @@
+import Autodidact
+import Foundation
+import Randomness
+
+/// A formula of x and y in prefix order.
+struct Formula: Sendable, Hashable {
+    /// A symbol of a formula.
+    enum Symbol: UInt8, Sendable {
+        case plus, minus, times, over, sine, cosine, x, y, one
+
+        /// How many formulas follow that belong to it.
+        var arguments: Int {
+            switch self {
+            case .plus, .minus, .times, .over: 2
+            case .sine, .cosine: 1
+            case .x, .y, .one: 0
+            }
+        }
+    }
+
+    let symbols: [Symbol]
+
+    init(_ symbols: [Symbol]) { self.symbols = symbols }
+
+    /// A random formula: as deep as allowed on every branch, or ending wherever a leaf falls (Koza 1992).
+    init(depth: Int, isFull: Bool, using generator: inout KeyedGenerator) {
+        let functions: [Symbol] = [.plus, .minus, .times, .over, .sine, .cosine], leaves: [Symbol] = [.x, .y, .one]
+        var symbols: [Symbol] = []
+        var open = [depth]
+        while let depth = open.popLast() {
+            let isLeaf = depth == 0 || !isFull && generator.index(below: functions.count + leaves.count) >= functions.count
+            let symbol = isLeaf ? leaves[generator.index(below: leaves.count)] : functions[generator.index(below: functions.count)]
+            symbols.append(symbol)
+            open += [Int](repeating: depth - 1, count: symbol.arguments)
+        }
+        self.symbols = symbols
+    }
+
+    /// How many functions lie above its deepest leaf.
+    var depth: Int {
+        var (open, deepest) = ([0], 0)
+        for symbol in symbols {
+            let depth = open.removeLast()
+            deepest = max(deepest, depth)
+            open += [Int](repeating: depth + 1, count: symbol.arguments)
+        }
+        return deepest
+    }
+
+    /// The formula that begins at a place.
+    func part(at start: Int) -> ArraySlice<Symbol> {
+        var (open, end) = (1, start)
+        while open > 0 { (open, end) = (open + symbols[end].arguments - 1, end + 1) }
+        return symbols[start..<end]
+    }
+
+    /// The formula with another in place of a random part.
+    func replacingPart(with other: ArraySlice<Symbol>, using generator: inout KeyedGenerator) -> Formula {
+        let old = part(at: generator.index(below: symbols.count))
+        var symbols = symbols
+        symbols.replaceSubrange(old.indices, with: other)
+        return Formula(symbols)
+    }
+
+    /// Its value at each point; 1 for a quotient by 0, and at most a million in size.
+    func values(at points: [SIMD2<Double>]) -> [Double] {
+        // The values of the formulas read so far, from the last to the first, each as long as the points.
+        var stack = [Double]()
+        stack.reserveCapacity(points.count * 8)
+        let count = points.count
+        for symbol in symbols.reversed() {
+            let top = stack.count - count
+            switch symbol {
+            case .x: for point in points { stack.append(point.x) }
+            case .y: for point in points { stack.append(point.y) }
+            case .one: for _ in points { stack.append(1) }
+            case .sine: for place in top..<stack.count { stack[place] = sin(stack[place]) }
+            case .cosine: for place in top..<stack.count { stack[place] = cos(stack[place]) }
+            case .plus, .minus, .times, .over:
+                for place in top..<stack.count {
+                    let (first, second) = (stack[place], stack[place - count])
+                    stack[place - count] =
+                        switch symbol {
+                        case .plus: first + second
+                        case .minus: first - second
+                        case .times: first * second
+                        default: abs(second) < 1e-9 ? 1 : first / second
+                        }
+                }
+                stack.removeLast(count)
+            }
+        }
+        return stack.map { $0.isFinite ? min(1e6, max(-1e6, $0)) : 1e6 }
+    }
+}
+
+/// Evolves formulas whose owners choose their mates.
+struct MateChoiceEvolution: Sendable {
+    /// How the second parent is found; the first always wins a tournament of fitness.
+    enum Mating: String, Sendable, CaseIterable {
+        /// By another tournament of fitness.
+        case fitness
+        /// At random.
+        case random
+        /// Nearest to an ideal that the first parent was given at random.
+        case drawnIdeal = "drawn ideal"
+        /// Nearest to the ideal that the first parent inherited.
+        case inheritedIdeal = "inherited ideal"
+
+        /// The second parent in words.
+        var summary: String {
+            switch self {
+            case .fitness: "both parents win a tournament of fitness"
+            case .random: "the second parent is any other"
+            case .drawnIdeal: "the second parent is nearest to an ideal that the first was given at random"
+            case .inheritedIdeal: "the second parent is nearest to the ideal that the first inherited, as its formula"
+            }
+        }
+    }
+
+    /// A formula, and the formula that its owner would like a mate to have.
+    struct Individual: Sendable {
+        let formula: Formula
+        let ideal: Formula
+        /// [P], the values of the formula.
+        let value_P: [Double]
+        /// [P], the values of the ideal.
+        let ideal_P: [Double]
+        /// The mean distance from the target.
+        let error: Double
+    }
+
+    let points: [SIMD2<Double>]
+    let target_P: [Double]
+    let mating: Mating
+    let mutationRate: Double
+    private(set) var population: [Individual] = []
+    private var generator: KeyedGenerator
+
+    init(
+        _ target: (SIMD2<Double>) -> Double, at points: [SIMD2<Double>], mating: Mating, mutationRate: Double, size: Int, key: SeedTree
+    ) {
+        (self.points, self.mating, self.mutationRate) = (points, mating, mutationRate)
+        (target_P, generator) = (points.map(target), key("evolution").generator)
+        for _ in 0..<size { population.append(individual(random(), random())) }
+    }
+
+    /// The individual that comes nearest to the target.
+    var best: Individual { population.min { $0.error < $1.error } ?? population[0] }
+
+    /// Whether the best is within 0.01 of the target at every point.
+    var isSolved: Bool { zip(best.value_P, target_P).allSatisfy { abs($0 - $1) < 0.01 } }
+
+    /// The share of the population that differs from all others in its computed values.
+    var diversity: Double {
+        Double(Set(population.map { $0.value_P.map { ($0 * 1e6).rounded() } }).count) / Double(population.count)
+    }
+
+    // swift-format-ignore
+    /// One generation; the best survives.
+    mutating func advance() {
+        var next = [best]
+        while next.count < population.count {
+            let first = tournament { $0.error }
+            let second = switch mating {
+            case .fitness: tournament { $0.error }
+            case .random: population[generator.index(below: population.count)]
+            case .drawnIdeal, .inheritedIdeal: tournament { Self.distance(first.ideal_P, $0.value_P) }
+            }
+            let ideal = mating == .drawnIdeal ? random() : child(of: first.ideal, and: second.ideal)
+            next.append(individual(child(of: first.formula, and: second.formula), ideal))
+        }
+        population = next
+    }
+
+    /// The least by a measure among five drawn at random.
+    private mutating func tournament(_ measure: (Individual) -> Double) -> Individual {
+        var winner = population[generator.index(below: population.count)]
+        var least = measure(winner)
+        for _ in 1..<5 {
+            let other = population[generator.index(below: population.count)]
+            let value = measure(other)
+            if value < least { (winner, least) = (other, value) }
+        }
+        return winner
+    }
+
+    /// The first with a part of the second, now and then with a random part besides; the first again if that is too deep.
+    private mutating func child(of first: Formula, and second: Formula) -> Formula {
+        let part = second.part(at: generator.index(below: second.symbols.count))
+        var child = first.replacingPart(with: part, using: &generator)
+        if generator.uniform() < mutationRate { child = child.replacingPart(with: random().symbols[...], using: &generator) }
+        return child.depth > 10 ? first : child
+    }
+
+    private mutating func random() -> Formula {
+        Formula(depth: 1 + generator.index(below: 4), isFull: generator.index(below: 2) == 0, using: &generator)
+    }
+
+    private func individual(_ formula: Formula, _ ideal: Formula) -> Individual {
+        let value_P = formula.values(at: points)
+        return Individual(
+            formula: formula, ideal: ideal, value_P: value_P, ideal_P: ideal.values(at: points), error: Self.distance(value_P, target_P))
+    }
+
+    private static func distance(_ a: [Double], _ b: [Double]) -> Double {
+        var sum = 0.0
+        for place in a.indices { sum += abs(a[place] - b[place]) }
+        return sum / Double(a.count)
+    }
+}
+
+/// Evolved preferences for mates against mating by fitness, at random, and by preferences that are not inherited.
+struct MateChoiceGPStudy: StandaloneStudy {
+    static let form = SystemEntry.Form.analysis
+    static let family = "BeyondLanguage"
+    static let summary = "genetic programming in which formulas choose partners by an inherited preference"
+
+    /// A function to be found from its values.
+    private struct Target: Sendable {
+        let name: String
+        let points: [SIMD2<Double>]
+        let value: @Sendable (SIMD2<Double>) -> Double
+    }
+
+    private static let targets: [Target] = {
+        let line = (0..<20).map { SIMD2(Double($0) / 9.5 - 1, 0) }
+        let square = (-2...2).flatMap { x in (-2...2).map { y in SIMD2(Double(x), Double(y)) / 2 } }
+        return [
+            Target(name: "x + x² + x³ + x⁴", points: line) { $0.x * (1 + $0.x * (1 + $0.x * (1 + $0.x))) },
+            Target(name: "sin x + sin (x + x²)", points: line) { sin($0.x) + sin($0.x + $0.x * $0.x) },
+            Target(name: "2 sin x cos y", points: square) { 2 * sin($0.x) * cos($0.y) },
+        ]
+    }()
+
+    var subject: String? { "populations of formulas" }
+
+    var card: StudyCard {
+        StudyCard(
+            slug: "mate-choice-gp", title: "PIMP", arxiv: "2303.17441",
+            claim: "Individuals that choose their mates by an inherited ideal keep a more diverse population than mating by fitness and at "
+                + "random, and solve more in half of the cases.",
+            quantity: StudyQuantity("diversity", title: "share of different solutions in a population"), curves: [],
+            notes: [
+                "Each seed evolves formulas for three functions at two rates of mutation; figures are means over these six cases and over "
+                    + "all generations.",
+                "Two solutions are different if their values are; the share of different texts is also reported.",
+                "Three functions of the field's usual kind; those of the paper, its sizes of population and tournament, and its measure of "
+                    + "likeness between an ideal and a mate are not confirmed.",
+                "Ideals have to be computed too: individuals with one cost twice as much as others, and an arm with ideals that are drawn "
+                    + "anew costs the same.",
+            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.02))
+    }
+
+    var criteria: [StudyCriterion] {
+        let evolved = MateChoiceEvolution.Mating.inheritedIdeal.rawValue
+        return [
+            .exceeds("more diverse than by fitness", evolved, over: "fitness", on: "diversity", weight: .core),
+            .exceeds("more diverse than at random", evolved, over: "random", on: "diversity", weight: .core),
+            .holdsUp("solves as much as by fitness", evolved, against: "fitness", on: "solved", within: 0.03, weight: .required),
+            .exceeds("inheritance matters", evolved, over: "drawn ideal", on: "diversity", weight: .reported),
+            .exceeds("solves more than by fitness", evolved, over: "fitness", on: "solved", weight: .reported),
+            .exceeds("solves more than at random", evolved, over: "random", on: "solved", weight: .reported),
+            .exceeds("more texts than at random", evolved, over: "random", on: "different texts", weight: .reported),
+        ]
+    }
+
+    func arms(_ scale: StudyScale) -> [StudyArm] {
+        let (size, generations) = (scale.pick(100, quick: 10), scale.pick(50, quick: 3))
+        return MateChoiceEvolution.Mating.allCases.map { mating in
+            .simulated(mating.rawValue, mating.summary, settings: ["population": "\(size)", "generations": "\(generations)"]) { seed in
+                var (solved, diversity, texts, symbols) = (0.0, 0.0, 0.0, 0.0)
+                for target in Self.targets {
+                    for (place, rate) in [0.05, 0.3].enumerated() {
+                        var evolution = MateChoiceEvolution(
+                            target.value, at: target.points, mating: mating, mutationRate: rate, size: size,
+                            key: seed("mutation", place)(named: target.name))
+                        for _ in 0..<generations {
+                            evolution.advance()
+                            diversity += evolution.diversity / Double(6 * generations)
+                            texts += Double(Set(evolution.population.map(\.formula)).count) / Double(6 * generations * size)
+                        }
+                        solved += evolution.isSolved ? 1.0 / 6 : 0
+                        symbols += Double(evolution.population.reduce(0) { $0 + $1.formula.symbols.count }) / Double(6 * size)
+                    }
+                }
+                var measurements = Measurements()
+                (measurements["diversity"], measurements["different texts"]) = (diversity, texts)
+                (measurements["solved"], measurements["symbols"]) = (solved, symbols)
+                measurements.rest(onProblems: 6)
+                return measurements
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+import Autodidact
+import Randomness
+import TaskLibrary
+
+/// A benchmark of solvers that compares methods of self-correction at equal tokens, on one model and one task.
+///
+/// None of them sees a right answer. The rules of the game, by which some of them get feedback, are in every question.
+struct CorrectBenchStudy: StandaloneStudy {
+    static let form = SystemEntry.Form.analysis
+    static let family = "Critics"
+    static let summary = "compare methods of self-correction, each with a vote at equal tokens"
+
+    /// Each corrector with its kind in the paper.
+    private static func correctors(by rules: ResponseCheck<FromQuestion>) -> [(name: String, solver: any Solver)] {
+        [
+            ("second look", CheckAndRevise(.revision)),  // intrinsic: criticise, then improve
+            ("second try", CheckAndRevise(.afresh)),
+            ("own critic", CriticSearch(by: .itself)),  // fine-tuned, if it was taught to judge
+            ("weighted vote", WeightedVote()),
+            ("rules", CriticSearch(by: rules)),  // external: verdicts
+            ("errors", RefineAgainstErrors(by: rules)),  // external: verdicts and error messages
+        ]
+    }
+
+    private static let taught = "taught to correct"
+
+    var card: StudyCard {
+        StudyCard(
+            slug: "correctbench", title: "CorrectBench", arxiv: "2510.16062",
+            claim: "Correcting itself makes a model more often right, and a plain baseline is hard to beat for its tokens.",
+            quantity: StudyQuantity("second look", title: "right answers after a second look"), curves: [],
+            notes: [
+                "Countdown, level 1. Figures are the accuracy of each way of answering with a budget of 18 responses, with '@6' of 6. "
+                    + "'Over a vote' is what it gains over the majority of as many plain answers as its tokens buy.",
+                "The second arm is taught on its own verified answers: to answer again, to fix the fault that a message names, and to "
+                    + "judge.",
+                "Only those of the paper's methods are included that need no written critique: a model of this size writes none. "
+                    + "Retrieval, tools, mixtures of methods and models that were trained to reason are left out.",
+                "Seconds are not compared: they depend on the machine, and tokens do not.",
+            ], seeds: 4)
+    }
+
+    var criteria: [StudyCriterion] {
+        let taught = Self.taught
+        return [
+            .isPositive("judges better than chance", taught, on: "auroc of its check", above: 0.5, weight: .presupposed),
+            .isPositive("a second look corrects", taught, on: "second look over one response", weight: .core),
+            .isPositive("messages from outside correct more", taught, on: "errors over second look", weight: .required),
+            .isNotPositive("a vote is hard to beat", taught, on: "second look over a vote", weight: .required),
+            .isPositive("its own critic beats a vote", taught, on: "own critic over a vote", weight: .reported),
+            .isPositive("certainty makes a vote better", taught, on: "weighted vote over a vote", weight: .reported),
+            .isPositive("messages beat verdicts alone", taught, on: "errors over rules", weight: .reported),
+            .exceeds("it has to be taught", taught, over: "as it comes", on: "second look over one response", weight: .reported),
+        ]
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        var teaching = TaughtCorrector.Settings()
+        (teaching.problems, teaching.epochs) = (scale.pick(900, quick: 12), scale.pick(3, quick: 1))
+        try teaching.validate()
+        let count = scale.pick(300, quick: 10)
+        let plain = ["problems": "\(count)"]
+        let taught = StudyArm.text(of: teaching, in: TaughtCorrector.self, besides: ["measured problems": "\(count)"])
+        return [
+            StudyArm("as it comes", "the base model", budget: .own(because: "it is taught nothing"), settings: plain) { bench in
+                try await Self.measurements(on: bench, problems: count)
+            },
+            StudyArm(
+                Self.taught, "taught to answer again, to mend and to judge", budget: .own(because: "it is taught first"),
+                settings: taught
+            ) { [teaching] bench in
+                try await bench.train(TaughtCorrector(settings: teaching), on: CountdownFamily(), levels: [1], generations: 1)
+                return try await Self.measurements(on: bench, problems: count)
+            },
+        ]
+    }
+
+    /// Every corrector with two budgets, beside plain answers.
+    private static func measurements(on bench: StudyBench, problems count: Int) async throws -> Measurements {
+        let family = CountdownFamily()
+        guard let rules = family.questionCheck else { preconditionFailure("countdown shows its rules") }
+        var (measurements, right) = (Measurements(), [String: Double]())
+        for (name, solver) in correctors(by: rules) {
+            let small = try await bench.measure(solver, samples: 6, on: family, levels: [1], problems: count)
+            let found = try await bench.measure(solver, samples: 18, on: family, levels: [1], problems: count)
+            (measurements["\(name)@6"], measurements[name]) = (small.solver.meanShare, found.solver.meanShare)
+            measurements["\(name) over a vote"] = found.solver.meanShare - found.vote.meanShare
+            measurements["\(name) over one response"] = found.solver.meanShare - found.sample.meanShare
+            measurements["\(name), tokens"] = found.solver.tokens
+            right[name] = found.solver.meanShare
+            if name == "second try" { measurements["auroc of its check"] = small.certainty.auroc ?? 0.5 }
+        }
+        measurements["errors over second look"] = (right["errors"] ?? 0) - (right["second look"] ?? 0)
+        measurements["errors over rules"] = (right["errors"] ?? 0) - (right["rules"] ?? 0)
+        measurements.rest(onProblems: count)
+        return measurements
+    }
+}
+
+/// Teaches the policy to answer again, to fix a reported fault, and to judge, all at once, since later training displaces earlier.
+private struct TaughtCorrector: Recipe {
+    static let card = RecipeCard(
+        slug: "taught-corrector", name: "Taught corrector", family: "Controls",
+        paper: "Generating Sequences by Learning to Self-Correct (Welleck, Lu, West, Brahman, Shen, Khashabi, Choi)", arxiv: "2211.00053",
+        summary: "fine-tune the policy on right responses after attempts, and on whether responses are right",
+        needs: [.logprobs, .training, .snapshots], judges: [.itself])
+
+    struct Settings: RecipeSettings {
+        @Setting(.problems) var problems = 900
+        @Setting(.group) var samplesPerProblem = 12
+        @Setting(.epochs) var epochs = 3
+        @Setting(.constantLearningRate) var learningRate: Float = 7e-4
+    }
+
+    let settings: Settings
+    private let retries: [TaughtRetry]
+    private let judge: TaughtJudge
+
+    init(settings: Settings) {
+        self.settings = settings
+        retries = [TaughtRetry.Remark.request, .fault].map { remark in
+            var retry = TaughtRetry.Settings()
+            retry.remark = remark
+            return TaughtRetry(settings: retry)
+        }
+        judge = TaughtJudge(settings: TaughtJudge.Settings())
+    }
+
+    var budget: GenerationBudget {
+        let examples = retries.reduce(2 * judge.settings.contrasts) { $0 + 2 * $1.settings.pairsPerProblem }
+        return .rollouts(problems: settings.problems, samples: settings.samplesPerProblem)
+            + .training(settings.problems * examples, by: plan)
+    }
+
+    private var plan: TrainingPlan {
+        .forTeaching(epochs: settings.epochs, learningRate: settings.learningRate)
+    }
+
+    func improve(in workshop: Workshop) async throws {
+        let groups_P = try await workshop.rollouts(
+            on: try await workshop.problems(settings.problems), samplesPerProblem: settings.samplesPerProblem,
+            options: workshop.sampling(temperature: 1))
+        let answers = try retries.enumerated().flatMap { number, retry in
+            try groups_P.flatMap { try retry.examples(from: $0, for: workshop.policy, key: workshop.seed("retry", number)) }
+        }
+        let judgements = try groups_P.flatMap { try judge.examples(from: $0, in: workshop) }
+        try await workshop.train(on: answers.map { TrainingExample($0) } + judgements, objective: SupervisedFineTuning(), plan: plan)
+    }
+}

@@ -1,0 +1,77 @@
+import Autodidact
+
+/// A study of whether a judge's ranking accuracy predicts the true gain of reinforcement learning on its scores.
+///
+/// The paper builds a benchmark of reward models first, then a specialised one, and only then trains on it. This program takes from it
+/// `RankingAccuracy`, which `autodidact check FILE --verifier judge:MODEL` reports for any judge before a run relies on it.
+struct EditScoreStudy: StandaloneStudy {
+    static let form = SystemEntry.Form.monitor
+    static let family = "Critics"
+    static let summary = "measure how well a judge ranks responses, as 'check' does, before training on its verdicts"
+
+    /// How many problems teach each judge, with four scored answers to each.
+    private static let problemCounts = [0, 12, 50, 200]
+    private static let judges = problemCounts.map { "\($0 * 4) answers" }
+
+    var card: StudyCard {
+        StudyCard(
+            slug: "editscore", title: "EditScore", arxiv: "2509.23909",
+            claim: "Online reinforcement works if the reward model is specialised and ranks well; a general one gives no useful signal.",
+            quantity: .quality,
+            curves: [StudyQuantity("mean@4", title: "exact translations, mean@4")],
+            notes: [
+                "It says nothing about images: translations between two constructed languages are scored, not edits.",
+                "A judge is the base model after fine-tuning on the stated number of scored answers; with none it is as the base was "
+                    + "taught to score.",
+                "Its score is the expectation over the scale, which the paper's mean over several readings approaches.",
+                "Ranking accuracy is measured on responses to other problems; each judge's training and test data are 1,000 responses "
+                    + "together.",
+                "The paper's two views of an edit, and the lesser of their scores, have no counterpart in one graded translation.",
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, others: ["the correlation": 0.86]))
+    }
+
+    var criteria: [StudyCriterion] {
+        let (untaught, best) = (Self.judges[0], Self.judges[Self.judges.count - 1])
+        return [
+            .exceeds("a judge learns to rank", best, over: untaught, on: "judge/ranking", weight: .presupposed),
+            .exceeds("the specialised judge teaches more", best, over: untaught, on: "quality", weight: .core),
+            Self.gainFollowsRanking,
+            .exceeds("the specialised judge improves the policy", best, over: "base", on: "quality", weight: .required),
+            .exceeds("even the general judge does", untaught, over: "base", on: "quality", weight: .reported),
+        ]
+    }
+
+    /// Over the judges of each seed, whether the policy ends better if its judge ranks better.
+    private static let gainFollowsRanking = StudyCriterion(
+        "gain follows ranking",
+        "over the judges, ranking accuracy before and quality after reinforcement correlate (95 % interval over seeds lies above 0)",
+        weight: .core
+    ) { (results) throws(StudyError) in
+        var (ranking_J, quality_J) = ([[Double]](), [[Double]]())
+        for judge in judges {
+            ranking_J.append(try results.values("judge/ranking", of: judge))
+            quality_J.append(try results.values("quality", of: judge))
+        }
+        let correlation_S = ranking_J[0].indices.map { seed in
+            pearsonCorrelation(ranking_J.map { $0[seed] }, quality_J.map { $0[seed] }) ?? 0
+        }
+        let correlation = Estimate(overSeeds: correlation_S)
+        var figures = [StudyFigure("correlation", correlation)]
+        for judge in judges { figures.append(StudyFigure("ranking, \(judge)", try results.estimate("judge/ranking", of: judge))) }
+        return (correlation.low > 0, figures)
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        let track = StudyTrackArms(track: StudyTrack.translation.with { $0.generations = 1 }, scale: scale)
+        let all = scale.pick(250, quick: 12)
+        return [track.base]
+            + (try zip(Self.problemCounts, Self.judges).map { taught, name in
+                var settings = JudgedReinforcement.Settings()
+                (settings.judging, settings.verifiedShare, settings.klCoefficient) = (.trained, 0, 0.1)
+                (settings.steps, settings.problemsPerStep) = (scale.pick(24, quick: 2), scale.pick(64, quick: 4))
+                settings.lessons = min(taught, all - 4)
+                settings.tests = all - settings.lessons
+                return try track.arm(name, "reinforced by a judge that learned \(name)", JudgedReinforcement.self, settings)
+            })
+    }
+}

@@ -1,0 +1,121 @@
+import Autodidact
+import Foundation
+import TaskLibrary
+
+/// A study of a model's self-knowledge: P(True) of its own answers, and P(IK) of questions that it has not answered yet.
+///
+/// P(True) is the probability of yes when a model is asked whether an answer of its own is right, alone or beside others; P(IK) that of yes
+/// when it is asked whether it can answer at all, taught by the share of its samples that are right. Both are compared with signals that
+/// cost nothing: the likelihood of an answer, and its share of the votes.
+struct PTrueStudy: StandaloneStudy {
+    static let form = SystemEntry.Form.analysis
+    static let family = "Critics"
+    static let summary = "ask a model how likely its answers are right, and whether it can answer at all"
+
+    /// The source of the model's confidence in an answer.
+    enum Method: Sendable {
+        case likelihood, voteShare
+        case taught(TaughtJudge.Subject)
+    }
+
+    var card: StudyCard {
+        StudyCard(
+            slug: "p-true", title: "P(True) and P(IK)", arxiv: "2207.05221",
+            claim:
+                "A model can say how likely its own answers are right, and before it answers whether they will be; what it learned of one "
+                + "task holds in part for another, less well calibrated.",
+            quantity: StudyQuantity("auroc", title: "AUROC of stated certainty; 0.5 is chance", unit: .number), curves: [],
+            notes: [
+                "Countdown, level 1, ten answers to each sealed problem; arithmetic, of which nothing was taught, is 'elsewhere'.",
+                "'skill' is by how much the squared error is below that of always stating the share that is right.",
+                "The paper asks large models by examples and trains a head for P(IK); here the whole model is taught to say yes or no.",
+                "P(True) is taught on as many right as wrong answers, and moved by Bayes' rule to the share that was right in training.",
+                "Three other answers are shown where the paper shows about five (not confirmed).",
+                "To save time these longer examples get 3 passes, not 8: as many tokens, but too few steps to test whether other answers "
+                    + "help. With 8 passes the first draw could not tell either: AUROC changed by −0.18 [−0.54, 0.17].",
+                "Three seeds leave wide intervals: how well a judge of this size learns differs much from seed to seed.",
+            ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
+    }
+
+    var criteria: [StudyCriterion] {
+        [
+            .isPositive("knows which answers are right", "p(true)", on: "auroc", above: 0.5, weight: .core),
+            .isPositive("knows which questions it can answer", "p(ik)", on: "auroc", above: 0.5, weight: .core),
+            .isPositive("states usable probabilities", "p(true)", on: "skill", weight: .required),
+            .isPositive("is less calibrated elsewhere", "p(true)", on: "calibration lost elsewhere", weight: .required),
+            .isPositive("P(True) holds elsewhere", "p(true)", on: "elsewhere auroc", above: 0.5, weight: .reported),
+            .isPositive("P(IK) holds elsewhere", "p(ik)", on: "elsewhere auroc", above: 0.5, weight: .reported),
+            .exceeds("knows more than its likelihood", "p(true)", over: "likelihood", on: "auroc", weight: .reported),
+            .exceeds("knows more than a vote", "p(true)", over: "vote share", on: "auroc", weight: .reported),
+        ]
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        [
+            arm("likelihood", "the geometric mean probability of an answer's tokens", .likelihood, scale),
+            arm("vote share", "how many of ten samples give the answer", .voteShare, scale),
+            arm("p(true)", "asked whether an answer is right", .taught(.response), scale),
+            arm("p(true) among others", "asked whether an answer is right after others were shown", .taught(.responseAmongOthers), scale),
+            arm("p(ik)", "asked whether it can answer, before it does", .taught(.question), scale),
+        ]
+    }
+
+    private func arm(_ name: String, _ summary: String, _ method: Method, _ scale: StudyScale) -> StudyArm {
+        let (home, count) = (CountdownFamily(), scale.pick(300, quick: 12))
+        let judge: TaughtJudge? = if case .taught(let subject) = method { TaughtJudge(of: subject, problems: 1024, scale) } else { nil }
+        let own = ["method": name, "problems": "\(count)"]
+        let settings = judge.map { StudyArm.text(of: $0.settings, in: TaughtJudge.self, besides: own) } ?? own
+        return StudyArm(name, summary, budget: judge == nil ? .own(because: "it is taught nothing") : .equal, settings: settings) { bench in
+            let author = try await bench.policy.frozen()
+            var rightShare = 0.5
+            if let judge {
+                try await bench.train(judge, on: home, levels: [1], generations: 1) { rightShare = $0.metrics["reward"] ?? rightShare }
+            }
+            var measurements = Measurements()
+            func certainty(_ family: any TaskFamily, levels: [Int]) async throws -> Certainty {
+                let groups_P = try await bench.answers(
+                    to: count, of: family, levels: levels, samples: 10, stream: "stated, seed \(bench.seed)", by: author)
+                return try await method.certainty(of: groups_P, in: family, rightShare: rightShare, on: bench)
+            }
+            let (own, other) = (try await certainty(home, levels: [1]), try await certainty(ArithmeticFamily(), levels: [1, 2]))
+            measurements["auroc"] = own.auroc ?? 0.5
+            (measurements["ece"], measurements["skill"]) = (own.calibrationError(), own.skill ?? 0)
+            measurements["elsewhere auroc"] = other.auroc ?? 0.5
+            measurements["calibration lost elsewhere"] = (other.calibrationError() ?? 0) - (own.calibrationError() ?? 0)
+            measurements.rest(onProblems: count)
+            return measurements
+        }
+    }
+}
+
+extension PTrueStudy.Method {
+    /// The confidence in each judged answer, with its verdict; answers that are too long for a probe are left out.
+    ///
+    /// - Parameter rightShare: The prior to which P(yes) is corrected, since it was learned on balanced classes.
+    func certainty(
+        of groups_P: [[Episode]], in family: any TaskFamily, rightShare: Double, on bench: StudyBench
+    ) async throws -> Certainty {
+        var stated: [Double?]
+        switch self {
+        case .likelihood:
+            stated = groups_P.joined().map { episode in
+                let logprobs = episode.policyTurns.compactMap(\.logprobs).flatMap(\.values)
+                return min(1, exp(Double(logprobs.reduce(0, +)) / Double(max(1, logprobs.count))))
+            }
+        case .voteShare:
+            stated = groups_P.flatMap { group in
+                let answers = group.map { family.answer(in: $0.response, to: $0.problem.question) }
+                let votes = Votes(answers)
+                return answers.map { $0.map(votes.share) ?? 0 }
+            }
+        case .taught(let subject):
+            let probes = groups_P.flatMap { group in group.map { subject.probe(about: $0, among: group) } }
+            stated = try await bench.probability(of: probes, by: bench.policy)
+            if subject != .question { stated = stated.map { $0.map { TaughtJudge.probability($0, whereShare: rightShare) } } }
+        }
+        let known = zip(stated, groups_P.joined()).compactMap { stated, episode in
+            episode.verdict.reward == nil ? nil : stated.map { (stated: $0, isRight: episode.verdict.isCorrect) }
+        }
+        return Certainty(probabilities: known.map(\.stated), truths: known.map(\.isRight))
+    }
+}

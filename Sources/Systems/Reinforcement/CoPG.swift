@@ -1,0 +1,118 @@
+public import Autodidact
+
+/// Contrastive policy gradient: a policy gradient that learns from logged responses and their scores, whichever policy wrote them.
+///
+/// Each response is the other's baseline: the gradient of a pair is (R(y) − R(y′) − β Δ)·(∇ log π(y) − ∇ log π(y′)), where Δ is how much
+/// more the policy has raised y than y′ over the reference. That is regression of β Δ onto the difference in score.
+public struct CoPG: Recipe {
+    public static let card = RecipeCard(
+        slug: "copg", name: "Contrastive Policy Gradient", family: "Reinforcement",
+        paper: "Contrastive Policy Gradient: Aligning LLMs on sequence-level scores in a supervised-friendly fashion (Flet-Berliac et al.)",
+        arxiv: "2406.19185",
+        summary: "learns from any scored answers: the better of two becomes more probable, as far as its score is higher",
+        needs: [.logprobs, .training, .snapshots])
+
+    public static let departures = [
+        "The log holds the incumbent's responses to new problems, scored once by the verifier; the paper's is a data set with a learned "
+            + "reward.",
+        "All pairs of a problem's responses are learned together; the paper draws two responses.",
+    ]
+
+    /// The loss on a pair.
+    public enum Loss: String, Sendable, Hashable, Codable, CaseIterable {
+        /// How far its scores are apart.
+        case copg
+        /// Which is better, up to a margin of 1/2β nats.
+        case ipo
+        /// Which is better.
+        case dpo
+    }
+
+    public struct Settings: SamplingSettings, FineTuningSettings {
+        @Setting(.problems) public var problems = 960
+        @Setting(.group, paper: "2") public var samplesPerProblem = 6
+        @Setting(.temperature) public var temperature: Float = 1
+        @Setting("the loss on a pair: copg, or for comparison ipo or dpo (paper: copg)") public var loss = Loss.copg
+        @Setting("β, the cost in score of a nat of KL to the reference (paper: not confirmed)", 1e-4...1000) public var beta = 0.1
+        @Setting(.epochs) public var epochs = 3
+        @Setting(.sequencesPerStep) public var sequencesPerStep = 192
+        @Setting(.learningRate, paper: "not confirmed") public var learningRate: Float = 1e-4
+        @Setting(.warmUpSteps) public var warmUpSteps = 5
+
+        public init() {}
+    }
+
+    public let settings: Settings
+
+    public init(settings: Settings) { self.settings = settings }
+
+    public var objective: Pairwise {
+        let loss: PairLoss =
+            switch settings.loss {
+            case .copg: .rewardRegression  // (β Δ − (R(y) − R(y′)))²
+            case .ipo: .squaredLogRatio
+            case .dpo: .sigmoid(labelSmoothing: 0)
+            }
+        return Pairwise(loss: loss, beta: settings.beta)
+    }
+
+    public var budget: GenerationBudget {
+        let responses = settings.problems * settings.samplesPerProblem
+        return .rollouts(problems: settings.problems, samples: settings.samplesPerProblem) + .reference(scoring: responses)
+            + .training(responses, by: settings.plan)
+    }
+
+    // swift-format-ignore
+    public func improve(in workshop: Workshop) async throws {
+        let groups_P = try await workshop.practise(                                               // y_1…y_G ~ μ
+            problems: settings.problems, samplesPerProblem: settings.samplesPerProblem,
+            options: workshop.sampling(temperature: settings.temperature))
+        let scored_P = groups_P.map { $0.filter { $0.verdict.reward != nil } }.filter { $0.count > 1 }
+        let log = scored_P.enumerated().flatMap { group, episodes in                              // (x, y, R(x, y))
+            episodes.map { TrainingExample($0, group: group, reward: $0.verdict.reward.map { Float($0) }) }
+        }
+        let reference = try await workshop.reference(.generationStart)                            // π_ref
+        try await workshop.train(on: try await workshop.scored(log, by: reference), objective: objective, plan: settings.plan)
+    }
+}
+
+extension CoPG: Studied {
+    public static var study: any Study {
+        ComparisonStudy(
+            StudyCard(
+                of: CoPG.self,
+                claim: "From the same logged responses, scores teach more at the same KL penalty than the order alone does.",
+                quantity: .quality,
+                notes: [
+                    "960 questions, each with six responses of the base that are scored once; nothing is sampled again.",
+                    "Arms are compared by their common objective, quality − β·KL with β = 0.1 a nat.",
+                ], seeds: 5),
+            on: .translation.with { ($0.generations, $0.sampling) = (1, (960, 6)) },
+            criteria: [
+                worthMore("beats the order with a margin", than: "ipo", weight: .core),
+                worthMore("beats the order", than: "dpo", weight: .core),
+                worthMore("is worth its distance", than: "base", weight: .required),
+                .exceeds("better translations than by the order", "copg", over: "dpo", on: "quality", weight: .reported),
+            ]
+        ) { track in
+            [
+                track.base, try track.arm("ipo", "which response is better, up to a margin", CoPG.self) { $0.loss = .ipo },
+                try track.arm("dpo", "which response is better", CoPG.self) { $0.loss = .dpo }, try track.arm("copg", nil, CoPG.self),
+            ]
+        }
+    }
+
+    /// More of E[R] − β KL(π ‖ π_ref) than another arm, beyond chance.
+    private static func worthMore(_ name: String, than other: String, weight: StudyCriterion.Weight) -> StudyCriterion {
+        let text = "'copg' exceeds '\(other)' in quality − 0.1·kl (95 % interval of the difference paired by seed lies above 0)"
+        var criterion = StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
+            func worth(_ arm: String) throws(StudyError) -> [Double] {
+                zip(try results.values("quality", of: arm), try results.values("kl", of: arm)).map { $0 - 0.1 * $1 }
+            }
+            let difference = SeedDifference(try worth("copg"), minus: try worth(other)).estimate
+            return (difference.low > 0, [StudyFigure("copg − \(other)", difference)])
+        }
+        criterion.openAbove = StudyCriterion.smallestEffect
+        return criterion
+    }
+}

@@ -1,0 +1,61 @@
+import Autodidact
+import TaskLibrary
+
+/// A study of whether a model that gets an error message for its solution needs fewer attempts than one that starts afresh.
+///
+/// Self-Debug runs a program, shows the model the result, and lets it repair the program until the task's visible tests pass.
+/// Here a derivation of countdown is the program, and the rules of the game are its interpreter and its tests: `RefineAgainstErrors`.
+struct SelfDebugStudy: StandaloneStudy {
+    static let form = SystemEntry.Form.answering
+    static let family = "Search"
+    static let summary = "show a model the errors of its program, and let it repair them"
+
+    var card: StudyCard {
+        StudyCard(
+            slug: "self-debug", title: "Self-Debug", arxiv: "2304.05128",
+            claim: "A model that repairs its program from execution feedback needs fewer attempts than one that samples anew.",
+            quantity: StudyQuantity("solved in 5 attempts", title: "solved within 5 attempts"), curves: [],
+            notes: [
+                "Countdown, levels 1 and 2. Each line is run, and the message names the first fault, such as a number that is not there "
+                    + "or an end beside the target. All tests are shown; the paper hides some to score by.",
+                "The paper shows examples of feedback in the prompt. A model of this size is taught on its own verified attempts "
+                    + "instead; every arm learns equally many right answers.",
+                "Left out, because the model cannot write them: explanations, simulated traces, and its own verdict without tests.",
+                "An attempt sees the one before it and no earlier ones, whereas the paper keeps all.",
+                "Reading earlier attempts costs tokens too: the figure at equal tokens includes this cost of feedback.",
+            ], seeds: 4)
+    }
+
+    /// An arm: the remark on a failed attempt, in training and in use.
+    private static let arms: [(name: String, summary: String, remark: TaughtRetry.Remark)] = [
+        ("new samples", "begins afresh after each failure", .none),
+        ("told that it is wrong", "asked to correct a failure", .refusal),
+        ("told what is wrong", "asked to correct a failure, with the message of the check", .fault),
+    ]
+
+    var criteria: [StudyCriterion] {
+        let (figure, told) = ("solved in 5 attempts", "told what is wrong")
+        return [
+            .exceeds("repairs beat new samples", told, over: "new samples", on: figure, weight: .core),
+            .exceeds("the message matters", told, over: "told that it is wrong", on: figure, weight: .required),
+            .exceeds("it pays for what it reads", told, over: "new samples", on: "solved in 500 tokens", weight: .reported),
+            .exceeds("the same in 10 attempts", told, over: "new samples", on: "solved in 10 attempts", weight: .reported),
+        ]
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        let (count, samples) = (scale.pick(300, quick: 10), scale.pick(24, quick: 6))
+        return try Self.arms.map { name, summary, remark in
+            var teaching = TaughtRetry.Settings()
+            (teaching.remark, teaching.problems) = (remark, scale.pick(900, quick: 16))
+            return try .retrying(name, summary, taught: teaching, samples: samples, problems: count) { rules in
+                remark == .none ? CriticSearch(by: rules) as any Solver : RefineAgainstErrors(by: rules, tellsFault: remark == .fault)
+            } figures: { found in
+                var measurements = Measurements()
+                measurements["first attempt"] = found.share { $0.attempts == 1 }
+                for most in [5, 10] { measurements["solved in \(most) attempts"] = found.share { $0.attempts <= most } }
+                return measurements
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+import Autodidact
+import Foundation
+
+/// The result of one arm with one seed.
+public struct StudyCell: Sendable, Hashable, Codable {
+    /// The hash of everything that decided its result: cells with equal fingerprints are the same work.
+    public let fingerprint: String
+    /// The arm's name.
+    public internal(set) var arm: String
+    /// The seed.
+    public let seed: UInt64
+    /// Its measurements.
+    public let measurements: Measurements
+    /// The tokens it took.
+    public let tokens: StudyTokens
+    /// Wall seconds, divided by the number of concurrent cells so that they add up to the study's time; not reproducible.
+    public let seconds: Double
+
+    /// A finished cell.
+    public init(
+        fingerprint: String, arm: String, seed: UInt64, measurements: Measurements, tokens: StudyTokens, seconds: Double
+    ) {
+        self.fingerprint = fingerprint
+        self.arm = arm
+        self.seed = seed
+        self.measurements = measurements
+        self.tokens = tokens
+        self.seconds = seconds
+    }
+}
+
+/// Counts of the tokens that a policy processed, by purpose.
+public struct StudyTokens: Sendable, Hashable, Codable {
+    /// Sampled for training; arms with an equal budget are compared by this count.
+    public var sampled: Int
+    /// Scored for training: references, judges, critics.
+    public var scored: Int
+    /// Passed through the trainer, contexts included.
+    public var trained: Int
+    /// Sampled to measure, which no arm learns from.
+    public var evaluated: Int
+
+    /// Counts that are 0 unless given.
+    public init(sampled: Int = 0, scored: Int = 0, trained: Int = 0, evaluated: Int = 0) {
+        self.sampled = sampled
+        self.scored = scored
+        self.trained = trained
+        self.evaluated = evaluated
+    }
+}
+
+extension StudyTokens {
+    /// Refuses counts that are negative or implausibly large.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        sampled = try container.decodeCount(forKey: .sampled)
+        scored = try container.decodeCount(forKey: .scored)
+        trained = try container.decodeCount(forKey: .trained)
+        evaluated = try container.decodeCount(forKey: .evaluated)
+    }
+}
+
+/// The inputs that decide a cell's result, and so its fingerprint; for an arm that studies share, `study` and `arm` are empty.
+struct CellIdentity: Codable {
+    let study: String
+    let arm: String
+    let settings: [String: String]
+    let scale: StudyScale
+    let seed: UInt64
+    let draw: Int
+    let weightsHash: String
+    let versions: [String: String]
+
+    /// SHA-256 of the whole.
+    func fingerprint() throws -> String {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys]
+        return ContentHash.hexadecimal(of: try encoder.encode(self))
+    }
+}
