@@ -1,315 +1,214 @@
-import HTTPTypes
+import Foundation
+import NIOCore
+import NIOHTTP1
 
-/// One connection of a server, on the thread of its event loop: one request after another is read, handed on and answered.
+/// The handler of one client connection: it serves requests one after another, and owns flow control, timeouts and closing.
 ///
-/// Nothing here waits. Whoever calls in from a task leaves a continuation, which is resumed once, at the latest when the connection is
-/// gone.
-final class Connection {
-    typealias Clock = ContinuousClock
+/// The pipeline is response encoder, this handler, request decoder, `RequestReader`. Input waits in the reader until it is needed.
+final class Connection: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+    typealias InboundOut = ByteBuffer
+    typealias OutboundOut = HTTPServerResponsePart
 
-    /// The request that is being answered.
-    private struct Exchange {
-        let head: RequestHead
-        let task: Task<Void, Never>
-        /// Whether all of its body has been read.
-        var isRead = false
-        /// Whether the other side need not wait any more with the body.
-        var isContinued: Bool
-        /// Bytes of the body that nobody asked for.
-        var passedOver = 0
-        /// The body as far as it has come, and who waits for all of it.
-        var collecting: (bytes: [UInt8], most: Int, reader: CheckedContinuation<Result<[UInt8], BodyFault>, Never>)?
-        /// How the end of the answer is seen, once it has begun.
-        var framing: Framing?
-        /// Who waits for room.
-        var writer: CheckedContinuation<Bool, Never>?
-        var isAnswered = false
+    private enum State {
+        /// Accepted beyond the connection limit.
+        case queued
+        case awaitingHead(since: NIODeadline, firstByte: NIODeadline?)
+        case exchanging(Exchange)
+        /// The last response is still being sent.
+        case closing
+        /// Output is shut down and input is discarded: closing with unread input could destroy the last response (RFC 9112, section 9.6).
+        case lingering(until: NIODeadline, discarded: Int)
+        case closed
     }
 
-    let socket: Socket
-    private let limits: ServerLimits
-    /// Has a request answered.
-    private let answer: (RequestHead) -> Task<Void, Never>
-    private var reader: RequestReader
-    private var exchange: Exchange?
-    /// What is to be sent, and how much of it is.
-    private var (output, sent) = ([UInt8](), 0)
-    /// When the other side last went on: with a request, or with taking an answer.
-    private var (heardAt, sentAt): (Clock.Instant, Clock.Instant)
-    /// Whether the other side sends nothing more.
-    private var isInputOver = false
-    /// Whether nothing more is answered.
-    private var isLast = false
-    /// Whether the server ends, so that each answer is the last.
-    private var isStopping = false
-    /// Until when the other side may read the last answer, and what it has sent since.
-    private var lingering: (end: Clock.Instant, bytes: Int)?
-    /// Whether it is over and its socket is to be closed.
-    private(set) var isGone = false
+    let loop: any EventLoop
+    let limits: ServerLimits
+    private let reader: RequestReader
+    private let listener: Listener
+    private var context: ChannelHandlerContext?
+    private var state = State.queued
+    private var (isReading, isInputClosed) = (true, false)
+    private var pendingWrites = 0
+    /// When input last arrived, and when output last made progress.
+    private var (receivedAt, sentAt) = (NIODeadline.now(), NIODeadline.now())
+    private var timer: (deadline: NIODeadline, task: Scheduled<Void>)?
 
-    init(_ socket: Socket, limits: ServerLimits, answer: @escaping (RequestHead) -> Task<Void, Never>) {
-        (self.socket, self.limits, self.answer) = (socket, limits, answer)
-        reader = RequestReader(limits: limits.reading)
-        let now = Clock.now
-        (heardAt, sentAt) = (now, now)
+    init(on loop: any EventLoop, reader: RequestReader, listener: Listener) {
+        (self.loop, self.reader, self.listener, limits) = (loop, reader, listener, listener.server.limits)
     }
 
-    /// Whether there is something that the other side still waits for.
-    var isBusy: Bool { exchange != nil || sent < output.count }
+    /// Since when the connection has waited for the first byte of a request; nil if it is doing anything else.
+    var idleSince: NIODeadline? { if case .awaitingHead(let since, _) = state, reader.isBetweenRequests { since } else { nil } }
 
-    /// What the socket is watched for; nil where nothing is expected of it.
-    var events: Socket.Events? {
-        let reads =
-            if let lingering { lingering.bytes <= limits.uselessBytes } else { !isInputOver && reader.count < limits.unreadBytes }
-        let events: Socket.Events = reads ? .readable : []
-        if sent < output.count { return events.union(.writable) }
-        return isInputOver ? nil : events
-    }
+    /// Whether the client is still owed a response, or a part of one.
+    var isBusy: Bool { if case .exchanging(let exchange) = state, !exchange.isAnswered { true } else { pendingWrites > 0 } }
 
-    /// When it ends where the other side does not go on.
-    var deadline: Clock.Instant? {
-        if let lingering { return lingering.end }
-        if sent < output.count { return sentAt + limits.idleTime }
-        let waits = exchange.map { $0.collecting != nil || $0.isAnswered } ?? true
-        return waits ? heardAt + limits.idleTime : nil
-    }
+    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
 
-    /// Takes what the socket has come to.
-    func take(_ events: Socket.Events, buffer: inout [UInt8]) {
-        if events.contains(.readable) || (events.contains(.broken) && self.events?.contains(.readable) == true) {
-            receive(&buffer)
-        } else if events.contains(.broken) && !events.contains(.writable) {
-            leave()
-        }
-        advance()
-    }
+    func handlerRemoved(context: ChannelHandlerContext) { close() }
 
-    /// The server ends: what has come is answered, and nothing more.
-    func stop() {
-        isStopping = true
-        guard exchange == nil, lingering == nil else { return }
-        isLast = true
-        // Whoever has asked for nothing has nothing to read either.
-        if sent == output.count { leave() } else { advance() }
-    }
+    func channelInactive(context: ChannelHandlerContext) { close() }
 
-    /// Ends it at once, and tells whoever works for it.
-    func leave() {
-        guard !isGone else { return }
-        isGone = true
-        exchange?.task.cancel()
-        exchange?.collecting?.reader.resume(returning: .failure(.ended))
-        exchange?.writer?.resume(returning: false)
-        exchange = nil
-    }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { close() }
 
-    private func receive(_ buffer: inout [UInt8]) {
-        switch socket.receive(into: &buffer) {
-        case .done(0):
-            isInputOver = true
-            // What is left to do is for nobody, unless it is only to be sent.
-            if lingering != nil || (limits.answersTakeLong && exchange?.isAnswered == false) { leave() }
-        case .done(let count):
-            if lingering != nil {
-                lingering?.bytes += count
-                return
-            }
-            // The head of a request has to be there soon after its beginning, a body only has to go on.
-            if exchange != nil || reader.isBetweenRequests { heardAt = Clock.now }
-            reader.append(buffer[..<count])
-        case .later: break
-        case .failed: leave()
-        }
-    }
-
-    /// Does all that can be done without waiting.
-    private func advance() {
-        repeat { flush() } while !isGone && lingering == nil && step()
-    }
-
-    /// Does one thing; false where nothing can be done for now.
-    private func step() -> Bool {
-        guard exchange != nil else {
-            if isLast { return linger() }
-            // Who asks for more before it has taken the answers waits.
-            guard output.count - sent <= ServerLimits.unsentBytes else { return false }
-            return begin()
-        }
-        let isAnswered = exchange?.isAnswered == true
-        if isAnswered && (isLast || exchange?.isRead == true) {
-            (exchange, heardAt) = (nil, Clock.now)
-            return true
-        }
-        return (isAnswered || exchange?.collecting != nil) && readBody()
-    }
-
-    /// Reads the next request.
-    private func begin() -> Bool {
-        switch reader.next() {
-        case .head(let head):
-            exchange = Exchange(head: head, task: answer(head), isContinued: !head.awaitsContinue)
-            return true
-        case .fault(let reason):
-            let text = "\(reason)\n"
-            let head =
-                "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: \(text.utf8.count)\r\nConnection: close\r\n\r\n"
-            send(Array((head + text).utf8))
-            isLast = true
-            return true
-        case .more, .body, .end:
-            isLast = isInputOver
-            return isLast
-        }
-    }
-
-    /// Reads on in a body that somebody waits for, or that nobody has asked for.
-    private func readBody() -> Bool {
-        switch reader.next() {
-        case .body(let piece):
-            if exchange?.collecting == nil {
-                exchange?.passedOver += piece.count
-                isLast = isLast || (exchange?.passedOver ?? 0) > limits.bodyBytes
-            } else {
-                exchange?.collecting?.bytes += piece
-                if let (bytes, most, _) = exchange?.collecting, bytes.count > most { collected(.failure(.tooLarge)) }
-            }
-            return true
-        case .end:
-            exchange?.isRead = true
-            collected(.success(exchange?.collecting?.bytes ?? []))
-            return true
-        case .fault:
-            isLast = true
-            collected(.failure(.malformed))
-            return true
-        case .more, .head:
-            guard isInputOver else { return false }
-            isLast = true
-            collected(.failure(.ended))
-            return true
-        }
-    }
-
-    private func collected(_ result: Result<[UInt8], BodyFault>) {
-        exchange?.collecting?.reader.resume(returning: result)
-        exchange?.collecting = nil
-    }
-
-    /// Ends the server's direction; what still arrives is taken for some time, because a close with bytes unread may take the last answer
-    /// from the other side.
-    private func linger() -> Bool {
-        guard sent == output.count else { return false }
-        if isInputOver {
-            leave()
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        let bytes = Self.unwrapInboundIn(data)
+        receivedAt = .now()
+        if case .lingering(let end, let discarded) = state {
+            state = .lingering(until: end, discarded: discarded + bytes.readableBytes)
         } else {
-            socket.finish()
-            lingering = (Clock.now + limits.lingering, 0)
+            reader.append(bytes)
         }
-        return false
+        advance()
     }
 
-    private func send(_ bytes: some Collection<UInt8>) {
-        if sent == output.count { sentAt = Clock.now }
-        output += bytes
+    /// Keeps the end of input from the decoder, which has not yet seen the buffered bytes.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard case .inputClosed? = event as? ChannelEvent else { return }
+        isInputClosed = true
+        advance()
     }
 
-    /// Sends what there is room for.
-    private func flush() {
-        while sent < output.count && !isGone {
-            switch socket.send(output[sent...]) {
-            case .done(let count):
-                sent += count
-                sentAt = Clock.now
-            case .later:
-                if sent > ServerLimits.unsentBytes {
-                    output.removeFirst(sent)
-                    sent = 0
-                }
-                return makeRoom()
-            case .failed: return leave()
+    /// Starts to serve requests.
+    func admit() {
+        state = .awaitingHead(since: .now(), firstByte: nil)
+        advance()
+    }
+
+    /// Closes the connection after the current response, or at once if there is none.
+    func drain() {
+        switch state {
+        case .queued, .awaitingHead: close()
+        case .exchanging(let exchange):
+            exchange.isLast = true
+            advance()
+        case .closing, .lingering, .closed: break
+        }
+    }
+
+    /// Closes the connection at once, and cancels the responder.
+    func close() {
+        guard let context else { return }
+        let previous = state
+        (self.context, state) = (nil, .closed)
+        timer?.task.cancel()
+        timer = nil
+        if case .exchanging(let exchange) = previous { exchange.cancel() }
+        context.close(promise: nil)
+        listener.remove(self)
+    }
+
+    /// Closes the connection with a TCP reset.
+    func reset() {
+        _ = (context?.channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0))
+        close()
+    }
+
+    /// Writes and flushes parts of a response.
+    ///
+    /// The future completes when the socket has taken all of them.
+    @discardableResult
+    func send(_ parts: [HTTPServerResponsePart]) -> EventLoopFuture<Void> {
+        guard let context else { return loop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
+        if pendingWrites == 0 { sentAt = .now() }
+        pendingWrites += parts.count
+        let writes = parts.map { context.write(Self.wrapOutboundOut($0)) }
+        context.flush()
+        for write in writes {
+            write.assumeIsolated().whenComplete { [self] result in
+                (pendingWrites, sentAt) = (pendingWrites - 1, .now())
+                if case .failure = result { close() } else if pendingWrites == 0 { advance() }
             }
         }
-        (output, sent) = ([], 0)
-        makeRoom()
+        scheduleTimer()
+        return writes.last ?? loop.makeSucceededVoidFuture()
     }
 
-    private func makeRoom() {
-        guard output.count - sent <= ServerLimits.unsentBytes, let writer = exchange?.writer else { return }
-        exchange?.writer = nil
-        writer.resume(returning: true)
-    }
-}
-
-/// What whoever answers does, told by its task.
-extension Connection {
-    /// The whole body is asked for.
-    func collect(upTo most: Int, reader waiting: CheckedContinuation<Result<[UInt8], BodyFault>, Never>) {
-        guard let exchange, exchange.collecting == nil, !exchange.isRead, !exchange.isAnswered else {
-            return waiting.resume(returning: .failure(.ended))
+    /// Makes all the progress that is possible without waiting.
+    func advance() {
+        while step() {}
+        let hasRoom =
+            if case .lingering(_, let discarded) = state { discarded <= limits.uselessBytes } else {
+                reader.bufferedBytes < limits.unreadBytes
+            }
+        if hasRoom != isReading {
+            isReading = hasRoom
+            _ = context?.channel.setOption(.autoRead, value: hasRoom)
         }
-        if let length = exchange.head.bodyLength, length > most { return waiting.resume(returning: .failure(.tooLarge)) }
-        if !exchange.isContinued && exchange.framing == nil {
-            self.exchange?.isContinued = true
-            send(Array("HTTP/1.1 100 Continue\r\n\r\n".utf8))
+        scheduleTimer()
+        if idleSince != nil { listener.update() }
+    }
+
+    /// Makes one state transition; false if none is possible.
+    private func step() -> Bool {
+        switch state {
+        case .awaitingHead(let since, let firstByte):
+            switch nextPart() {
+            case .head(let head):
+                let exchange = Exchange(head, on: self)
+                state = .exchanging(exchange)
+                exchange.task = listener.respond(to: exchange)
+            case .rejected(let rejection):
+                state = .closing
+                var framer = ResponseFramer(method: reader.method, acceptsChunks: false)
+                send(framer.whole(rejection.response, isLast: true))
+            case .body, .end: preconditionFailure("the previous request was not read to its end")
+            case nil where isInputClosed: state = .closing
+            case nil:
+                if firstByte == nil && !reader.isBetweenRequests { state = .awaitingHead(since: since, firstByte: .now()) }
+                return false
+            }
+        case .exchanging(let exchange) where limits.answersTakeLong && isInputClosed && !exchange.isAnswered: close()
+        case .exchanging(let exchange) where exchange.wantsBody:
+            let part = nextPart()
+            guard part != nil || isInputClosed else { return false }
+            exchange.receive(part)
+        case .exchanging(let exchange) where exchange.isAnswered && pendingWrites == 0:
+            state = exchange.isLast ? .closing : .awaitingHead(since: .now(), firstByte: nil)
+            exchange.detach()
+        case .closing where pendingWrites == 0:
+            state = .lingering(until: .now() + TimeAmount(limits.lingering), discarded: 0)
+            // If the input is closed, now or later, NIO closes the channel.
+            context?.close(mode: .output, promise: nil)
+        default: return false
         }
-        self.exchange?.collecting = ([], most, waiting)
-        heardAt = Clock.now
-        advance()
+        return true
     }
 
-    /// The answer begins.
-    func respond(_ response: Response) {
-        guard let exchange, exchange.framing == nil else { return }
-        let wishes = response.headers[.connection]?.lowercased() == "close"
-        // Whoever has waited with a body in vain may send it or not, so that nobody knows where the next request begins.
-        let isUnclear = !exchange.isContinued || (!exchange.isRead && (exchange.head.bodyLength ?? 0) > limits.bodyBytes)
-        isLast = isLast || exchange.head.isLast || wishes || isUnclear || isStopping
-        let (bytes, framing) = Framing.head(of: response, to: exchange.head, isLast: isLast)
-        send(bytes)
-        self.exchange?.framing = framing
-    }
+    private func nextPart() -> RequestReader.Part? { reader.next { context?.fireChannelRead(Self.wrapInboundOut($0)) } }
 
-    /// The answer goes on; whoever writes goes on once there is room.
-    func write(_ bytes: [UInt8], writer: CheckedContinuation<Bool, Never>?) {
-        switch exchange?.framing {
-        case nil:
-            writer?.resume(returning: false)
-            return
-        case .length(let rest):
-            precondition(bytes.count <= rest, "an answer has more than its length by \(bytes.count - rest) bytes")
-            exchange?.framing = .length(rest - bytes.count)
-            send(bytes)
-        case .chunked:
-            // An empty chunk would be the end.
-            if !bytes.isEmpty { send(Array("\(String(bytes.count, radix: 16))\r\n".utf8) + bytes + [0x0D, 0x0A]) }
-        case .connection: send(bytes)
-        case .headOnly: break
+    /// When the client must have sent the input that the connection waits for.
+    private var readDeadline: NIODeadline? {
+        switch state {
+        case .awaitingHead(let since, let firstByte): (firstByte ?? since) + TimeAmount(limits.idleTime)
+        case .exchanging(let exchange) where exchange.wantsBody:
+            exchange.bodyStart.map { min($0 + TimeAmount(limits.bodyTime), max($0, receivedAt) + TimeAmount(limits.idleTime)) }
+        case .lingering(let end, _): end
+        default: nil
         }
-        exchange?.writer = writer
-        advance()
     }
 
-    /// The answer is over.
+    /// When the client must have read more of the response.
+    private var writeDeadline: NIODeadline? { pendingWrites > 0 ? sentAt + TimeAmount(limits.idleTime) : nil }
+
+    /// Schedules the timer for the earliest deadline.
     ///
-    /// - Parameters:
-    ///   - isWhole: Else the other side must see that more was to come.
-    ///   - isLast: Whether the connection ends with it.
-    func finish(isWhole: Bool, isLast endsConnection: Bool) {
-        guard let framing = exchange?.framing else { return }
-        isLast = isLast || endsConnection || !isWhole
-        switch framing {
-        case .length(let rest) where rest > 0: isLast = true
-        case .chunked where isWhole: send(Array("0\r\n\r\n".utf8))
-        case .connection where !isWhole: return reset()
-        default: break
-        }
-        exchange?.isAnswered = true
-        advance()
+    /// A timer that is too early stays, so that most reads and writes schedule nothing.
+    private func scheduleTimer() {
+        let deadline = min(readDeadline ?? .distantFuture, writeDeadline ?? .distantFuture)
+        guard context != nil, deadline < timer?.deadline ?? .distantFuture else { return }
+        timer?.task.cancel()
+        timer = (deadline, loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in checkDeadlines() })
     }
 
-    /// Breaks the connection off so that the other side sees it.
-    func reset() {
-        socket.abandon()
-        leave()
+    private func checkDeadlines() {
+        timer = nil
+        if let writeDeadline, writeDeadline <= .now() { return close() }
+        if let readDeadline, readDeadline <= .now() {
+            guard case .exchanging(let exchange) = state else { return close() }
+            exchange.failBody(.timedOut)
+        }
+        advance()
     }
 }

@@ -12,11 +12,14 @@ struct HTTPExchange: Sendable {
 
     private let connection: ClientConnection?
     private let answer: Task<Answer, any Error>
+    /// An upper bound of the number of HEAD requests that were sent.
+    private let heads: Int
 
     /// Sends some bytes over a connection of their own, while answers are read.
     ///
     /// - Parameter patience: How long the server may say nothing before it is taken to hang.
     init(_ bytes: [UInt8], to port: Int, patience: Duration) {
+        heads = bytes.ranges(of: Array("HEAD ".utf8)).count
         do {
             let connection = try ClientConnection(port: port)
             self.connection = connection
@@ -32,7 +35,7 @@ struct HTTPExchange: Sendable {
     ///
     /// - Throws: `Violation` where the connection hangs, or an answer is none.
     var statuses: [Int] {
-        get async throws { try HTTPAnswers(await answer.value).statuses }
+        get async throws { try HTTPAnswers(await answer.value, heads: heads).statuses }
     }
 
     /// Says that no more will be sent.

@@ -25,7 +25,7 @@ struct HostedServer: Sendable {
         let logger = Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() }
         var server = try MetricsServer(at: ListenAddress(host: "127.0.0.1", port: 0), token: secret, logger: logger) { text }
         // A connection that the server forgets must not be ended by the clock.
-        server.limits.idleTime = .seconds(86_400)
+        (server.limits.idleTime, server.limits.bodyTime) = (.seconds(86_400), .seconds(86_400))
         try await server.serving {
             print("fuzz server: ended (\($0))")
         } perform: { address in

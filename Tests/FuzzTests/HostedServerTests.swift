@@ -1,5 +1,5 @@
+import TestSupport
 import Testing
-import WebServer
 
 /// What watches over the metrics server notices what it is there to notice.
 @Suite("Hostile requests")

@@ -15,7 +15,7 @@ struct ServerLimitsTests {
         perform work: @escaping @Sendable (ListenAddress) async throws -> Void
     ) async throws {
         var server = try TestServer.make(token: token.map { try Secret($0, from: .environment("X")) }, text: text)
-        server.limits.idleTime = .seconds(3600)
+        (server.limits.idleTime, server.limits.bodyTime, server.limits.evictionDelay) = (.seconds(3600), .seconds(3600), .seconds(3600))
         server.limits.uselessBytes = .max
         change(&server.limits)
         try await server.serving(failed: { Issue.record("\($0)") }, perform: work)
@@ -47,7 +47,7 @@ struct ServerLimitsTests {
             ($0.headBytes, $0.headers) = (1000, 10)
         } perform: { address in
             let answer = try await exchange("GET \(path) HTTP/1.1\r\nHost: x\r\n\(headers)Connection: close\r\n\r\n", with: address)
-            #expect(answer.hasPrefix("HTTP/1.1 400 "), "\(answer)")
+            #expect(answer.hasPrefix("HTTP/1.1 \(headers.isEmpty ? 414 : 400) "), "\(answer)")
         }
     }
 

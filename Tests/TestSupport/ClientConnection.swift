@@ -30,14 +30,10 @@ package final class ClientConnection: Sendable {
     /// - Throws: `SocketFault` where the connection is reset; `NothingCame` where they take longer.
     package func receive(within patience: Duration? = nil) async throws -> [UInt8]? {
         try await perform(on: reading) { socket in
-            var watched = [Socket.Watched(socket, for: .readable)]
-            if let patience, try !Socket.wait(for: &watched, atMost: patience) { throw NothingCame() }
+            if let patience, try !socket.isReadable(within: patience) { throw NothingCame() }
             var buffer = [UInt8](repeating: 0, count: 1 << 16)
-            switch socket.receive(into: &buffer) {
-            case .done(let count): return count == 0 ? nil : Array(buffer[..<count])
-            case .later: return []
-            case .failed(let error): throw SocketFault.system(error)
-            }
+            let count = try socket.receive(into: &buffer)
+            return count == 0 ? nil : Array(buffer[..<count])
         }
     }
 
@@ -56,13 +52,7 @@ package final class ClientConnection: Sendable {
 
     private static func send(_ bytes: [UInt8], over socket: Socket) throws(SocketFault) {
         var rest = bytes[...]
-        while !rest.isEmpty {
-            switch socket.send(rest) {
-            case .done(let count): rest = rest.dropFirst(count)
-            case .later: break
-            case .failed(let error): throw .system(error)
-            }
-        }
+        while !rest.isEmpty { rest = rest.dropFirst(try socket.send(rest)) }
     }
 
     private func perform<Result: Sendable>(

@@ -1,3 +1,4 @@
+import Foundation
 import HTTPTypes
 import Synchronization
 import TestSupport
@@ -30,7 +31,7 @@ struct HTTPServerTests {
             (1_798_761_599, "Thu, 31 Dec 2026 23:59:59 GMT"), (4_107_542_400, "Mon, 01 Mar 2100 00:00:00 GMT"),
         ])
     func dates(seconds: Int, text: String) {
-        #expect(Framing.date(secondsSince1970: seconds) == text)
+        #expect(ResponseFramer.dateStyle.format(Date(timeIntervalSince1970: Double(seconds))) == text)
     }
 
     /// A server that answers with the path and the body of each request.
@@ -82,6 +83,30 @@ struct HTTPServerTests {
         _ = try await HTTPServer.patient { _ in Self.text("no") }.serving { port in
             let answer = try await exchange("PUT / HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n", port: port)
             #expect(answer.hasPrefix("HTTP/1.1 200 OK") && answer.contains("Connection: close\r\n"), "\(answer)")
+        }
+    }
+
+    @Test("its own rejections have a date, and no body after HEAD")
+    func rejections() async throws {
+        _ = try await Self.echo.serving { port in
+            for method in ["GET", "HEAD"] {
+                let connection = try ClientConnection(port: port)
+                try await connection.send("\(method) / HTTP/1.1\r\n\r\n")
+                let answer = try await connection.answer()
+                #expect(answer.hasPrefix("HTTP/1.1 400 ") && answer.contains("\r\nDate: "), "\(answer)")
+                #expect(answer.hasSuffix(method == "GET" ? "Host header\n" : "\r\n\r\n"), "\(answer)")
+            }
+        }
+    }
+
+    @Test("answers the requests that came before a half-close")
+    func halfClose() async throws {
+        _ = try await Self.echo.serving { port in
+            let connection = try ClientConnection(port: port)
+            try await connection.send(Self.get("/a") + Self.get("/b") + "GET /c HT")
+            connection.finish()
+            let answer = try await connection.answer()
+            #expect(answer.contains("\r\n\r\n/a.HTTP/1.1 200 ") && answer.hasSuffix("\r\n\r\n/b."), "\(answer)")
         }
     }
 

@@ -1,12 +1,12 @@
 import Autodidact
 import Texts
 
-/// An answer for which the model did more than write it down, told as if it had been written at once.
+/// An answer that a solver found with extra reasoning effort, presented like a directly generated one.
 struct SolvedAnswer: Sendable {
     private let solution: Solution
-    /// What the way of answering says itself.
+    /// The solver's own confidence.
     var rawConfidence: Double? { solution.confidence }
-    /// The chance that it is right: calibrated by judged answers where there are enough, else what the way of answering says itself.
+    /// The probability that the answer is right: calibrated on judged answers if there are enough, otherwise the solver's own confidence.
     let confidence: Double?
     /// Whether judged answers have calibrated it.
     let isCalibrated: Bool
@@ -15,11 +15,11 @@ struct SolvedAnswer: Sendable {
     /// Answers the question of a request with the effort that it asks for.
     ///
     /// - Parameters:
-    ///   - engine: Who answers; its weights are those of the answer, also where others take its place meanwhile.
-    ///   - journal: Knows how answers are read and what confidence is worth, where there is one.
-    /// - Throws: `GenerationRefusal` where the engine is full or ends; `CancellationError`, or what the way of answering throws.
+    ///   - engine: The engine that answers. Its weights produce the whole answer, even if newer ones are promoted meanwhile.
+    ///   - journal: Extracts final answers and calibrates confidence, if there is one.
+    /// - Throws: `GenerationRefusal` if the engine is full or stops; `CancellationError`; or an error of the solver.
     init(
-        _ asked: AskedAnswer, effort: Effort, plan: AnswerPlan, by engine: any GenerationEngine, journal: (any UseJournal)?
+        _ asked: CompletionRequest, effort: Effort, plan: CompletionPlan, by engine: any GenerationEngine, journal: (any UseJournal)?
     ) async throws {
         guard case .conversation(var conversation)? = asked.prompts.first, let last = conversation.turns.popLast() else {
             preconditionFailure("an effort was asked for without a conversation")
@@ -37,9 +37,9 @@ struct SolvedAnswer: Sendable {
         (confidence, isCalibrated, returnsTrace) = (chance ?? solution.confidence, chance != nil, asked.returnsTrace)
     }
 
-    /// The answer that an entry of the memory has.
+    /// The answer of a memory entry.
     ///
-    /// It has no confidence: people stand for it, not the model.
+    /// It has no confidence, because it comes from people and not from the model.
     init(recalling entry: MemoryEntry, returnsTrace: Bool) {
         solution = Solution(
             response: entry.answer,
@@ -49,7 +49,7 @@ struct SolvedAnswer: Sendable {
         (confidence, isCalibrated, self.returnsTrace) = (nil, false, returnsTrace)
     }
 
-    /// The answer as an engine would tell it.
+    /// A ticket that replays the answer as generation events.
     func ticket(weights: String?) -> GenerationTicket {
         let completion = solution.completion
         let tokens = completion.tokens.enumerated().map { place, token in
@@ -58,10 +58,10 @@ struct SolvedAnswer: Sendable {
         return .answered(tokens, text: solution.response, stopReason: completion.stopReason, weights: weights)
     }
 
-    /// Tokens that were written or read on the way and are not part of the answer.
+    /// The tokens that the solver generated or read beyond those of the answer.
     var reasoningTokens: Int { max(0, solution.tokens - solution.completion.tokens.count) }
 
-    /// What stands beside the message of the choice.
+    /// The JSON members that accompany the choice's message.
     var members: [String: JSONNode] {
         var members: [String: JSONNode] = [:]
         if let confidence {
@@ -74,7 +74,7 @@ struct SolvedAnswer: Sendable {
 }
 
 extension GenerationTicket {
-    /// An answer that is there already, as an engine tells one that it writes.
+    /// A ticket that replays a finished answer as generation events.
     static func answered(_ tokens: [GeneratedToken], text: String, stopReason: StopReason, weights: String?) -> GenerationTicket {
         let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
         for token in tokens { continuation.yield(.token(sequence: 0, token, text: "")) }
@@ -84,14 +84,16 @@ extension GenerationTicket {
     }
 }
 
-extension AskedAnswer {
-    /// The effort of `"reasoning": {"effort": "medium"}`, as `responses` has it; a summary of thoughts there is none.
+extension CompletionRequest {
+    /// Parses the effort in `"reasoning": {"effort": "medium"}`, the form of `responses`.
+    ///
+    /// Reasoning summaries are not supported.
     private static func effort(inReasoning node: JSONNode?) throws(APIError) -> String? {
         guard let node, node != .null else { return nil }
         guard case .object(var members) = node else { throw .wrongType("reasoning", is: node, expected: "an object") }
         let effort = members.removeValue(forKey: "effort") ?? .null
         for name in ["summary", "generate_summary"] where [.null, .string("auto")].contains(members[name] ?? .null) { members[name] = nil }
-        if let other = members.keys.min() { throw .unsupported("reasoning.\(other.shown)", "is not known; send 'effort' alone") }
+        if let other = members.keys.min() { throw .unsupported("reasoning.\(other.shown)", "is not supported; send only 'effort'") }
         switch effort {
         case .null: return nil
         case .string(let word): return word
@@ -99,7 +101,7 @@ extension AskedAnswer {
         }
     }
 
-    /// How much is to be done for the answer; nil where nothing is said of it.
+    /// Parses the reasoning effort, and rejects parameters that cannot be combined with it.
     mutating func readEffort(_ fields: inout RequestFields) throws(APIError) {
         let name = "reasoning_effort"
         returnsTrace = try fields.flag("return_trace") ?? false

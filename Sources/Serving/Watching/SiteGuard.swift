@@ -1,18 +1,18 @@
 import HTTPTypes
 import Texts
 
-/// Tells requests for a server's own page from those that a browser sends for pages of other sites.
+/// A guard against cross-site request forgery and DNS rebinding.
 ///
-/// Whoever opens a page of another site lends it a browser that may reach this server. Programs that are no browsers are not concerned:
-/// they send neither `Origin` nor `Sec-Fetch-Site`.
+/// A page of another site can make its visitor's browser send requests to this server. Clients other than browsers pass the origin check,
+/// because they send neither `Origin` nor `Sec-Fetch-Site`.
 struct SiteGuard: Sendable {
-    /// Whether the server listens on loopback, where it needs no token.
+    /// Whether the server listens on loopback, and so may have no token.
     let isLocal: Bool
 
-    /// Checks that the request names this machine, where the server listens on loopback.
+    /// Checks that `Host` names this machine, if the server listens on loopback.
     ///
-    /// The owner of a page can let its name resolve to 127.0.0.1. The browser then takes this server for a part of that page, and lets the
-    /// page read all answers.
+    /// The owner of a site can make its name resolve to 127.0.0.1. The browser then treats this server as part of that site, and lets the
+    /// site's pages read all responses.
     func checkHost(of head: HTTPRequest) throws(Refused) {
         guard isLocal else { return }
         let authority = head.authority ?? ""
@@ -20,7 +20,7 @@ struct SiteGuard: Sendable {
         guard host.lowercased() == "localhost" || ListenAddress(host: host, port: 0).isLoopback else {
             let names = "use localhost or 127.0.0.1, or let your proxy send one of these names as Host"
             throw Refused(
-                .invalid("this server is not called '\(host.shown)'; \(names)", code: "unknown_host", status: .misdirectedRequest))
+                .invalid("the Host header '\(host.shown)' is not allowed; \(names)", code: "unknown_host", status: .misdirectedRequest))
         }
     }
 
@@ -34,7 +34,8 @@ struct SiteGuard: Sendable {
         guard sites.isEmpty ? origin.map({ own.contains($0.lowercased()) }) ?? true : sites == ["same-origin"] else {
             throw Refused(
                 .invalid(
-                    "only the server's own page may change this, not one of \(origin?.shown ?? "another site")", code: "foreign_origin",
+                    "cross-origin request from \(origin?.shown ?? "another site"); only the server's own page may make changes",
+                    code: "foreign_origin",
                     status: .forbidden))
         }
     }

@@ -5,38 +5,45 @@ import Synchronization
 import Texts
 import WebServer
 
-/// The page at a server's address that shows how a served model learns, and the data behind it.
+/// The web page that shows how a served model learns, and the routes that supply its data.
 ///
-/// The page itself is for everybody. What it shows and changes is for those who have the server's token, where there is one.
+/// The page's files are public. Reading or changing its data needs the server's token, if there is one.
 final class WatchPage: Sendable {
-    /// After how many looks at a report that stays the same a stream says that it is still there.
+    /// The number of polls without a change after which an event stream sends a keep-alive comment.
     ///
-    /// Else neither side would notice that the other has gone.
-    private static let quietLooks = 15
+    /// Without it, neither side would notice that the other has gone.
+    private static let quietPolls = 15
+
+    /// The page's files, which the build embeds from `Resources/`.
+    ///
+    /// Links are relative, so that the page also works behind a proxy that serves it under another path.
+    static let html = String(decoding: PackageResources.watch_html, as: UTF8.self)
+    static let css = String(decoding: PackageResources.watch_css, as: UTF8.self)
+    static let javaScript = String(decoding: PackageResources.watch_js, as: UTF8.self)
 
     private let bearer: Bearer
-    /// Keeps pages of other sites out.
+    /// Rejects cross-site requests.
     let site: SiteGuard
-    /// Waits until the next look at the report.
+    /// Waits until the next poll of the report.
     private let pause: @Sendable () async throws -> Void
     private let isClosed = Mutex(false)
 
-    /// A page of a server.
+    /// The page of one server.
     ///
     /// - Parameters:
     ///   - isLocal: Whether the server listens on loopback.
-    ///   - pause: Waits until the next look at the report; a second unless a test says otherwise.
+    ///   - pause: Waits until the next poll of the report; one second, except in tests.
     init(bearer: Bearer, isLocal: Bool, pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }) {
         (self.bearer, self.pause, site) = (bearer, pause, SiteGuard(isLocal: isLocal))
     }
 
-    /// The answer to a request; nil where it asks for nothing of the page's.
+    /// Responds to a request; nil if its path does not belong to the page.
     ///
-    /// - Parameter body: Reads the body of the request; throws `Refused` where it is too large, or no JSON by its type.
+    /// - Parameter body: Reads the request body; throws `Refused` if it is too large, or if its content type is not JSON.
     func answer(
         to head: HTTPRequest, about journal: any UseJournal, body: () async throws -> [UInt8]
     ) async throws -> Response? {
-        guard let part = Part(head.place) else { return nil }
+        guard let part = Part(head.barePath) else { return nil }
         do {
             try site.checkHost(of: head)
             guard part.isPublic || bearer.admits(head) else { throw Refused(.unauthorized) }
@@ -48,7 +55,8 @@ final class WatchPage: Sendable {
             case .entries: return answer(head, .ok, try Self.json(of: try await memory(of: journal, asked: head)))
             case .events:
                 var response = answer(head, .ok, "", [.contentType: "text/event-stream; charset=utf-8"])
-                if head.method == .get { response.body = events(about: journal) }
+                response.headers[.contentLength] = nil
+                response.body = head.method == .get ? events(about: journal) : ResponseBody { _ in }
                 return response
             case .rollback: return answer(head, .ok, try await rollBack(journal, asked: try await body()).text)
             case .entry(let name):
@@ -64,19 +72,19 @@ final class WatchPage: Sendable {
         }
     }
 
-    /// Ends all streams of events, each at its next look at the report: a server that ends waits for them.
+    /// Ends each event stream at its next poll, so that draining does not wait for them.
     func close() { isClosed.withLock { $0 = true } }
 
-    /// The path of a request as it is counted; nil where it asks for nothing of the page's.
+    /// The request's path as a metric label; nil if it does not belong to the page.
     static func counted(_ head: HTTPRequest) -> String? {
-        switch Part(head.place) {
+        switch Part(head.barePath) {
         case nil: nil
         case .entry: "/v1/memory"
-        default: String(head.place)
+        default: String(head.barePath)
         }
     }
 
-    /// The report now, and again whenever it has changed.
+    /// A stream of the current report, and of each changed one.
     private func events(about journal: any UseJournal) -> ResponseBody {
         ResponseBody { [self] write in
             var (last, quiet): (UseReport?, Int) = (nil, 0)
@@ -85,28 +93,30 @@ final class WatchPage: Sendable {
                 if report != last {
                     try await write(Array("data: \(Self.json(of: report))\n\n".utf8))
                     (last, quiet) = (report, 0)
-                } else if quiet == Self.quietLooks {
+                } else if quiet == Self.quietPolls {
                     try await write(Array(": nothing new\n\n".utf8))
                     quiet = 0
                 }
                 quiet += 1
                 try await pause()
             }
-            // A browser would keep the connection for its next question, and the server would wait for that.
+            // A browser would keep the connection alive, which would delay the shutdown.
             throw ConnectionEnded()
         }
     }
 
-    /// Some entries of the memory, by the query of a request: `query` has words of their questions, `before` the number of a later one.
+    /// Lists memory entries.
+    ///
+    /// In the URL, `query` has words to search for in their questions, and `before` is an upper bound of their ids.
     private func memory(of journal: any UseJournal, asked head: HTTPRequest) async throws(APIError) -> [MemoryEntry] {
         let items = URLComponents(string: head.path ?? "")?.queryItems ?? []
         if let other = items.first(where: { !["query", "before", "limit"].contains($0.name) }) {
-            throw .invalid("'\(other.name.shown)' is not known; there are query, before and limit", parameter: other.name)
+            throw .invalid("unknown query parameter '\(other.name.shown)'; use query, before or limit", parameter: other.name)
         }
         func number(_ name: String) throws(APIError) -> Int? {
             guard let text = items.first(where: { $0.name == name })?.value else { return nil }
             guard let number = Int(text), number > 0 else {
-                throw .invalid("'\(name)' is '\(text.shown)'; send a whole number above 0", parameter: name)
+                throw .invalid("'\(name)' is '\(text.shown)'; send a positive integer", parameter: name)
             }
             return number
         }
@@ -124,7 +134,7 @@ final class WatchPage: Sendable {
         let weights: String?
         do { weights = try await journal.rollBack() } catch { throw .refusal(error) }
         guard let weights else {
-            throw .invalid("there are no earlier weights to go back to", code: "no_earlier_weights", status: .conflict)
+            throw .invalid("there are no earlier weights to roll back to", code: "no_earlier_weights", status: .conflict)
         }
         return .object(["weights": .string(weights)])
     }
@@ -132,7 +142,7 @@ final class WatchPage: Sendable {
     private func overwrite(_ name: String, in journal: any UseJournal, with body: [UInt8]) async throws(APIError) -> JSONNode {
         var fields = try RequestFields(body)
         guard let answer = try fields.string("answer"), answer.contains(where: { !$0.isWhitespace }) else {
-            throw .invalid("'answer' must say what is right; DELETE forgets an entry", parameter: "answer")
+            throw .invalid("'answer' must contain the right answer; use DELETE to forget an entry", parameter: "answer")
         }
         try fields.refuseRest()
         return .object(["id": .number("\(try await change(name, in: journal, to: answer))"), "answer": .string(answer)])
@@ -152,7 +162,7 @@ final class WatchPage: Sendable {
         return id
     }
 
-    /// Holds a request that needs no fields to having none.
+    /// Rejects a body that has any parameter.
     private static func refuseFields(in body: [UInt8]) throws(APIError) {
         if !body.isEmpty { try RequestFields(body).refuseRest() }
     }
@@ -176,7 +186,7 @@ final class WatchPage: Sendable {
         return response
     }
 
-    /// What a browser is told of every answer: nothing in it runs, loads or is shown elsewhere but what the page itself brings.
+    /// The security headers of every response: only the page's own files may run or load, and no other site may frame it.
     private static let protection = HTTPFields(
         [
             "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; "
@@ -185,14 +195,14 @@ final class WatchPage: Sendable {
         ].compactMap { name, value in HTTPField.Name(name).map { HTTPField(name: $0, value: value) } })
 }
 
-/// What a request to the page asks for.
+/// A route of the page.
 private enum Part {
     case text(String, type: String)
     case report
     case entries
     case events
     case rollback
-    /// An entry of the memory, as the path names it.
+    /// A memory entry, with its id as the path spells it.
     case entry(String)
 
     private static let memory = "/v1/memory/"
@@ -212,7 +222,7 @@ private enum Part {
         }
     }
 
-    /// Whether it holds no data.
+    /// Whether it is a static file, which needs no token.
     var isPublic: Bool { if case .text = self { true } else { false } }
 
     var methods: [HTTPRequest.Method] {
@@ -225,20 +235,20 @@ private enum Part {
 }
 
 extension APIError {
-    /// A method that a path does not take.
+    /// The error for a method that the path does not allow.
     static func wrongMethod(of head: HTTPRequest, allowed: [HTTPRequest.Method]) -> Self {
         let allowed = allowed.map(\.rawValue).joined(separator: ", ")
-        var error = invalid("\(head.place) takes \(allowed)", code: "method_not_allowed", status: .methodNotAllowed)
+        var error = invalid("\(head.barePath) allows only \(allowed)", code: "method_not_allowed", status: .methodNotAllowed)
         error.allowed = allowed
         return error
     }
 
-    /// What a journal does not take.
+    /// The error for a request that the journal refuses.
     static func refusal(_ refusal: FeedbackRefusal) -> Self {
         switch refusal {
         case .unknownAnswer(let id):
             return invalid(
-                "no answer '\(id.shown)' is known; send the 'id' of an answer to a single question of /v1/chat/completions or "
+                "unknown answer id '\(id.shown)'; send the 'id' of a single-turn answer from /v1/chat/completions or "
                     + "/v1/responses",
                 parameter: "id", code: "unknown_answer", status: .notFound)
         case .noChoice(let choice, let count):
@@ -249,11 +259,13 @@ extension APIError {
                 parameter: "preferred", code: "nothing_to_prefer")
         case .tooMuch(let seconds):
             return APIError(
-                status: .tooManyRequests, message: "this is more than is taken for now; try again in \(seconds) s",
+                status: .tooManyRequests, message: "the rate limit for feedback is exceeded; try again in \(seconds) s",
                 type: "rate_limit_error",
                 code: "rate_limit_exceeded", retryAfter: seconds)
         case .failed(let reason):
-            return APIError(status: .internalServerError, message: "this failed: \(reason)", type: "server_error", code: "journal_failed")
+            return APIError(
+                status: .internalServerError, message: "the learning journal failed: \(reason)", type: "server_error",
+                code: "journal_failed")
         }
     }
 }

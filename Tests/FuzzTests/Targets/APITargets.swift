@@ -11,22 +11,22 @@ import WebServer
 /// Bodies of requests to the API server, answered by an engine whose answers are known.
 ///
 /// Whatever is asked is answered in full, whole and in pieces alike, or refused with an error that clients can read.
-let apiTargets = [AskedAnswer.Interface.completions, .chat].map { interface in
+let apiTargets = [CompletionRequest.Endpoint.completions, .chat].map { endpoint in
     FuzzTarget(
-        interface == .chat ? "api-chat" : "api-completions", words: apiWords,
-        corpus: { (interface == .chat ? chatBodies : completionBodies).map { FuzzInput("body.json", $0.utf8) } },
+        endpoint == .chat ? "api-chat" : "api-completions", words: apiWords,
+        corpus: { (endpoint == .chat ? chatBodies : completionBodies).map { FuzzInput("body.json", $0.utf8) } },
         run: { input in
-            let asked: AskedAnswer
+            let asked: CompletionRequest
             do throws(APIError) {
-                asked = try AskedAnswer(body: input.bytes, for: interface)
+                asked = try CompletionRequest(body: input.bytes, for: endpoint)
             } catch {
                 // The server says the same.
-                let refused = try await APIExchange(input.bytes, for: interface)
+                let refused = try await APIExchange(input.bytes, for: endpoint)
                 try require(refused.status == error.status.code, "'\(error)' is answered \(refused.status)")
                 try refused.checkError()
                 throw error
             }
-            let answer = try await APIExchange(input.bytes, for: interface)
+            let answer = try await APIExchange(input.bytes, for: endpoint)
             guard answer.status == 200 else {
                 let message = try answer.checkError()
                 throw RequestRefused([answer.status], saying: message)
@@ -40,14 +40,14 @@ private struct APIExchange {
     let status: Int
     let text: String
 
-    init(_ body: [UInt8], for interface: AskedAnswer.Interface) async throws {
+    init(_ body: [UInt8], for endpoint: CompletionRequest.Endpoint) async throws {
         var limits = ServerLimits()
         limits.bodyBytes = .max
         let responder = APIResponder(
             ScriptedEngine(calls: .tagged), model: ServedModelName("m", fingerprint: nil, created: 0), bearer: Bearer(token: nil),
             limits: limits,
             clock: ManualClock())
-        let path = interface == .chat ? "/v1/chat/completions" : "/v1/completions"
+        let path = endpoint == .chat ? "/v1/chat/completions" : "/v1/completions"
         let head = HTTPRequest(
             method: .post, scheme: "http", authority: "localhost", path: path, headerFields: [.contentType: "application/json"])
         let response = try await responder.respond(to: Request(head: head, body: RequestBody(body)))
@@ -67,7 +67,7 @@ private struct APIExchange {
     }
 
     /// Passes where it answers all that was asked.
-    func check(_ asked: AskedAnswer) throws {
+    func check(_ asked: CompletionRequest) throws {
         let count = asked.prompts.count * asked.samples
         guard asked.isStreamed else {
             guard case .object(let answer) = try JSONNode.read(text), case .array(let choices)? = answer["choices"] else {

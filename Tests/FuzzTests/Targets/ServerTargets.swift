@@ -90,7 +90,8 @@ private let serverTarget: FuzzTarget = {
             defer { for exchange in [open, other].compactMap(\.self) { exchange.end() } }
             try await server.check()
             if let statuses = try await other?.statuses {
-                try require(statuses.isEmpty || statuses == [400] || statuses == [401], "without the token it is answered \(statuses)")
+                let isRefused = statuses.count <= 1 && statuses.allSatisfy((HTTPAnswers.rejections + [401]).contains)
+                try require(isRefused, "without the token it is answered \(statuses)")
             }
             open.finish()
             let statuses = try await open.statuses

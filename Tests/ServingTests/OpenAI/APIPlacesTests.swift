@@ -11,7 +11,7 @@ import WebServer
 
 @Suite("Places of the API server")
 struct APIPlacesTests {
-    private static let body = String(decoding: AskedAnswerTests.completion("\"max_tokens\": 1"), as: UTF8.self)
+    private static let body = String(decoding: CompletionRequestTests.completion("\"max_tokens\": 1"), as: UTF8.self)
     private static let model = #"{"created":17,"id":"m","object":"model","owned_by":"autodidact"}"#
 
     @Test("the model is listed, and is there by its name")

@@ -10,11 +10,11 @@ import Texts
 @Suite("Answers in OpenAI's form")
 struct APIResponderTests {
     private static func completion(_ members: String, prompt: String = "\"hey\"") -> [UInt8] {
-        AskedAnswerTests.completion("\"temperature\": 0\(members.isEmpty ? "" : ", ")\(members)", prompt: prompt)
+        CompletionRequestTests.completion("\"temperature\": 0\(members.isEmpty ? "" : ", ")\(members)", prompt: prompt)
     }
 
     private static func chat(_ members: String) -> [UInt8] {
-        AskedAnswerTests.chat("\"temperature\": 0\(members.isEmpty ? "" : ", ")\(members)")
+        CompletionRequestTests.chat("\"temperature\": 0\(members.isEmpty ? "" : ", ")\(members)")
     }
 
     @Test("a completion has its text, why it ended, and what it took")
@@ -65,7 +65,7 @@ struct APIResponderTests {
 
     @Test("prompts and samples are choices in order; a seed names the draws, whatever else is asked for")
     func choices() async throws {
-        let body = AskedAnswerTests.completion("\"n\": 2, \"max_tokens\": 3, \"seed\": 7", prompt: "[\"x\", \"y\", \"x\"]")
+        let body = CompletionRequestTests.completion("\"n\": 2, \"max_tokens\": 3, \"seed\": 7", prompt: "[\"x\", \"y\", \"x\"]")
         let json = try await APIAnswer.post(body).json
         let choices = json.at("choices")?.elements ?? []
         #expect(choices.compactMap { $0.at("index") } == (0..<6).map { .number("\($0)") })
@@ -73,10 +73,10 @@ struct APIResponderTests {
         #expect(texts[0] == texts[4] && texts[1] == texts[5] && texts[0] == texts[2])
         #expect(
             json.at("usage") == .object(["prompt_tokens": .number("3"), "completion_tokens": .number("18"), "total_tokens": .number("21")]))
-        let single = try await APIAnswer.post(AskedAnswerTests.completion("\"max_tokens\": 3, \"seed\": 7", prompt: "[121]")).json
+        let single = try await APIAnswer.post(CompletionRequestTests.completion("\"max_tokens\": 3, \"seed\": 7", prompt: "[121]")).json
         #expect(single.at("choices", "0", "text") == texts[2])
         // Without a seed nothing is drawn twice.
-        let free = try await APIAnswer.post(AskedAnswerTests.completion("\"n\": 8, \"max_tokens\": 12")).json
+        let free = try await APIAnswer.post(CompletionRequestTests.completion("\"n\": 8, \"max_tokens\": 12")).json
         let others = free.at("choices")?.elements ?? []
         #expect(Set(others.compactMap { $0.at("text") }).count > 2)
     }
@@ -139,7 +139,7 @@ struct APIResponderTests {
 
     @Test("what the chat template does not take is refused by its parameter")
     func templates() async throws {
-        let refused = AskedAnswerTests.chat(messages: #"[{"role": "user", "content": "refused"}]"#)
+        let refused = CompletionRequestTests.chat(messages: #"[{"role": "user", "content": "refused"}]"#)
         let unknown = Self.chat(#""chat_template_kwargs": {"unknown": 1}"#)
         for (body, parameter) in [(refused, "messages"), (unknown, "chat_template_kwargs")] {
             let answer = try await APIAnswer.post(body, chat: true)

@@ -10,7 +10,7 @@ import Texts
 @Suite("Answers in pieces")
 struct APIStreamTests {
     private static func events(_ members: String, prompt: String = "\"hey\"") async throws -> [JSONNode] {
-        let body = AskedAnswerTests.completion("\"temperature\": 0, \"stream\": true, \(members)", prompt: prompt)
+        let body = CompletionRequestTests.completion("\"temperature\": 0, \"stream\": true, \(members)", prompt: prompt)
         let answer = try await APIAnswer.post(body)
         #expect(answer.status == 200 && answer.headers[.contentType] == "text/event-stream; charset=utf-8")
         return try answer.events
@@ -37,7 +37,7 @@ struct APIStreamTests {
 
     @Test("a message begins with who speaks, and goes on with what is said")
     func chat() async throws {
-        let body = AskedAnswerTests.chat("\"temperature\": 0, \"stream\": true, \"max_tokens\": 2")
+        let body = CompletionRequestTests.chat("\"temperature\": 0, \"stream\": true, \"max_tokens\": 2")
         let events = try await APIAnswer.post(body, chat: true).events
         let deltas = events.compactMap { $0.at("choices", "0", "delta") }
         #expect(
@@ -80,7 +80,7 @@ struct APIStreamTests {
     @Test("a stream that the engine lets down ends in an error, and the connection with it")
     func ended() async throws {
         let engine = ScriptedEngine(.held)
-        async let answer = APIAnswer.post(AskedAnswerTests.completion("\"stream\": true"), to: engine)
+        async let answer = APIAnswer.post(CompletionRequestTests.completion("\"stream\": true"), to: engine)
         while engine.submitted == 0 { await Task.yield() }
         engine.stop()
         await engine.run()

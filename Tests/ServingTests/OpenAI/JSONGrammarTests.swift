@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Grammars of JSON")
 struct JSONGrammarTests {
-    private static func grammar(_ schema: String, isStrict: Bool = true) throws(UnkeptSchema) -> TextGrammar {
+    private static func grammar(_ schema: String, isStrict: Bool = true) throws(UnsupportedSchema) -> TextGrammar {
         var json = JSONGrammar()
         json.grammar.whole = try json.values(of: schema, isStrict: isStrict)
         return json.grammar
@@ -95,7 +95,7 @@ struct JSONGrammarTests {
             (#"{"oneOf": [{"type": "string"}]}"#, "/oneOf"),
         ])
     func unkept(schema: String, place: String) throws {
-        let error = #expect(throws: UnkeptSchema.self) { try Self.grammar(schema) }
+        let error = #expect(throws: UnsupportedSchema.self) { try Self.grammar(schema) }
         #expect(error?.place == place)
         _ = try Self.grammar(schema, isStrict: false)
     }
@@ -110,6 +110,6 @@ struct JSONGrammarTests {
             #"{"type": "array", "maxItems": -1}"#,
         ])
     func impossible(schema: String) {
-        for isStrict in [true, false] { #expect(throws: UnkeptSchema.self) { try Self.grammar(schema, isStrict: isStrict) } }
+        for isStrict in [true, false] { #expect(throws: UnsupportedSchema.self) { try Self.grammar(schema, isStrict: isStrict) } }
     }
 }

@@ -38,7 +38,7 @@ struct ResponsesTests {
     @Test("reasoning has an effort, as chat has it by its own name")
     func effort() throws {
         func effort(_ reasoning: String) throws -> Effort? {
-            try AskedAnswer(body: Array(#"{"model": "m", "input": "x", "reasoning": \#(reasoning)}"#.utf8), for: .responses).effort
+            try CompletionRequest(body: Array(#"{"model": "m", "input": "x", "reasoning": \#(reasoning)}"#.utf8), for: .responses).effort
         }
         #expect(try effort(#"{"effort": "medium", "summary": "auto"}"#) == .medium)
         #expect(try effort("{}") == nil && effort("null") == nil && effort(#"{"effort": null}"#) == nil)

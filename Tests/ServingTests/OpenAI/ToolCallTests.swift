@@ -13,7 +13,7 @@ struct ToolCallTests {
         """
 
     private static func body(_ more: String = "") -> [UInt8] {
-        AskedAnswerTests.chat(tools + ", \"max_tokens\": 200" + (more.isEmpty ? "" : ", " + more))
+        CompletionRequestTests.chat(tools + ", \"max_tokens\": 200" + (more.isEmpty ? "" : ", " + more))
     }
 
     private static func engine(_ text: String, _ form: ToolCallForm?) -> ScriptedEngine {
@@ -115,7 +115,7 @@ struct ToolCallTests {
 
     @Test("tools that cannot be offered, or not as they are to be, are refused")
     func refused() async throws {
-        let strict = AskedAnswerTests.chat(#""tools": [{"type": "function", "function": {"name": "f", "strict": true}}]"#)
+        let strict = CompletionRequestTests.chat(#""tools": [{"type": "function", "function": {"name": "f", "strict": true}}]"#)
         for (body, form) in [(Self.body(), nil), (strict, ToolCallForm.bare)] {
             let answer = try await APIAnswer.post(body, chat: true, to: Self.engine("", form))
             #expect(answer.status == 400)

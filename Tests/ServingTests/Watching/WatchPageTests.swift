@@ -37,7 +37,7 @@ struct WatchPageTests {
             let answer = try await WatchedJournal().ask(.get, path, fields: [:], token: "token")
             #expect(answer.status == 200 && answer.headers[.contentType] == "\(type); charset=utf-8" && answer.text.contains(text))
             let head = try await WatchedJournal().ask(.head, path, fields: [:], token: "token")
-            #expect(head.status == 200 && head.text.isEmpty)
+            #expect(head.status == 200 && head.text.isEmpty && head.headers[.contentLength] == "\(answer.text.utf8.count)")
         }
     }
 
@@ -188,7 +188,7 @@ struct WatchPageTests {
         let journal = WatchedJournal()
         journal.now.refusal = .failed("the disk is full")
         let failed = try await journal.ask(.post, "/v1/learning/rollback")
-        #expect(try failed.status == 500 && failed.json.at("error", "message") == .string("this failed: the disk is full"))
+        #expect(try failed.status == 500 && failed.json.at("error", "message") == .string("the learning journal failed: the disk is full"))
         journal.now.refusal = .tooMuch(retryAfter: 9)
         let late = try await journal.ask(.delete, "/v1/memory/7")
         #expect(late.status == 429 && late.headers[.retryAfter] == "9")

@@ -5,8 +5,8 @@ import Testing
 @testable import Serving
 
 @Suite("what the body of feedback says")
-struct AskedFeedbackTests {
-    private static func asked(_ json: String) throws -> AskedFeedback { try AskedFeedback(body: Array(json.utf8)) }
+struct FeedbackRequestTests {
+    private static func asked(_ json: String) throws -> FeedbackRequest { try FeedbackRequest(body: Array(json.utf8)) }
 
     @Test(
         "each kind is read",
@@ -25,7 +25,8 @@ struct AskedFeedbackTests {
             (#"{"verdict": "right"}"#, "'id'"), (#"{"id": "x"}"#, "not none"),
             (#"{"id": "x", "verdict": "right", "rating": 1}"#, "verdict and rating"), (#"{"id": "x", "verdict": "yes"}"#, "'yes'"),
             (#"{"id": "x", "rating": 5}"#, "above"), (#"{"id": "x", "correction": " "}"#, "right answer"),
-            (#"{"id": "x", "preferred": 1, "choice": 0}"#, "no effect"), (#"{"id": "x", "verdict": "right", "why": "so"}"#, "'why'"),
+            (#"{"id": "x", "preferred": 1, "choice": 0}"#, "cannot be combined"),
+            (#"{"id": "x", "verdict": "right", "why": "so"}"#, "'why'"),
         ])
     func refused(body: String, word: String) {
         let error = #expect(throws: APIError.self) { try Self.asked(body) }
@@ -35,7 +36,7 @@ struct AskedFeedbackTests {
     @Test("a single question can be learned from, with the system's message before it; longer conversations cannot")
     func question() throws {
         func question(_ messages: String) throws -> String? {
-            try AskedAnswer(body: Array(#"{"model": "m", "messages": [\#(messages)]}"#.utf8), for: .chat).question
+            try CompletionRequest(body: Array(#"{"model": "m", "messages": [\#(messages)]}"#.utf8), for: .chat).question
         }
         let user = #"{"role": "user", "content": "2+2?"}"#
         #expect(try question(user) == "2+2?")
@@ -53,7 +54,7 @@ struct AskedFeedbackTests {
         ]))
     func remembered(members: String, answer: String?, reason: StopReason) async throws {
         let body = #"{"model": "m", \#(members)"messages": [{"role": "user", "content": "2+2?"}]}"#
-        let asked = try AskedAnswer(body: Array(body.utf8), for: .chat)
+        let asked = try CompletionRequest(body: Array(body.utf8), for: .chat)
         let entry = MemoryEntry(id: 1, question: "2+2?", answer: "four", origin: "", time: 0)
         let ticket = asked.ticket(remembering: entry, by: ScriptedEngine())
         #expect((ticket == nil) == (answer == nil))
@@ -73,7 +74,7 @@ struct AskedFeedbackTests {
 
     @Test("what is remembered stands before the question, the most alike next to it")
     func reminded() throws {
-        let asked = try AskedAnswer(body: Array(#"{"model": "m", "messages": [{"role": "user", "content": "q"}]}"#.utf8), for: .chat)
+        let asked = try CompletionRequest(body: Array(#"{"model": "m", "messages": [{"role": "user", "content": "q"}]}"#.utf8), for: .chat)
         let entries = ["near", "far"].map { MemoryEntry(id: 1, question: $0, answer: "a", origin: "", time: 0) }
         guard case .conversation(let conversation)? = asked.reminded(of: entries).prompts.first else { return #expect(Bool(false)) }
         #expect(conversation.turns.map(\.text) == ["far", "a", "near", "a", "q"])

@@ -1,13 +1,13 @@
 import Autodidact
 import Texts
 
-/// What a request asks for, by itself: nothing of it is held against a model yet.
-struct AskedAnswer: Sendable, Hashable {
-    /// The parts of OpenAI's interface that have answers written.
-    enum Interface: Sendable, Hashable {
+/// A parsed request for completions, not yet checked against a model.
+struct CompletionRequest: Sendable, Hashable {
+    /// The endpoints of the OpenAI API that generate text.
+    enum Endpoint: Sendable, Hashable {
         case completions, chat, responses
 
-        /// What the prompt is called.
+        /// The name of the parameter that holds the prompt.
         var promptName: String {
             switch self {
             case .completions: "prompt"
@@ -17,29 +17,29 @@ struct AskedAnswer: Sendable, Hashable {
         }
     }
 
-    /// One of the things that are to be continued.
+    /// One prompt of the request.
     enum Prompt: Sendable, Hashable {
         case text(String)
         case tokens([TokenID])
         case conversation(AskedConversation)
     }
 
-    /// What the text of an answer must be.
+    /// The required format of the generated text.
     enum Format: Sendable, Hashable {
         case text
         /// A JSON object.
         case object
-        /// A value of a JSON schema, all of which has to be kept where it is strict.
+        /// A value that matches a JSON schema; if it is strict, every keyword must be enforced.
         case schema(String, isStrict: Bool)
     }
 
-    /// Where the request came to.
-    var interface: Interface
+    /// The endpoint that received the request.
+    var endpoint: Endpoint
     var model: String
     var prompts: [Prompt] = []
-    /// Continuations of each prompt.
+    /// The number of completions for each prompt.
     var samples = 1
-    /// The limit that the request states.
+    /// The token limit, if the request states one.
     var maximumTokens: Int?
     var temperature: Float = 1
     var topP: Float = 1
@@ -47,59 +47,59 @@ struct AskedAnswer: Sendable, Hashable {
     var penalties = RepetitionPenalties()
     var seed: Int?
     var stops: [String] = []
-    /// How many of the most probable tokens are told; nil where no logprobs are wanted.
+    /// How many of the most probable tokens are returned at each position; nil if logprobs are not requested.
     var alternatives: Int?
     /// Whether an answer begins with its prompt.
     var echoes = false
-    /// Whether token ids are told too.
+    /// Whether the response includes token ids.
     var returnsTokenIDs = false
     var isStreamed = false
-    /// Whether a stream ends with what was used.
+    /// Whether a stream ends with the token usage.
     var includesUsage = false
     var format = Format.text
-    /// What the model may call; nil where it is to call nothing.
-    var tools: AskedTools?
-    /// How much the model is to do for the answer; nil where it only writes it.
+    /// The tools that the model may call; nil if there are none.
+    var tools: RequestedTools?
+    /// The reasoning effort; nil for plain sampling.
     var effort: Effort?
-    /// Whether the answer tells how it came about.
+    /// Whether the response includes the solver's trace.
     var returnsTrace = false
-    /// Who asks, if the request says so; it changes nothing of the answer.
+    /// The end user, if the request names one; it does not affect the answer.
     var user: String?
-    /// What an answer of `responses` tells again of its request.
+    /// The request parameters that a response of `responses` echoes.
     var repeated: [String: JSONNode] = [:]
 
-    /// Tokens of an answer to `completions` that states no limit, as OpenAI has it.
+    /// OpenAI's default token limit for `completions`.
     static let defaultTokens = 16
-    /// Lower temperatures are greedy, as some clients mean by them: they would divide by next to nothing.
+    /// Lower temperatures mean greedy decoding, as clients intend; sampling would divide by almost zero.
     static let leastTemperature = 0.01
-    /// The most continuations of one prompt.
+    /// The maximum number of completions for one prompt.
     static let mostSamples = 128
-    /// The most stop strings, and the most bytes of one.
+    /// The maximum number of stop strings, and the maximum size of one in bytes.
     static let mostStops = 16, longestStop = 1024
-    /// Penalties of repetition.
+    /// The range of the repetition penalty.
     private static let repetition = 0.01...10.0
-    /// The most alternatives at a place.
+    /// The maximum number of top logprobs at one position.
     static let mostAlternatives = 20
 
-    /// A request for what the interface gives where nothing more is said.
-    init(_ interface: Interface, model: String, prompts: [Prompt] = []) {
-        (self.interface, self.model, self.prompts) = (interface, model, prompts)
+    /// A request with the default value of every other parameter.
+    init(_ endpoint: Endpoint, model: String, prompts: [Prompt] = []) {
+        (self.endpoint, self.model, self.prompts) = (endpoint, model, prompts)
     }
 }
 
-extension AskedAnswer {
-    /// What the body of a request asks for.
+extension CompletionRequest {
+    /// Parses the body of a request.
     ///
-    /// - Throws: Where it is malformed, out of bounds, or asks for what this server does not do: nothing is passed over that would change
-    ///   the answer.
-    init(body: [UInt8], for interface: Interface) throws(APIError) {
+    /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks. No parameter that would change the answer
+    ///   is ignored.
+    init(body: [UInt8], for endpoint: Endpoint) throws(APIError) {
         var fields = try RequestFields(body)
         guard let model = try fields.string("model") else {
             throw .invalid("'model' is missing: name the model, see /v1/models", parameter: "model", code: "missing_required_parameter")
         }
-        self.init(interface, model: model)
+        self.init(endpoint, model: model)
         try readSampling(&fields)
-        switch interface {
+        switch endpoint {
         case .completions: try readCompletions(&fields)
         case .chat: try readChat(&fields)
         case .responses: try readResponses(&fields)
@@ -107,22 +107,22 @@ extension AskedAnswer {
         isStreamed = try fields.flag("stream") ?? false
         try readStreamOptions(&fields)
         user = fields.user()
-        returnsTokenIDs = interface == .responses ? false : try fields.flag("return_token_ids") ?? false
-        try Self.refuseOthers(&fields, interface)
+        returnsTokenIDs = endpoint == .responses ? false : try fields.flag("return_token_ids") ?? false
+        try Self.refuseOthers(&fields, endpoint)
     }
 
     private mutating func readSampling(_ fields: inout RequestFields) throws(APIError) {
-        if interface != .responses { samples = try fields.whole("n", in: 1...Self.mostSamples) ?? 1 }
+        if endpoint != .responses { samples = try fields.integer("n", in: 1...Self.mostSamples) ?? 1 }
         let degree = try fields.number("temperature", in: 0...2) ?? 1
         temperature = degree < Self.leastTemperature ? 0 : Float(degree)
         topP = Float(try fields.number("top_p", in: 0...1) ?? 1)
-        // So little of the distribution is its most probable token; what as a Float is 0 counts too.
+        // A top-p of 0 leaves only the most probable token; that includes values that round to 0 as a Float.
         if topP == 0 { (temperature, topP) = (0, 1) }
-        topK = max(0, try fields.whole("top_k", in: -1...Int(Int32.max)) ?? 0)
+        topK = max(0, try fields.integer("top_k", in: -1...Int(Int32.max)) ?? 0)
         penalties.frequency = Float(try fields.number("frequency_penalty", in: -2...2) ?? 0)
         penalties.presence = Float(try fields.number("presence_penalty", in: -2...2) ?? 0)
         let repetition = try fields.number("repetition_penalty", in: Self.repetition)
-        // As llama.cpp calls it.
+        // llama.cpp's name for the same parameter.
         let other = try fields.number("repeat_penalty", in: Self.repetition)
         if let repetition, let other, repetition != other {
             throw .invalid(
@@ -130,31 +130,31 @@ extension AskedAnswer {
                 code: "invalid_value")
         }
         penalties.repetition = Float(repetition ?? other ?? 1)
-        seed = try fields.whole("seed", in: Int.min...Int.max)
+        seed = try fields.integer("seed", in: Int.min...Int.max)
         stops = try Self.stops(&fields)
     }
 
     private mutating func readCompletions(_ fields: inout RequestFields) throws(APIError) {
         prompts = try Self.prompts(&fields)
-        maximumTokens = try fields.whole("max_tokens", in: 0...Int(Int32.max))
-        alternatives = try fields.whole("logprobs", in: 0...Self.mostAlternatives)
+        maximumTokens = try fields.integer("max_tokens", in: 0...Int(Int32.max))
+        alternatives = try fields.integer("logprobs", in: 0...Self.mostAlternatives)
         echoes = try fields.flag("echo") ?? false
-        if let best = try fields.whole("best_of", in: 1...Self.mostSamples), best != samples {
-            throw .unsupported("best_of", "is \(best), but this server returns all that it samples; leave it out, or send what 'n' is")
+        if let best = try fields.integer("best_of", in: 1...Self.mostSamples), best != samples {
+            throw .unsupported("best_of", "is \(best), but this server returns every sample; leave it out, or set it equal to 'n'")
         }
     }
 
     private mutating func readChat(_ fields: inout RequestFields) throws(APIError) {
         let turns = try ConversationTurn.messages(&fields)
-        tools = try AskedTools(&fields, for: .chat)
+        tools = try RequestedTools(&fields, for: .chat)
         if let node = fields.node("response_format") {
             format = try Format(node, at: "response_format", schema: fields.written("response_format", "json_schema", "schema"))
         }
         prompts = [.conversation(AskedConversation(turns, tools: tools?.written, arguments: try Self.templateArguments(&fields)))]
-        // As LM Studio's clients ask for all that fit.
+        // Clients of LM Studio send -1 for no limit.
         if fields.peek("max_tokens") == .number("-1") { fields.ignored("max_tokens") }
-        let limit = try fields.whole("max_completion_tokens", in: 1...Int(Int32.max))
-        let older = try fields.whole("max_tokens", in: 1...Int(Int32.max))
+        let limit = try fields.integer("max_completion_tokens", in: 1...Int(Int32.max))
+        let older = try fields.integer("max_tokens", in: 1...Int(Int32.max))
         if let limit, let older, limit != older {
             throw .invalid(
                 "'max_tokens' is \(older) and 'max_completion_tokens' \(limit); send one of them", parameter: "max_tokens",
@@ -162,7 +162,7 @@ extension AskedAnswer {
         }
         maximumTokens = limit ?? older
         let wantsLogprobs = try fields.flag("logprobs") ?? false
-        let top = try fields.whole("top_logprobs", in: 0...Self.mostAlternatives)
+        let top = try fields.integer("top_logprobs", in: 0...Self.mostAlternatives)
         if top != nil && !wantsLogprobs {
             throw .invalid("'top_logprobs' needs 'logprobs' to be true", parameter: "top_logprobs", code: "invalid_value")
         }
@@ -170,13 +170,13 @@ extension AskedAnswer {
         try readEffort(&fields)
     }
 
-    /// Further values for the model's chat template.
+    /// Additional variables for the model's chat template, as JSON.
     static func templateArguments(_ fields: inout RequestFields) throws(APIError) -> String? {
         let name = "chat_template_kwargs"
         guard let node = fields.node(name) else { return nil }
         guard case .object(let members) = node else { throw .wrongType(name, is: node, expected: "an object") }
         if let own = ["messages", "tools", "add_generation_prompt"].first(where: { members[$0] != nil }) {
-            throw .unsupported("\(name).\(own)", "is not the request's to set")
+            throw .unsupported("\(name).\(own)", "is set by the server; leave it out")
         }
         return members.isEmpty ? nil : fields.written(name)
     }
@@ -188,7 +188,7 @@ extension AskedAnswer {
             switch members.removeValue(forKey: name) ?? .null {
             case .bool(let value) where name == "include_usage": includesUsage = value
             case .bool(false), .null: break
-            case .bool: throw .unsupported("stream_options.\(name)", "is true, and this server does not do that")
+            case .bool: throw .unsupported("stream_options.\(name)", "is not supported by this server; leave it out, or send false")
             case let node: throw .wrongType("stream_options.\(name)", is: node, expected: "true or false")
             }
         }
@@ -218,9 +218,9 @@ extension AskedAnswer {
     }
 }
 
-// What `prompt` holds.
-extension AskedAnswer {
-    /// A text, texts, token ids, or lists of them.
+// The parameter `prompt`.
+extension CompletionRequest {
+    /// Parses a string, an array of strings, an array of token ids, or an array of such arrays.
     private static func prompts(_ fields: inout RequestFields) throws(APIError) -> [Prompt] {
         let expected = "a string, an array of strings, an array of token ids or an array of such arrays"
         guard let node = fields.node("prompt") else {
@@ -247,7 +247,7 @@ extension AskedAnswer {
         for node in nodes {
             guard case .number(let text) = node else { throw .wrongType("prompt", is: node, expected: "an array of token ids") }
             guard let token = TokenID(text), token >= 0 else {
-                throw .invalid("'prompt' holds \(text.shown), which is no token id", parameter: "prompt", code: "invalid_value")
+                throw .invalid("'prompt' contains \(text.shown), which is not a token id", parameter: "prompt", code: "invalid_value")
             }
             tokens.append(token)
         }
@@ -255,12 +255,12 @@ extension AskedAnswer {
     }
 }
 
-// Parameters that are taken without being read.
-extension AskedAnswer {
-    /// They change nothing of an answer.
+// Parameters that are accepted without effect.
+extension CompletionRequest {
+    /// Parameters that never affect an answer.
     private static let ignored = ["metadata", "prompt_cache_key", "prompt_cache_retention"]
 
-    /// Parameters of this and other servers that this one does not have, with the values under which they ask for nothing.
+    /// Parameters of other servers that this one does not support, each with the values at which it has no effect.
     private static let neutral: [(name: String, values: [JSONNode])] = [
         ("logit_bias", [.object([:])]), ("min_p", [.number("0")]), ("min_tokens", [.number("0")]), ("ignore_eos", [.bool(false)]),
         ("stop_token_ids", [.array([])]), ("include_stop_str_in_output", [.bool(false)]), ("skip_special_tokens", [.bool(true)]),
@@ -285,16 +285,36 @@ extension AskedAnswer {
         ("service_tier", [.string("auto"), .string("default")]),
     ]
 
-    /// Refuses what this server does not do, and what it does not know.
-    private static func refuseOthers(_ fields: inout RequestFields, _ interface: Interface) throws(APIError) {
+    /// Rejects unsupported and unknown parameters.
+    private static func refuseOthers(_ fields: inout RequestFields, _ endpoint: Endpoint) throws(APIError) {
         for name in ignored { fields.ignored(name) }
         let own =
-            switch interface {
+            switch endpoint {
             case .completions: neutralInCompletions
             case .chat: neutralInChat
             case .responses: neutralInResponses
             }
         for (name, values) in neutral + own { try fields.neutral(name, values) }
         try fields.refuseRest()
+    }
+}
+
+extension CompletionRequest.Format {
+    /// Parses `response_format`, or `text.format` of `responses`.
+    ///
+    /// - Parameter schema: The source text of its schema.
+    init(_ node: JSONNode, at place: String, schema: String?) throws(APIError) {
+        guard case .object(let members) = node else { throw .wrongType(place, is: node, expected: "an object") }
+        switch members["type"] {
+        case .string("text"): self = .text
+        case .string("json_object"): self = .object
+        case .string("json_schema"):
+            guard let schema, schema != "null" else {
+                throw .invalid("'\(place)' has no schema", parameter: place, code: "missing_required_parameter")
+            }
+            let strict = (members["json_schema"] ?? node)[["strict"]]
+            self = .schema(schema, isStrict: strict == .bool(true))
+        default: throw .unsupported("\(place).type", "must be text, json_object or json_schema")
+        }
     }
 }

@@ -1,12 +1,12 @@
 import Autodidact
 import Texts
 
-/// Tells what a model says from the tools that it calls, while it writes.
+/// An incremental parser that separates tool calls from text in a model's output.
 ///
-/// What could be the beginning of a call is kept back until it is decided, and so is white space, which has no part in an answer where it
-/// stands beside calls. What looks like a call and is none stays text.
-struct ToolCallReader: Sendable {
-    /// What came of a text.
+/// Text that could be the start of a call is held back until that is decided. So is whitespace, which is dropped next to calls. Text that
+/// looks like a call but is not a valid one stays text.
+struct ToolCallParser: Sendable {
+    /// A piece of parsed output.
     enum Piece: Sendable, Hashable {
         case text(String)
         case call(name: String, arguments: String)
@@ -16,17 +16,17 @@ struct ToolCallReader: Sendable {
     private let names: Set<String>
     private let isParallel: Bool
     private var kept: [UInt8] = []
-    /// White space that was written last and is not told yet.
+    /// Trailing whitespace that has not been returned yet.
     private var space: [UInt8] = []
     private var hasSpoken = false
     private var hasCalled = false
 
-    /// A reader of one answer of a model that may call these tools.
-    init(_ tools: AskedTools, form: ToolCallForm) {
+    /// A parser for one answer of a model that may call these tools.
+    init(_ tools: RequestedTools, form: ToolCallForm) {
         (self.form, names, isParallel) = (form, Set(tools.tools.map(\.name)), tools.isParallel)
     }
 
-    /// Takes a piece of text in, and gives out what is certain.
+    /// Appends text, and returns the pieces that further text cannot change.
     mutating func append(_ text: String) -> [Piece] {
         kept += text.utf8
         switch form {
@@ -36,7 +36,7 @@ struct ToolCallReader: Sendable {
         }
     }
 
-    /// The rest, once no more comes.
+    /// Returns the remaining pieces at the end of the output.
     mutating func finish() -> [Piece] {
         var pieces: [Piece]
         switch form {
@@ -55,12 +55,12 @@ struct ToolCallReader: Sendable {
         var pieces: [Piece] = []
         while let start = kept.firstRange(of: opening) {
             let rest = kept[start.upperBound...]
-            // Some models leave the end of the last call out.
+            // Some models omit the closing marker of the last call.
             guard let end = rest.firstRange(of: closing) ?? (isEnd ? rest.endIndex..<rest.endIndex : nil) else { break }
             if let call = Self.call(rest[..<end.lowerBound]) {
                 pieces += said(kept[..<start.lowerBound]) + called([call])
             } else if end.isEmpty && hasCalled {
-                // A further call that was cut off is no text.
+                // A truncated call after a complete one is dropped.
                 pieces += said(kept[..<start.lowerBound])
             } else {
                 pieces += said(kept[..<end.upperBound])
@@ -70,7 +70,7 @@ struct ToolCallReader: Sendable {
         return isEnd ? pieces : pieces + said(before: form.opening ?? "")
     }
 
-    /// A list of calls is the rest of an answer.
+    /// Parses the format in which a list of calls ends the answer.
     private mutating func listed() -> [Piece] {
         guard let start = kept.firstRange(of: Array((form.opening ?? "").utf8)), let end = kept.lastIndex(of: UInt8(ascii: "]")),
             end >= start.upperBound,
@@ -82,7 +82,7 @@ struct ToolCallReader: Sendable {
         return said(kept[..<start.lowerBound]) + called(calls)
     }
 
-    /// A call is the whole answer, and without a mark: only what names one of the tools is one.
+    /// Parses the format in which a call is the whole answer, without a marker; it counts only if it names one of the tools.
     private mutating func bare(isEnd: Bool) -> [Piece] {
         if !hasSpoken, let first = kept.first(where: { !Self.isSpace($0) }), first == UInt8(ascii: "{") {
             guard isEnd else { return [] }
@@ -94,7 +94,7 @@ struct ToolCallReader: Sendable {
         return said(kept)
     }
 
-    /// What stands before a mark, or before what could be its beginning.
+    /// Returns the text before a marker, or before a possible start of one.
     private mutating func said(before mark: String) -> [Piece] {
         let mark = Array(mark.utf8)
         let open = kept.indices.first { start in
@@ -118,7 +118,7 @@ struct ToolCallReader: Sendable {
         return isParallel ? calls : hasCalled ? [] : Array(calls.prefix(1))
     }
 
-    /// The call that a text is; nil where it is none.
+    /// Parses a call; nil if the text is not one.
     private static func call(_ bytes: ArraySlice<UInt8>) -> Piece? {
         ToolCall(json: String(decoding: bytes, as: UTF8.self)).map { .call(name: $0.name, arguments: $0.arguments) }
     }

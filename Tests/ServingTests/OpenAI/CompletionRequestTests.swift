@@ -5,7 +5,7 @@ import Testing
 @testable import Serving
 
 @Suite("What a request asks for")
-struct AskedAnswerTests {
+struct CompletionRequestTests {
     /// A body with these members beside model and prompt.
     static func completion(_ members: String = "", prompt: String = "\"hello\"") -> [UInt8] {
         Array("{\"model\": \"m\", \"prompt\": \(prompt)\(members.isEmpty ? "" : ", " + members)}".utf8)
@@ -15,12 +15,12 @@ struct AskedAnswerTests {
         Array("{\"model\": \"m\", \"messages\": \(messages)\(members.isEmpty ? "" : ", " + members)}".utf8)
     }
 
-    @Test("one that says nothing more asks for the defaults of OpenAI's interface")
+    @Test("one that says nothing more asks for the defaults of the OpenAI API")
     func defaults() throws {
-        let completion = try AskedAnswer(body: Self.completion(), for: .completions)
-        #expect(completion == AskedAnswer(.completions, model: "m", prompts: [.text("hello")]))
-        let chat = try AskedAnswer(body: Self.chat(), for: .chat)
-        #expect(chat == AskedAnswer(.chat, model: "m", prompts: [.conversation(AskedConversation([ConversationTurn(.user, "hi")]))]))
+        let completion = try CompletionRequest(body: Self.completion(), for: .completions)
+        #expect(completion == CompletionRequest(.completions, model: "m", prompts: [.text("hello")]))
+        let chat = try CompletionRequest(body: Self.chat(), for: .chat)
+        #expect(chat == CompletionRequest(.chat, model: "m", prompts: [.conversation(AskedConversation([ConversationTurn(.user, "hi")]))]))
     }
 
     @Test("every parameter of completions is read")
@@ -30,12 +30,12 @@ struct AskedAnswerTests {
             "echo": true, "stream": true, "stream_options": {"include_usage": true, "include_obfuscation": false},
             "return_token_ids": true, "best_of": 3, "user": "u", "frequency_penalty": 0.5, "presence_penalty": -1, "repeat_penalty": 1.25
             """
-        var expected = AskedAnswer(.completions, model: "m", prompts: [.text("hello")])
+        var expected = CompletionRequest(.completions, model: "m", prompts: [.text("hello")])
         (expected.samples, expected.maximumTokens, expected.temperature, expected.topP, expected.topK) = (3, 0, 0.5, 0.25, 7)
         (expected.seed, expected.stops, expected.alternatives, expected.echoes) = (-5, ["a", "b"], 2, true)
         (expected.isStreamed, expected.includesUsage, expected.returnsTokenIDs, expected.user) = (true, true, true, "u")
         (expected.penalties.frequency, expected.penalties.presence, expected.penalties.repetition) = (0.5, -1, 1.25)
-        #expect(try AskedAnswer(body: Self.completion(members), for: .completions) == expected)
+        #expect(try CompletionRequest(body: Self.completion(members), for: .completions) == expected)
     }
 
     @Test("every parameter of chat is read")
@@ -44,11 +44,11 @@ struct AskedAnswerTests {
             "max_completion_tokens": 9, "max_tokens": 9, "logprobs": true, "top_logprobs": 4, "stop": "x", "seed": 9223372036854775807,
             "stream": false, "metadata": {"a": "b"}
             """
-        let asked = try AskedAnswer(body: Self.chat(members), for: .chat)
+        let asked = try CompletionRequest(body: Self.chat(members), for: .chat)
         #expect(asked.maximumTokens == 9 && asked.alternatives == 4 && asked.stops == ["x"] && asked.seed == .max && !asked.isStreamed)
-        #expect(try AskedAnswer(body: Self.chat("\"logprobs\": true"), for: .chat).alternatives == 0)
-        #expect(try AskedAnswer(body: Self.chat("\"max_tokens\": 4"), for: .chat).maximumTokens == 4)
-        #expect(try AskedAnswer(body: Self.chat("\"max_tokens\": -1"), for: .chat).maximumTokens == nil)
+        #expect(try CompletionRequest(body: Self.chat("\"logprobs\": true"), for: .chat).alternatives == 0)
+        #expect(try CompletionRequest(body: Self.chat("\"max_tokens\": 4"), for: .chat).maximumTokens == 4)
+        #expect(try CompletionRequest(body: Self.chat("\"max_tokens\": -1"), for: .chat).maximumTokens == nil)
     }
 
     @Test(
@@ -56,9 +56,9 @@ struct AskedAnswerTests {
         arguments: [
             (#""a""#, [.text("a")]), (#"["a", "b"]"#, [.text("a"), .text("b")]), ("[1, 2]", [.tokens([1, 2])]),
             ("[[1, 2], [3]]", [.tokens([1, 2]), .tokens([3])]), (#""""#, [.text("")]), ("[[]]", [.tokens([])]),
-        ] as [(String, [AskedAnswer.Prompt])])
-    func prompts(prompt: String, expected: [AskedAnswer.Prompt]) throws {
-        #expect(try AskedAnswer(body: Self.completion(prompt: prompt), for: .completions).prompts == expected)
+        ] as [(String, [CompletionRequest.Prompt])])
+    func prompts(prompt: String, expected: [CompletionRequest.Prompt]) throws {
+        #expect(try CompletionRequest(body: Self.completion(prompt: prompt), for: .completions).prompts == expected)
     }
 
     @Test("messages have roles, names, texts and calls; a developer is the system, several parts are lines")
@@ -82,7 +82,7 @@ struct AskedAnswerTests {
             ToolCall(id: "1", name: "f", arguments: #"{"b": 1, "a": 2}"#), ToolCall(id: "2", name: "g", arguments: "{}"),
         ]
         (turns[4].callID, turns[6].name) = ("1", "Ada")
-        #expect(try AskedAnswer(body: Self.chat(messages: messages), for: .chat).prompts == [.conversation(AskedConversation(turns))])
+        #expect(try CompletionRequest(body: Self.chat(messages: messages), for: .chat).prompts == [.conversation(AskedConversation(turns))])
     }
 
     @Test("tools are told as they were sent, without what is not the model's to know")
@@ -91,21 +91,21 @@ struct AskedAnswerTests {
             "tools": [{"function": {"strict": true, "name": "f", "description": null, "parameters": {"type": "object", "b": 1, "a": 1.0}},
               "type": "function"}], "chat_template_kwargs": {"b": 1, "a": 2}, "parallel_tool_calls": false
             """#
-        let asked = try AskedAnswer(body: Self.chat(sent), for: .chat)
+        let asked = try CompletionRequest(body: Self.chat(sent), for: .chat)
         let written = #"[{"type": "function", "function": {"name": "f", "parameters": {"type": "object", "b": 1, "a": 1.0}}}]"#
         let turns = [ConversationTurn(.user, "hi")]
         #expect(asked.prompts == [.conversation(AskedConversation(turns, tools: written, arguments: #"{"b": 1, "a": 2}"#))])
-        let tool = AskedTools.Tool(name: "f", parameters: #"{"type": "object", "b": 1, "a": 1.0}"#, isStrict: true)
+        let tool = RequestedTools.Tool(name: "f", parameters: #"{"type": "object", "b": 1, "a": 1.0}"#, isStrict: true)
         #expect(asked.tools?.tools == [tool] && asked.tools?.choice == .nothing && asked.tools?.isParallel == false)
         for (choice, expected) in [
-            (#""required""#, AskedTools.Choice.anything), (#"{"type": "function", "function": {"name": "f"}}"#, .one("f")),
+            (#""required""#, RequestedTools.Choice.anything), (#"{"type": "function", "function": {"name": "f"}}"#, .one("f")),
         ] {
-            #expect(try AskedAnswer(body: Self.chat(sent + ", \"tool_choice\": " + choice), for: .chat).tools?.choice == expected)
+            #expect(try CompletionRequest(body: Self.chat(sent + ", \"tool_choice\": " + choice), for: .chat).tools?.choice == expected)
         }
-        let none = try AskedAnswer(body: Self.chat(sent + #", "tool_choice": "none""#), for: .chat)
+        let none = try CompletionRequest(body: Self.chat(sent + #", "tool_choice": "none""#), for: .chat)
         #expect(none.tools == nil && none.prompts == [.conversation(AskedConversation(turns, arguments: #"{"b": 1, "a": 2}"#))])
         let stranger = Self.chat(sent + #", "tool_choice": {"type": "function", "function": {"name": "g"}}"#)
-        #expect(throws: APIError.self) { try AskedAnswer(body: stranger, for: .chat) }
+        #expect(throws: APIError.self) { try CompletionRequest(body: stranger, for: .chat) }
     }
 
     @Test("null leaves a parameter out, and values that ask for nothing are taken")
@@ -114,15 +114,15 @@ struct AskedAnswerTests {
             "suffix": null, "frequency_penalty": 0, "presence_penalty": 0.0, "logit_bias": {}, "best_of": null, "n": null, "stop": null,
             "min_p": 0, "ignore_eos": false, "stop_token_ids": [], "stream_options": null, "seed": null, "top_k": -1
             """
-        let expected = AskedAnswer(.completions, model: "m", prompts: [.text("hello")])
-        #expect(try AskedAnswer(body: Self.completion(nothing), for: .completions) == expected)
+        let expected = CompletionRequest(.completions, model: "m", prompts: [.text("hello")])
+        #expect(try CompletionRequest(body: Self.completion(nothing), for: .completions) == expected)
         let chat = """
             "tools": [], "tool_choice": "auto", "response_format": {"type": "text"}, "chat_template_kwargs": {}, "stream_options": {},
             "modalities": ["text"], "store": false,
             "service_tier": "auto", "logprobs": false, "parallel_tool_calls": true, "reasoning_effort": "none", "user": {},
             "prompt_cache_key": "y"
             """
-        #expect(try AskedAnswer(body: Self.chat(chat), for: .chat) == AskedAnswer(body: Self.chat(), for: .chat))
+        #expect(try CompletionRequest(body: Self.chat(chat), for: .chat) == CompletionRequest(body: Self.chat(), for: .chat))
     }
 
     /// A member, whether it is of chat, the parameter that is named, and the code.
@@ -182,7 +182,7 @@ struct AskedAnswerTests {
     @Test("what would change the answer and is not done here is refused by name", arguments: refusals)
     func refused(member: String, isChat: Bool, parameter: String, code: String) {
         let body = isChat ? Self.chat(member) : Self.completion(member)
-        let error = #expect(throws: APIError.self) { try AskedAnswer(body: body, for: isChat ? .chat : .completions) }
+        let error = #expect(throws: APIError.self) { try CompletionRequest(body: body, for: isChat ? .chat : .completions) }
         #expect(error?.parameter == parameter && error?.code == code, "\(error?.message ?? "")")
         #expect(error?.status == .badRequest && error?.type == "invalid_request_error" && error?.message.contains(parameter) == true)
     }
@@ -196,7 +196,7 @@ struct AskedAnswerTests {
             (#"[["a"]]"#, "invalid_type"),
         ])
     func badPrompts(prompt: String, code: String) {
-        let error = #expect(throws: APIError.self) { try AskedAnswer(body: Self.completion(prompt: prompt), for: .completions) }
+        let error = #expect(throws: APIError.self) { try CompletionRequest(body: Self.completion(prompt: prompt), for: .completions) }
         #expect(error?.parameter == "prompt" && error?.code == code, "\(error?.message ?? "")")
     }
 
@@ -225,7 +225,7 @@ struct AskedAnswerTests {
             (#"[{"role": "user", "content": [{"type": "text", "text": "a", "x": 1}]}]"#, "messages[0].content[0]", "unsupported_value"),
         ])
     func badMessages(messages: String, parameter: String, code: String) {
-        let error = #expect(throws: APIError.self) { try AskedAnswer(body: Self.chat(messages: messages), for: .chat) }
+        let error = #expect(throws: APIError.self) { try CompletionRequest(body: Self.chat(messages: messages), for: .chat) }
         #expect(error?.parameter == parameter && error?.code == code, "\(error?.message ?? "")")
     }
 
@@ -233,12 +233,12 @@ struct AskedAnswerTests {
         "a body that is no object of JSON is refused",
         arguments: ["", "[]", "1", "{", "{\"model\": \"a\", \"model\": \"b\"}", "nonsense", String(repeating: "[", count: 100_000)])
     func bodies(body: String) {
-        for interface in [AskedAnswer.Interface.completions, .chat, .responses] {
-            let error = #expect(throws: APIError.self) { try AskedAnswer(body: Array(body.utf8), for: interface) }
+        for endpoint in [CompletionRequest.Endpoint.completions, .chat, .responses] {
+            let error = #expect(throws: APIError.self) { try CompletionRequest(body: Array(body.utf8), for: endpoint) }
             #expect(error?.status == .badRequest && (error?.message.utf8.count ?? 0) < 1000)
         }
-        #expect(throws: APIError.self) { try AskedAnswer(body: [0x7B, 0xFF, 0x7D], for: .chat) }
-        let error = #expect(throws: APIError.self) { try AskedAnswer(body: Array(#"{"prompt": "a"}"#.utf8), for: .completions) }
+        #expect(throws: APIError.self) { try CompletionRequest(body: [0x7B, 0xFF, 0x7D], for: .chat) }
+        let error = #expect(throws: APIError.self) { try CompletionRequest(body: Array(#"{"prompt": "a"}"#.utf8), for: .completions) }
         #expect(error?.parameter == "model" && error?.code == "missing_required_parameter")
     }
 
@@ -248,9 +248,9 @@ struct AskedAnswerTests {
             let stop = "\"" + String(repeating: "a", count: length) + "\""
             return Self.completion("\"stop\": [\(Array(repeating: stop, count: count).joined(separator: ","))]")
         }
-        let most = AskedAnswer.mostStops, longest = AskedAnswer.longestStop
-        #expect(try AskedAnswer(body: body(most, longest), for: .completions).stops.count == most)
-        #expect(throws: APIError.self) { try AskedAnswer(body: body(most + 1, 1), for: .completions) }
-        #expect(throws: APIError.self) { try AskedAnswer(body: body(1, longest + 1), for: .completions) }
+        let most = CompletionRequest.mostStops, longest = CompletionRequest.longestStop
+        #expect(try CompletionRequest(body: body(most, longest), for: .completions).stops.count == most)
+        #expect(throws: APIError.self) { try CompletionRequest(body: body(most + 1, 1), for: .completions) }
+        #expect(throws: APIError.self) { try CompletionRequest(body: body(1, longest + 1), for: .completions) }
     }
 }

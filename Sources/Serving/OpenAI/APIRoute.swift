@@ -1,0 +1,65 @@
+import Foundation
+import HTTPTypes
+import Texts
+
+/// The route of an API request.
+enum APIRoute: Hashable {
+    /// A fixed JSON response.
+    case known(JSONNode)
+    case metrics
+    case answers(CompletionRequest.Endpoint)
+
+    /// - Throws: `Refused` if the path is unknown, or does not allow the method.
+    init(_ head: HTTPRequest, model: ServedModelName, learns: Bool = false) throws(Refused) {
+        let path = Self.path(of: head)
+        switch path {
+        case "/health": self = .known(.object(["status": .string("ok")]))
+        case "/metrics": self = .metrics
+        case "/v1/models": self = .known(.object(["object": .string("list"), "data": .array([model.json])]))
+        case "/v1/completions": self = .answers(.completions)
+        case "/v1/chat/completions": self = .answers(.chat)
+        case "/v1/responses": self = .answers(.responses)
+        default:
+            guard path.hasPrefix(Self.models) else {
+                let all = (learns ? Self.learning : "") + Self.all
+                throw Refused(.invalid("unknown path '\(path.shown)'; the paths are \(all)", code: "unknown_url", status: .notFound))
+            }
+            let name = String(path.dropFirst(Self.models.count))
+            guard let asked = name.removingPercentEncoding, model.isMeant(by: asked) else { throw Refused(.noModel(name)) }
+            self = .known(model.json)
+        }
+        let isWork = if case .answers = self { true } else { false }
+        let methods: [HTTPRequest.Method] = isWork ? [.post] : [.get, .head]
+        guard methods.contains(head.method) else {
+            var error = APIError.invalid(
+                "\(path) needs the method \(methods[0].rawValue)", code: "method_not_allowed", status: .methodNotAllowed)
+            error.allowed = methods.map(\.rawValue).joined(separator: ", ")
+            throw Refused(error)
+        }
+    }
+
+    /// The path without a trailing slash.
+    private static func path(of head: HTTPRequest) -> String {
+        let path = String(head.barePath)
+        return path.hasSuffix("/") && path != models ? String(path.dropLast()) : path
+    }
+
+    /// The path as a metric label; nil if it is unknown.
+    static func counted(_ head: HTTPRequest) -> String? {
+        let path = path(of: head)
+        if path.hasPrefix(models) { return "/v1/models" }
+        return ["/health", "/metrics", "/v1/models", "/v1/completions", "/v1/chat/completions", "/v1/responses"].first { $0 == path }
+    }
+
+    private static let models = "/v1/models/"
+    private static let learning = "/v1/feedback, /v1/learning, /v1/memory/ID, "
+    private static let all = "/v1/models, /v1/completions, /v1/chat/completions, /v1/responses, /health and /metrics"
+}
+
+extension APIError {
+    /// The error for a model that is not served here.
+    static func noModel(_ name: String) -> Self {
+        .invalid(
+            "the model '\(name.shown)' is not served here; see /v1/models", parameter: "model", code: "model_not_found", status: .notFound)
+    }
+}

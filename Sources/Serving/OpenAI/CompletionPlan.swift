@@ -1,0 +1,105 @@
+import Autodidact
+import Randomness
+import Texts
+
+/// A request, tokenized and checked against the engine's limits.
+struct CompletionPlan: Sendable {
+    let asked: CompletionRequest
+    let request: GenerationRequest
+    /// The text of each prompt, for answers that echo it.
+    let promptTexts: [String]
+    /// Separates tool calls from text; nil if the model may call no tools.
+    let callParser: ToolCallParser?
+    /// The seed of the ids of tool calls.
+    let callKey: SeedTree
+
+    /// - Parameter root: A fresh random number, which seeds the sampling if the request has no seed.
+    /// - Throws: If a prompt is invalid, or leaves no room in the context for a completion.
+    init(_ asked: CompletionRequest, for engine: some GenerationEngine, root: UInt64) throws(APIError) {
+        let parameter = asked.endpoint.promptName
+        let sequences = asked.prompts.count * asked.samples
+        guard sequences <= engine.sequencesAtMost else {
+            throw .invalid(
+                "\(asked.prompts.count) prompts with \(asked.samples) completions each are \(sequences) sequences; a request may have "
+                    + "at most \(engine.sequencesAtMost)", parameter: asked.prompts.count > 1 ? parameter : "n", code: "invalid_value")
+        }
+        let form = asked.tools == nil ? nil : engine.toolCallForm
+        let shape = try OutputConstraint(asked, form: form, canConstrain: engine.takesConstraints)
+        var (prompts, texts): ([[TokenID]], [String]) = ([], [])
+        for prompt in asked.prompts {
+            let tokens = try Self.tokens(of: prompt, called: parameter, engine: engine)
+            guard !tokens.isEmpty else { throw .invalid("'\(parameter)' is empty", parameter: parameter, code: "invalid_value") }
+            prompts.append(tokens)
+            if case .text(let text) = prompt { texts.append(text) } else { texts.append(asked.echoes ? engine.text(of: tokens) : "") }
+        }
+        let room = engine.contextLength - (prompts.map(\.count).max() ?? 0)
+        let wanted = try Self.tokens(for: asked, room: room, context: engine.contextLength, parameter: parameter)
+        let options = SamplingOptions(
+            temperature: asked.temperature, topK: asked.topK, topP: asked.topP, maximumTokens: wanted, stopStrings: asked.stops)
+        let keys = prompts.indices.map { prompt in
+            // With a seed, equal prompts get equal completions; without one, they are sampled independently.
+            asked.seed.map { SeedTree(root: UInt64(bitPattern: Int64($0))) } ?? SeedTree(root: root)("prompt", prompt)
+        }
+        var request = GenerationRequest(
+            prompts: prompts, samples: asked.samples, options: options, keys: keys, alternatives: asked.alternatives)
+        request.penalties = asked.penalties
+        request.continuesText = asked.endpoint == .completions
+        request.scoresPrompts = asked.echoes && asked.alternatives != nil
+        (request.constraint, request.spelledMarks) = (shape.constraint, shape.spelledMarks)
+        (self.asked, self.request, promptTexts) = (asked, request, texts)
+        callParser = asked.tools.flatMap { tools in form.map { ToolCallParser(tools, form: $0) } }
+        callKey = SeedTree(root: root)("calls")
+    }
+
+    /// The total number of prompt tokens, with each prompt counted once.
+    var promptTokens: Int { request.prompts.reduce(0) { $0 + $1.count } }
+
+    private static func tokens(
+        of prompt: CompletionRequest.Prompt, called name: String, engine: some GenerationEngine
+    ) throws(APIError) -> [TokenID] {
+        switch prompt {
+        case .conversation(let conversation):
+            do {
+                return try engine.prompt(of: conversation)
+            } catch {
+                let (parameter, message) =
+                    switch error {
+                    case .messages(let reason): (name, "the model's chat template rejects '\(name)': \(reason.shown)")
+                    case .tools(let reason): (name, "the model's chat format cannot render the tool calls in '\(name)': \(reason.shown)")
+                    case .arguments(let reason):
+                        ("chat_template_kwargs", "the model's chat format cannot use 'chat_template_kwargs': \(reason.shown)")
+                    }
+                throw .invalid(message, parameter: parameter, code: "invalid_value")
+            }
+        case .tokens(let tokens):
+            guard let unknown = tokens.first(where: { Int($0) >= engine.vocabularySize }) else { return tokens }
+            throw .invalid(
+                "'prompt' contains the token id \(unknown); the model's ids are below \(engine.vocabularySize)", parameter: "prompt",
+                code: "invalid_value")
+        case .text(let text):
+            do {
+                return try engine.prompt(of: text)
+            } catch {
+                guard case .mark(let mark) = error else { throw .stopping }
+                throw .invalid(
+                    "'prompt' contains the special token \(mark.shown), which a text prompt cannot encode; send token ids, or send the "
+                        + "conversation to chat/completions", parameter: "prompt", code: "invalid_value")
+            }
+        }
+    }
+
+    /// The token limit of a completion: the requested one, or the room in the context if that is smaller.
+    ///
+    /// A limit that is too large is no error, because chat applications send the same limit to every model.
+    private static func tokens(
+        for asked: CompletionRequest, room: Int, context: Int, parameter: String
+    ) throws(APIError) -> Int {
+        let least = asked.maximumTokens == 0 ? 0 : 1
+        guard room >= least else {
+            throw .contextLength(
+                "the context has \(context) tokens, and the longest prompt takes \(context - room) of them; shorten it",
+                parameter: parameter)
+        }
+        return min(room, asked.maximumTokens ?? (asked.endpoint == .completions ? CompletionRequest.defaultTokens : room))
+    }
+}

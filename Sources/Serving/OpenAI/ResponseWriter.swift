@@ -1,0 +1,101 @@
+import Autodidact
+import Randomness
+import Texts
+import WebServer
+
+/// A writer that turns the generation events of a request into a response, whole or as a stream.
+struct ResponseWriter: Sendable {
+    let form: any EndpointFormat
+    let ticket: GenerationTicket
+    private let sequences: [SequenceOutput]
+    private let keepsScores: Bool
+    private let promptTokens: Int
+    private let counts: ServedCounts
+    /// Called with the texts of all sequences once all have finished.
+    private let ended: @Sendable ([String]) -> Void
+
+    init(
+        _ form: any EndpointFormat, of plan: CompletionPlan, ticket: GenerationTicket, counts: ServedCounts,
+        ended: @escaping @Sendable ([String]) -> Void = { _ in }
+    ) {
+        (self.form, self.ticket, self.counts, self.ended) = (form, ticket, counts, ended)
+        (keepsScores, promptTokens) = (plan.asked.alternatives != nil, plan.promptTokens)
+        sequences = (0..<plan.request.sequences).map { index in
+            SequenceOutput(
+                index: index, prompt: plan.asked.echoes ? plan.promptTexts[index / plan.request.samples] : "", calls: plan.callParser,
+                key: plan.callKey("sequence", index))
+        }
+    }
+
+    /// Waits for the complete response.
+    ///
+    /// - Throws: `APIError.stopping` if the engine stops first.
+    func whole() async throws(APIError) -> JSONNode {
+        var sequences = sequences
+        defer { count(sequences) }
+        for await event in ticket.events { _ = sequences[event.sequence].take(event, keepsScores: keepsScores) }
+        guard sequences.allSatisfy({ $0.reason != nil }) else { throw .stopping }
+        ended(sequences.map(\.text))
+        return form.whole(sequences)
+    }
+
+    /// Streams the response as server-sent events.
+    ///
+    /// - Parameter write: Receives one event at a time; an error that it throws ends the stream.
+    func stream(_ write: (String) async throws -> Void) async throws {
+        var (form, sequences) = (form, sequences)
+        defer { count(sequences) }
+        for event in form.begin() { try await write(event) }
+        for await event in ticket.events {
+            let delta = sequences[event.sequence].take(event, keepsScores: keepsScores)
+            for event in form.encode(delta) { try await write(event) }
+        }
+        guard sequences.allSatisfy({ $0.reason != nil }) else {
+            try await write(form.failure(.stopping))
+            throw ConnectionEnded()
+        }
+        ended(sequences.map(\.text))
+        for event in form.end(sequences) { try await write(event) }
+    }
+
+    /// Counts the tokens, also those of a response that was cancelled.
+    private func count(_ sequences: [SequenceOutput]) {
+        counts.add(promptTokens: promptTokens, completionTokens: sequences.reduce(0) { $0 + $1.tokens.count })
+    }
+}
+
+/// The response format of an endpoint.
+protocol EndpointFormat: Sendable {
+    /// The body of a response that is not streamed.
+    func whole(_ sequences: [SequenceOutput]) -> JSONNode
+    /// The events before the first token.
+    mutating func begin() -> [String]
+    /// The events for new output of a sequence.
+    mutating func encode(_ delta: SequenceDelta) -> [String]
+    /// The events after all sequences have ended.
+    mutating func end(_ sequences: [SequenceOutput]) -> [String]
+    /// The event that reports an interrupted response.
+    mutating func failure(_ error: APIError) -> String
+}
+
+extension GenerationEvent {
+    /// The index of the event's sequence.
+    var sequence: Int {
+        switch self {
+        case .prompt(let sequence, _), .token(let sequence, _, _), .end(let sequence, _, _): sequence
+        }
+    }
+}
+
+/// The values that all chunks of a response share.
+struct ResponseMetadata: Sendable {
+    let plan: CompletionPlan
+    let id: String
+    /// Seconds since 1970.
+    let created: Int
+    let model: String
+    let fingerprint: String?
+    let logprobs: LogprobFormatter
+    /// The solver's result, if the request has a reasoning effort.
+    var solved: SolvedAnswer?
+}

@@ -1,0 +1,44 @@
+import Synchronization
+
+/// Counters of requests and tokens since the server started, for Prometheus.
+final class ServedCounts: Sendable {
+    private struct Request: Hashable {
+        let path: String
+        let status: Int
+    }
+
+    private struct State {
+        var requests: [Request: Int] = [:]
+        var promptTokens = 0
+        var completionTokens = 0
+    }
+
+    private let state = Mutex(State())
+
+    /// Counts a response when it starts; all unknown paths share one label.
+    func add(path: String?, status: Int) { state.withLock { $0.requests[Request(path: path ?? "other", status: status), default: 0] += 1 } }
+
+    /// Counts the tokens of a completion.
+    func add(promptTokens: Int, completionTokens: Int) {
+        state.withLock {
+            $0.promptTokens += promptTokens
+            $0.completionTokens += completionTokens
+        }
+    }
+
+    /// The counters in the Prometheus text format, version 0.0.4.
+    var text: String {
+        let state = state.withLock { $0 }
+        func metric(_ name: String, _ help: String, _ lines: [(labels: String, value: Int)]) -> String {
+            "# HELP \(name) \(help)\n# TYPE \(name) counter\n" + lines.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
+        }
+        let requests = state.requests.map { request, count in
+            (labels: "{path=\"\(request.path)\",status=\"\(request.status)\"}", value: count)
+        }
+        return metric(
+            "autodidact_served_requests_total", "Requests that were answered, by path and status.",
+            requests.sorted { $0.labels < $1.labels })
+            + metric("autodidact_served_prompt_tokens_total", "Prompt tokens of all requests.", [("", state.promptTokens)])
+            + metric("autodidact_served_completion_tokens_total", "Generated tokens of all requests.", [("", state.completionTokens)])
+    }
+}

@@ -1,0 +1,81 @@
+import Autodidact
+import Texts
+
+/// The parsed body of `POST /v1/feedback`.
+struct FeedbackRequest: Sendable, Hashable {
+    /// The answer's id.
+    let answer: String
+    /// The index of the choice that the feedback is about.
+    let choice: Int
+    /// The user who gives the feedback, if the request names one.
+    let user: String?
+    /// The feedback itself.
+    let statement: Feedback.Statement
+
+    /// The maximum size of a correction in bytes.
+    private static let longestCorrection = 64 << 10
+    private static let kinds = ["verdict", "rating", "correction", "preferred"]
+
+    /// - Throws: If the body is malformed, or does not have exactly one kind of feedback.
+    init(body: [UInt8]) throws(APIError) {
+        var fields = try RequestFields(body)
+        guard let id = try fields.string("id"), !id.isEmpty else {
+            throw .invalid(
+                "'id' is missing: send the 'id' of the answer that the feedback is about", parameter: "id",
+                code: "missing_required_parameter")
+        }
+        let choice = try fields.integer("choice", in: 0...CompletionRequest.mostSamples - 1)
+        user = fields.user()
+        let said = Self.kinds.filter { fields.peek($0) != nil }
+        // A misspelt parameter is the more useful error.
+        if said.isEmpty { try fields.refuseRest() }
+        guard let kind = said.first, said.count == 1 else {
+            throw .invalid(
+                "send one of 'verdict' (\"right\" or \"wrong\"), 'rating' (0 to 1), 'correction' (the right answer) and 'preferred' (the "
+                    + "best choice), not \(said.isEmpty ? "none" : said.joined(separator: " and "))",
+                parameter: said.last, code: "invalid_value")
+        }
+        var preferred: Int?
+        switch kind {
+        case "verdict":
+            let verdict = try fields.string(kind) ?? ""
+            guard let isRight = ["right": true, "wrong": false][verdict] else {
+                throw .invalid("'verdict' is '\(verdict.shown)'; send \"right\" or \"wrong\"", parameter: kind, code: "invalid_value")
+            }
+            statement = .verdict(isRight: isRight)
+        case "rating": statement = .rating(try fields.number(kind, in: 0...1) ?? 0)
+        case "correction":
+            let text = try fields.string(kind) ?? ""
+            guard !text.collapsingSpace.isEmpty, text.utf8.count <= Self.longestCorrection else {
+                throw .invalid(
+                    "'correction' has \(text.utf8.count) bytes; send the complete right answer, of 1 to \(Self.longestCorrection) bytes",
+                    parameter: kind, code: "invalid_value")
+            }
+            statement = .correction(text)
+        default:
+            preferred = try fields.integer(kind, in: 0...CompletionRequest.mostSamples - 1)
+            if choice != nil {
+                throw .invalid(
+                    "'choice' cannot be combined with 'preferred', which already names a choice", parameter: "choice", code: "invalid_value"
+                )
+            }
+            statement = .preference
+        }
+        (answer, self.choice) = (id, preferred ?? choice ?? 0)
+        try fields.refuseRest()
+    }
+}
+
+extension RequestFields {
+    /// Reads the end user's id from either of OpenAI's parameters for it; nil if there is none.
+    mutating func user() -> String? {
+        let named = [node("user"), node("safety_identifier")].compactMap { node -> String? in
+            switch node {
+            case .string(let name), .number(let name): name
+            // Values of other types are ignored.
+            default: nil
+            }
+        }
+        return named.first
+    }
+}
