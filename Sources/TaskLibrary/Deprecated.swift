@@ -5,14 +5,6 @@ public import Autodidact
 /// The earlier name of `TaskFileFault`.
 @available(*, deprecated, renamed: "TaskFileFault") public typealias OwnTaskFault = TaskFileFault
 
-/// The layout of a JSON file that is not JSON lines; such files were once refused and are now read.
-///
-/// Only the case that holds it is deprecated: otherwise the declaration of that case would cause a warning.
-public enum WholeJSON: Hashable, Sendable {
-    case array
-    case brokenObjects
-}
-
 /// The kinds of `RowVerifier` that there were, by name.
 @available(*, deprecated, message: "use VerifierName, or the verifier itself")
 public enum OwnVerifier: Sendable, Hashable, LosslessStringConvertible {

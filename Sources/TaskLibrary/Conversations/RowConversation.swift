@@ -21,7 +21,7 @@ struct RowConversation: Sendable, Hashable {
         _ value: JSONNode, field: String, in members: [String: JSONNode], mayEndInReply: Bool? = nil, readsSystem: Bool = true,
         isFlat: Bool = false
     ) throws(TaskFileFault) {
-        var mayEnd = mayEndInReply ?? TaskRow.mayEndInReply(field)
+        var mayEnd = mayEndInReply ?? RowFields.mayEndInReply(field)
         switch value {
         case .string(let text):
             if !isFlat, let turns = TemplatedText.turns(in: text) {
@@ -261,9 +261,6 @@ extension JSONNode {
         return [ConversationTurn(.user, question), ConversationTurn(.assistant, answer)]
     }
 
-    /// Whether it is an object with a speaker.
-    var isMessage: Bool { self[["role"]] != nil || self[["from"]] != nil }
-
     /// JSON on one line as chat templates write it: a space after each comma and colon, and members in their order.
     ///
     /// - Parameter keepsNulls: Whether members that are null stay.
@@ -275,45 +272,6 @@ extension JSONNode {
             JSONNode.string($0.name ?? "").text + ": " + spaced($0.text, keepsNulls: keepsNulls)
         }
         return "{" + members.joined(separator: ", ") + "}"
-    }
-
-    /// Whether an object called `arguments` is somewhere within.
-    private var hasObjectArguments: Bool {
-        switch self {
-        case .array(let elements): elements.contains(where: \.hasObjectArguments)
-        case .object(let members):
-            if case .object? = members["arguments"] { true } else { members.values.contains(where: \.hasObjectArguments) }
-        default: false
-        }
-    }
-
-    /// The value of a JSON text in which each object called `arguments` stays text, and so keeps its order; nil if it is no JSON.
-    static func keepingArguments(in json: String) -> JSONNode? {
-        guard let value = try? read(json, keepsNumbers: true) else { return nil }
-        guard json.contains("\"arguments\""), let parts = parts(of: json) else { return value }
-        guard case .object(var members) = value else { return .array(parts.compactMap { keepingArguments(in: $0.text) }) }
-        for case (let name?, let text) in parts {
-            members[name] = name == "arguments" && text.hasPrefix("{") ? .string(text) : keepingArguments(in: text)
-        }
-        return .object(members)
-    }
-
-    /// A row's members with its tools and the arguments of its calls as text: a model sees their members in the order of the file.
-    static func keepingOrder(_ members: [String: JSONNode], written row: String) -> [String: JSONNode] {
-        func firstElement(_ value: JSONNode?) -> JSONNode? { if case .array(let elements)? = value { elements.first } else { nil } }
-        let hasTools = ["tools", "functions"].contains { firstElement(members[$0]).map { $0[["function"]] ?? $0[["name"]] } != nil }
-        func hasArguments(_ value: JSONNode?) -> Bool { firstElement(value)?.isMessage == true && value?.hasObjectArguments == true }
-        guard hasTools || members.values.contains(where: hasArguments) else { return members }
-        var members = members
-        for case (let name?, let text) in parts(of: row.withoutOuterSpace) ?? [] {
-            guard let first = firstElement(members[name]) else { continue }
-            if hasArguments(members[name]) {
-                members[name] = keepingArguments(in: text)
-            } else if ["tools", "functions"].contains(name), first[["function"]] ?? first[["name"]] != nil {
-                members[name] = .string(text)
-            }
-        }
-        return members
     }
 }
 
@@ -340,7 +298,7 @@ extension RowFile {
     package func hasSystemMessages(fields: RowFields) -> Bool {
         rows.contains { row in
             // A row that cannot be read was not trained on.
-            guard let members = try? RowReading.said(in: RowReading.members(of: row), names: ColumnNames(fields)),
+            guard let members = try? RowReading.said(in: row.members(), names: ColumnNames(fields)),
                 let (field, value) = try? TaskRow.prompt(in: members, fields: fields)
             else { return false }
             let beside = field == RowFields.defaultPrompt && fields.prompt == nil ? members.filter { $0.key == "system" } : [:]

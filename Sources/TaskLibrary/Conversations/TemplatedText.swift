@@ -1,4 +1,5 @@
 import Autodidact
+import Texts
 
 /// Text to which a chat template was applied already, read back as messages so that the run's own format can write them.
 ///

@@ -261,7 +261,7 @@ private struct ParsedFile {
         file = try RowFile(content.bytes, named: content.name, columns: ColumnNames(whole: JobColumns.usualNames.union(named)))
         var faults = file.faults
         for row in file.rows {
-            do { rows.append((row, JobFields(try RowReading.members(of: row)))) } catch {
+            do { rows.append((row, JobFields(try row.members()))) } catch {
                 faults.append(error.placed(in: row, unit: file.unit))
             }
         }

@@ -97,22 +97,3 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
         }
     }
 }
-
-extension String {
-    /// The text as a JSON string with the usual short escapes, such as `\n`, and with characters beyond ASCII unescaped.
-    var jsonLiteral: String {
-        var literal = "\""
-        for scalar in unicodeScalars {
-            switch scalar {
-            case "\"": literal += "\\\""
-            case "\\": literal += "\\\\"
-            case "\n": literal += "\\n"
-            case "\r": literal += "\\r"
-            case "\t": literal += "\\t"
-            case ..<" ": literal += (scalar.value < 16 ? "\\u000" : "\\u00") + String(scalar.value, radix: 16)
-            default: literal.unicodeScalars.append(scalar)
-            }
-        }
-        return literal + "\""
-    }
-}

@@ -1,4 +1,5 @@
 public import Autodidact
+import Texts
 
 /// One kind of verifier for the rows of a task file, such as `number` or `sql`: all that is asked of it, in a file of its own.
 ///

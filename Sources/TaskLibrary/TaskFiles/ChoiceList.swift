@@ -1,4 +1,3 @@
-import Autodidact
 import Texts
 
 /// The choices of a row, which stand under its prompt as A, B, C and so on.
@@ -132,80 +131,9 @@ struct ChoiceList: Sendable, Hashable {
     private static func letter(_ index: Int) -> String { String(UnicodeScalar(UInt8(ascii: "A") + UInt8(index))) }
 }
 
-/// By what an answer names a choice.
-enum ChoiceReading: Sendable, Hashable, CaseIterable {
-    /// A number that is one of the choices, and no text there either.
-    case value
-    case letter
-    case text
-    /// The choice's place.
-    case fromZero, fromOne
-}
-
-/// How often the answers of a file could name choices by each means: what one answer leaves open the others tell.
-struct ChoiceCensus: Sendable {
-    private var numbers: [ChoiceReading: Int] = [:]
-    private var digits: [ChoiceReading: Int] = [:]
-    private var words: [ChoiceReading: Int] = [:]
-    /// An answer of digits that may be a place, for messages.
-    private(set) var example: String?
-    /// A number that is one in turn.
-    private var numberExample: String?
-
-    /// Counts what an answer may name.
-    mutating func count(_ answer: JSONNode, among choices: ChoiceList) {
-        // A name that the row itself gives leaves nothing open.
-        if choices.hasLabel(answer) { return }
-        for reading in choices.readings(of: answer).keys {
-            switch answer {
-            case .number:
-                numbers[reading, default: 0] += 1
-                numberExample = numberExample ?? answer.anything
-            case _ where answer.isWhole:
-                digits[reading, default: 0] += 1
-                example = example ?? answer.anything
-            default: words[reading, default: 0] += 1
-            }
-        }
-    }
-
-    /// Whether digits are places of which nothing tells where they begin.
-    var isUnclear: Bool {
-        let most = digits.values.max() ?? 0
-        return most > 0 && digits[.text, default: 0] < most && digits[.fromZero] == digits[.fromOne]
-    }
-
-    /// A number that counts as a place from 0 on, where each of the file might as well count from 1; nil where some answer tells.
-    var doubtfulNumber: String? {
-        let reading = Self.first(of: Self.orderOfNumbers, in: numbers, else: [:])
-        return reading == .fromZero && numbers[.fromZero] == numbers[.fromOne] ? numberExample : nil
-    }
-
-    private static let orderOfNumbers: [ChoiceReading] = [.value, .fromZero, .text, .fromOne]
-
-    /// The place that an answer means of those that it may; nil where it has none, or several and nothing tells which.
-    func reading(of answer: JSONNode, among found: [ChoiceReading: [Int]]) -> Int? {
-        func only(_ reading: ChoiceReading?) -> Int? { reading.flatMap { found[$0] }.flatMap { $0.count == 1 ? $0[0] : nil } }
-        if case .number = answer { return only(Self.first(of: Self.orderOfNumbers, in: numbers, else: found)) }
-        if answer.isWhole { return only(Self.first(of: [.text, .fromZero, .fromOne], in: digits, else: found)) }
-        let places = Set(found.values.joined())
-        if places.count < 2 { return places.first }
-        let (letters, texts) = (words[.letter, default: 0], words[.text, default: 0])
-        return letters == texts ? nil : only(letters > texts ? .letter : .text)
-    }
-
-    /// The reading that most answers allow, the earlier of equal ones; of a file without answers, the first that this one allows.
-    private static func first(
-        of order: [ChoiceReading], in counts: [ChoiceReading: Int], else found: [ChoiceReading: [Int]]
-    ) -> ChoiceReading? {
-        if counts.isEmpty { return order.first { found[$0] != nil } }
-        return order.reduce(order[0]) { counts[$1, default: 0] > counts[$0, default: 0] ? $1 : $0 }
-    }
-}
-
 extension JSONNode {
     /// Whether it is a whole number, or its digits.
-    fileprivate var isWhole: Bool {
+    var isWhole: Bool {
         let digits = anything.withoutOuterSpace.utf8
         return !digits.isEmpty && digits.allSatisfy(\.isDecimalDigit)
     }
@@ -216,126 +144,7 @@ extension JSONNode {
     }
 }
 
-/// Values as Python and numpy print them into the cells of tables: `['a', 'b']`, `['a' 'b']`, `{'text': array(['a'], dtype=object)}`.
-struct PythonLiteral {
-    private var rest: Substring
-    private var depth = 0
-
-    private static let mostLevels = 32
-
-    /// The list or dictionary that a whole text prints; nil for any other text.
-    static func read(_ text: String) -> JSONNode? {
-        var reader = PythonLiteral(rest: text[...])
-        guard let value = reader.value(), reader.next == nil else { return nil }
-        switch value {
-        case .array, .object: return value
-        default: return nil
-        }
-    }
-
-    /// The first character that is no space.
-    private var next: Character? {
-        mutating get {
-            rest = rest.drop(while: \.isWhitespace)
-            return rest.first
-        }
-    }
-
-    private mutating func take(_ text: String) -> Bool {
-        guard next != nil, rest.hasPrefix(text) else { return false }
-        rest = rest.dropFirst(text.count)
-        return true
-    }
-
-    private mutating func value() -> JSONNode? {
-        depth += 1
-        defer { depth -= 1 }
-        guard depth <= Self.mostLevels else { return nil }
-        if take("array(") {
-            let value = value()
-            // What numpy says of an array besides its elements.
-            if take(",") { rest = rest.drop { $0 != ")" } }
-            return take(")") ? value : nil
-        }
-        for (word, value) in [("None", JSONNode.null), ("True", .bool(true)), ("False", .bool(false))] where take(word) { return value }
-        switch next {
-        case "[": return list(until: "]")
-        case "(": return list(until: ")")
-        case "{": return dictionary()
-        case "'", "\"": return string().map { .string($0) }
-        default: return number()
-        }
-    }
-
-    /// Elements with commas between them, as Python prints them, or with spaces alone, as numpy does.
-    private mutating func list(until end: String) -> JSONNode? {
-        rest = rest.dropFirst()
-        var elements: [JSONNode] = []
-        while !take(end) {
-            guard let element = value() else { return nil }
-            elements.append(element)
-            _ = take(",")
-        }
-        return .array(elements)
-    }
-
-    private mutating func dictionary() -> JSONNode? {
-        rest = rest.dropFirst()
-        var members: [String: JSONNode] = [:]
-        while !take("}") {
-            guard next == "'" || next == "\"", let name = string(), members[name] == nil, take(":"), let value = value() else { return nil }
-            members[name] = value
-            _ = take(",")
-        }
-        return .object(members)
-    }
-
-    private mutating func string() -> String? {
-        guard let quote = rest.popFirst() else { return nil }
-        var text = ""
-        while let character = rest.popFirst() {
-            if character == quote { return text }
-            guard character == "\\" else {
-                text.append(character)
-                continue
-            }
-            switch rest.popFirst() {
-            case "n": text += "\n"
-            case "t": text += "\t"
-            case "r": text += "\r"
-            case "x": text += scalar(digits: 2) ?? ""
-            case "u": text += scalar(digits: 4) ?? ""
-            case let other?: text.append(other)
-            case nil: return nil
-            }
-        }
-        return nil
-    }
-
-    private mutating func scalar(digits: Int) -> String? {
-        guard let scalar = UInt32(rest.prefix(digits), radix: 16).flatMap(Unicode.Scalar.init) else { return nil }
-        rest = rest.dropFirst(digits)
-        return String(scalar)
-    }
-
-    /// A number, which numpy may end with its point.
-    private mutating func number() -> JSONNode? {
-        let digits = rest.prefix { $0.isASCII && ($0.isNumber || "+-.eE".contains($0)) }
-        guard Double(digits) != nil else { return nil }
-        rest = rest.dropFirst(digits.count)
-        return .number(String(digits.hasSuffix(".") ? digits.dropLast() : digits))
-    }
-}
-
 extension JSONNode {
-    /// The list or object that a text spells, as JSON or as Python and numpy print them into tables; any other value as it is.
-    var spelled: JSONNode {
-        guard case .string(let text) = self, let first = text.first, let last = text.last, ["[]", "{}"].contains("\(first)\(last)") else {
-            return self
-        }
-        return (try? JSONNode.read(text, keepsNumbers: true)) ?? PythonLiteral.read(text) ?? self
-    }
-
     /// The turns of a conversation, or of one that a text spells, each with one text as its content; any other value as it is.
     var withSpelledTurns: JSONNode {
         guard case .array(let turns) = spelled, !turns.isEmpty else { return self }

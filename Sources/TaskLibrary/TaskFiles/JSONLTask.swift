@@ -221,105 +221,9 @@ public struct JSONLTask: TaskFamily {
     }
 }
 
-/// A file of problems, read: its rows, each prompt once, and what is wrong with others.
-struct TaskRows: Sendable {
-    /// The rows that can be used, in the order of the file.
-    private(set) var rows: [(line: Int, row: TaskRow)] = []
-    /// The places of these among all rows of the file, from 1 up.
-    private(set) var places: [Int] = []
-    /// Rows with a fault, in the order of the file.
-    private(set) var faults: [(line: Int, fault: TaskFileFault)] = []
-    /// Rows that say again what an earlier one says.
-    private(set) var repetitions: [(line: Int, earlier: Int)] = []
-    /// Rows that cannot be used, where they are so few that the file is good without them: published files have some.
-    private(set) var omissions: [(line: Int, fault: TaskFileFault)] = []
-    /// How they are judged.
-    let verifier: any RowVerifier
-    /// An answer that is a place counted from 0, where nothing tells that it does not count from 1.
-    let doubtfulPlace: String?
-
-    /// The most bytes of a row.
-    static let mostBytesOfLine = 1 << 20
-    /// The most rows whose prompts differ, and the most bytes of these.
-    static let mostRows = 1_000_000
-    static let mostBytesOfRows = 256 << 20
-    /// Of how many rows one may be left out.
-    private static let rowsOfOmission = 50
-
-    /// Reads what a file holds.
-    ///
-    /// - Parameters:
-    ///   - verifier: How rows are judged; nil where they tell.
-    ///   - runner: Where programs run, if the rows tell that they ask for some.
-    /// - Throws: What is wrong with the file as a whole. What is wrong with single rows is in `faults`.
-    init(
-        _ file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
-    ) throws(TaskFileFault) {
-        // Hashes find an exceeded limit in far less memory than problems do.
-        if file.rows.count > Self.mostRows || file.rows.reduce(0, { $0 + $1.json.count }) > Self.mostBytesOfRows {
-            var tally = RowTally(fields: fields, limits: RowLimits())
-            for row in file.rows {
-                tally.add(row.json, needsPrompt: true)
-                if let fault = tally.fault { throw fault }
-            }
-        }
-        let reading = try RowReading(of: file, fields: fields, verifier: verifier, runner: runner)
-        (self.verifier, doubtfulPlace) = (reading.verifier, reading.census.doubtfulNumber)
-        (faults, repetitions) = (file.faults, file.repetitions)
-        var (known, size) = ([String: Int](), 0)
-        // In blocks, so that repeated rows do not fill the memory.
-        for start in stride(from: 0, to: file.rows.count, by: 8_192) {
-            let block = file.rows[start...].prefix(8_192)
-            for (found, read) in zip(block, block.concurrentMap(reading.row)) {
-                do { try add(try read.get(), at: found, unit: file.unit, known: &known) } catch {
-                    faults.append(error.placed(in: found, unit: file.unit))
-                }
-                if rows.count > Self.mostRows { throw .tooManyRows(limit: Self.mostRows) }
-                if places.last == found.place { size += found.json.count }
-                if size > Self.mostBytesOfRows { throw .tooLarge(limit: Self.mostBytesOfRows) }
-            }
-        }
-        if !file.faults.isEmpty { faults.sort { $0.line < $1.line } }
-        omitFew()
-        if repetitions.count > file.repetitions.count { repetitions.sort { $0.line < $1.line } }
-    }
-
-    /// Whether a file with so many rows that can be used is good without some others.
-    static func mayOmit(_ few: Int, besides usable: Int) -> Bool { few * rowsOfOmission <= usable }
-
-    /// Leaves out rows of which no use can be made, and both of two that contradict each other, where they are few.
-    private mutating func omitFew() {
-        let few = faults.filter(\.fault.isOfPublishedFiles)
-        guard !few.isEmpty, Self.mayOmit(few.count, besides: rows.count) else { return }
-        omissions = few
-        faults.removeAll(where: \.fault.isOfPublishedFiles)
-        let others = Set(few.compactMap(\.fault.otherRow))
-        let kept = rows.indices.filter { !others.contains(rows[$0].line) }
-        (rows, places) = (kept.map { rows[$0] }, kept.map { places[$0] })
-    }
-
-    /// Takes a row whose prompt is new.
-    private mutating func add(
-        _ row: TaskRow, at found: RowFile.Row, unit: RowUnit, known: inout [String: Int]
-    ) throws(TaskFileFault) {
-        guard let index = known[row.prompt] else {
-            known[row.prompt] = rows.count
-            rows.append((found.number, row))
-            places.append(found.place)
-            return
-        }
-        let earlier = rows[index]
-        let difference = earlier.row.answer != row.answer ? verifier.card.reference : earlier.row.level != row.level ? "level" : nil
-        if let difference {
-            throw unit == .line ? .contradiction(line: earlier.line, what: difference) : .contradictsRow(earlier.line, what: difference)
-        }
-        repetitions.append((found.number, earlier.line))
-    }
-}
-
 extension TaskFileFault {
     /// The earlier row that this one contradicts.
-    fileprivate var otherRow: Int? {
+    var otherRow: Int? {
         switch self {
         case .contradiction(let line, _): line
         case .contradictsRow(let row, _): row
@@ -329,7 +233,7 @@ extension TaskFileFault {
 
     /// Whether files that many people use have such rows: two of one prompt with different answers, tests that need the program's types,
     /// targets that name no choice.
-    fileprivate var isOfPublishedFiles: Bool {
+    var isOfPublishedFiles: Bool {
         switch self {
         case .testsNeedTypes, .notAnAnswer(field: "target", value: _, rule: .choice): true
         default: otherRow != nil

@@ -1,6 +1,7 @@
 import Autodidact
 import Synchronization
 import Testing
+import Texts
 
 @testable import TaskLibrary
 

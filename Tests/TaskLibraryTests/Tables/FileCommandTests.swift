@@ -2,6 +2,7 @@ import Autodidact
 import Foundation
 import Testing
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 /// Programs that commands of messages call.

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import TaskLibrary
+@testable import RowFiles
 
 /// The file has three members, and zeros behind them.
 ///

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 import Texts
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Limits that are found before a file is loaded")

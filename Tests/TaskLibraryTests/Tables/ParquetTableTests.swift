@@ -2,7 +2,7 @@ import Autodidact
 import Testing
 import Texts
 
-@testable import TaskLibrary
+@testable import RowFiles
 
 @Suite("Tables in Parquet")
 struct ParquetTableTests {

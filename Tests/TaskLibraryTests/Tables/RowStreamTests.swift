@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Texts
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Rows that are streamed and written again")
@@ -48,7 +49,7 @@ struct RowStreamTests {
         let file = try RowFile(Self.files[index], named: "rows", columns: ColumnNames(whole: ["message"]))
         let (stream, rows) = try read(Self.files[index], chunkSize: chunkSize)
         #expect(rows.count >= 20 && rows.map(\.number) == file.rows.map(\.number))
-        #expect(try rows.map(\.members) == file.rows.map { try RowReading.members(of: $0) })
+        #expect(try rows.map(\.members) == file.rows.map { try $0.members() })
         #expect(stream.unit == file.unit && stream.encodingGuess?.name == file.encodingGuess?.name)
     }
 

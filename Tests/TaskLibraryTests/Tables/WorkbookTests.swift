@@ -2,6 +2,7 @@ import TestSupport
 import Testing
 import Texts
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Excel workbooks")
@@ -21,7 +22,7 @@ struct WorkbookTests {
         let sheet = Self.header + #"<row r="7"><c r="B7" \#(cell)</c></row>"#
         let file = try RowFile(WorkbookWriter(sheets: [("A", sheet)], strings: strings, countsFrom1904: countsFrom1904).bytes, named: "a")
         #expect(file.rows.map(\.number) == [7] && file.unit == .row && !file.numbers.hasDecimalCommas)
-        return try RowReading.members(of: file.rows[0])["answer"]
+        return try file.rows[0].members()["answer"]
     }
 
     @Test("a file of another program is read below its title, from the sheet with a prompt column, with the sheet's row numbers")

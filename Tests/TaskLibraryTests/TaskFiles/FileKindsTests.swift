@@ -3,6 +3,7 @@ import Foundation
 import Testing
 import Texts
 
+@testable import Answers
 @testable import TaskLibrary
 
 /// Kinds of rows and responses that whole published files have, each by its smallest case.

@@ -1,6 +1,7 @@
 import Autodidact
 import Randomness
 import Testing
+import Texts
 
 @testable import TaskLibrary
 

@@ -168,8 +168,8 @@ struct OwnTaskFileTests {
 
     @Test("limits are told before any work")
     func limits() throws {
-        let long = #"{"prompt": ""# + String(repeating: "x", count: TaskRows.mostBytesOfLine) + #"", "answer": "1"}"#
-        #expect(try file(long).faults.map(\.fault) == [.lineTooLong(bytes: long.utf8.count, limit: TaskRows.mostBytesOfLine)])
+        let long = #"{"prompt": ""# + String(repeating: "x", count: RowLimits.mostBytesOfLine) + #"", "answer": "1"}"#
+        #expect(try file(long).faults.map(\.fault) == [.lineTooLong(bytes: long.utf8.count, limit: RowLimits.mostBytesOfLine)])
         #expect(throws: TaskFileFault.noRows) { try file("\n \r\n\t\n") }
         #expect(throws: TaskFileFault.noRows) { try file("") }
         #expect(throws: TaskFileFault.noRule) { try file(#"{"prompt": "p", "answer": "1"}"#, rule: nil) }

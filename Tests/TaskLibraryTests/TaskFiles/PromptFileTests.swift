@@ -2,6 +2,7 @@ import Autodidact
 import Randomness
 import Testing
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Prompts that get their answers by vote")
@@ -40,7 +41,7 @@ struct PromptFileTests {
         let task = try JSONLTask(Array(line.utf8), file: "voted.jsonl", verifier: AnswerVerifier(rule))
         #expect(task.problems.map(\.problem.prompt) == [row.prompt] && task.problems.map(\.problem.reference) == [answer])
         #expect(task.votedBy == "seedling")
-        let (before, after) = (try TaskRow.members(of: text), try TaskRow.members(of: line))
+        let (before, after) = (try RowFile.Row.members(of: text), try RowFile.Row.members(of: line))
         #expect(before.allSatisfy { $0.key == "answer" || after[$0.key] == $0.value })
         #expect(Set(after.keys).subtracting(before.keys).isSubset(of: ["answer", "agreement", "voters", "voted_by"]))
     }

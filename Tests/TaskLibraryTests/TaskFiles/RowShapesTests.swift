@@ -1,5 +1,6 @@
 import Autodidact
 import Testing
+import Texts
 
 @testable import TaskLibrary
 

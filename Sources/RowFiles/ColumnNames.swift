@@ -1,0 +1,43 @@
+import Texts
+
+/// What the columns of a table may be called where it is to be told from other things.
+package struct ColumnNames {
+    /// The fields that were named, by their first parts.
+    private let named: Set<String>
+    /// Others that may hold a prompt in rows of another kind than a task's.
+    private let whole: Set<String>
+
+    /// Names of fields that hold a prompt in rows of some trainer or data set.
+    private static let prompts: Set<String> = [
+        "prompt", "messages", "conversations", "instruction", "question", "problem", "question_stem", "ctx", "input", "text", "body",
+    ]
+    /// Names of others that are read.
+    private static let others: Set<String> = [
+        "answer", "choices", "options", "level", "solution", "target", "output", "completion", "ground_truth", "tests", "pattern", "query",
+    ]
+
+    package init(_ fields: RowFields) {
+        let paths = [fields.prompt, fields.answer, fields.setup, fields.choices, fields.level].compactMap(\.self)
+        named = Set(paths.flatMap { [$0, $0.split(separator: ".").first.map(String.init) ?? $0] })
+        whole = []
+    }
+
+    /// Names of columns that hold prompts with their responses, or what belongs to these.
+    package init(whole names: Set<String>) { (named, whole) = ([], names) }
+
+    /// Whether a field of that name may hold a prompt.
+    func isPrompt(_ name: String) -> Bool {
+        named.contains(name) || Self.prompts.contains(name.lowercased()) || whole.contains(name.lowercased())
+    }
+
+    /// Whether a field of that name is read.
+    func isRead(_ name: String) -> Bool { isPrompt(name) || Self.others.contains(name.lowercased()) }
+
+    /// The name by which a field is found: `Question` is `question`, unless it was named so.
+    package func common(_ name: String) -> String {
+        // Most are plain already, and there may be millions.
+        if !name.utf8.contains(where: { $0 == 0x20 || 0x41...0x5A ~= $0 }) { return name }
+        let plain = name.withoutOuterSpace.lowercased()
+        return !named.contains(name) && [Self.prompts, Self.others, whole].contains { $0.contains(plain) } ? plain : name
+    }
+}

@@ -1,0 +1,158 @@
+import Texts
+
+/// The header of delimited text, and the rules that turn the records below it into rows.
+struct DelimitedHeader: Sendable {
+    /// The byte between cells; 0 if there is one column.
+    let separator: UInt8
+    /// The line of the first record below any title.
+    let line: Int
+    /// The cells of that record.
+    let written: [String]
+    /// The names by which fields are found.
+    private(set) var names: [String]
+    /// Whether the first record may be a row: MMLU's files name no columns, and each record is a question, its choices and a letter.
+    let mayBeQuiz: Bool
+    private var isQuiz = false
+    /// The first record's line, for messages.
+    private let text: String
+
+    /// The most lines above the names.
+    static let mostTitles = 10
+    private static let separators = [",", ";", "\t", "|"].map { UInt8(ascii: $0) }
+    /// What some spreadsheets write first, followed by the separator.
+    private static let mark = Array("sep=".utf8)
+
+    /// Finds the first record in the start of a text, and returns a reader of the records below it.
+    ///
+    /// `settle` must be called next.
+    static func read(_ text: ArraySlice<UInt8>, columns: ColumnNames) -> (header: DelimitedHeader, reader: RecordReader) {
+        var reader = header(in: text, names: columns)
+        var first = reader.nextLine
+        let separator: UInt8
+        if first.starts(with: mark) && first.count == mark.count + 1 {
+            separator = first[first.endIndex - 1]
+            _ = reader.record(between: separator)
+            first = text[first.endIndex...].drop(while: \.isLineEnd).prefix { !$0.isLineEnd }
+        } else {
+            separator = Self.separator(of: reader, names: columns)
+        }
+        let (line, written) = reader.nextRecord(between: separator) ?? (1, [])
+        let names = written.map { columns.common($0.withoutOuterSpace) }
+        let header = DelimitedHeader(
+            separator: separator, line: line, written: written, names: names,
+            mayBeQuiz: !names.contains(where: columns.isRead) && likelyNames(of: written).first == "question",
+            text: String(decoding: first, as: UTF8.self))
+        return (header, reader)
+    }
+
+    /// The names of the columns as they are written.
+    var columns: [String] { isQuiz ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written }
+
+    /// Whether a record has the same quiz form as the first.
+    func fitsQuiz(_ cells: [String]) -> Bool {
+        cells.count == written.count && Self.likelyNames(of: cells) == Self.likelyNames(of: written)
+    }
+
+    /// Names the columns of a quiz, or else refuses a first record that names no columns.
+    mutating func settle(isQuiz: Bool, columns: ColumnNames) throws(RowFileFault) {
+        self.isQuiz = isQuiz
+        if isQuiz {
+            names = Self.likelyNames(of: written)
+        } else if names.count(where: { !$0.isEmpty }) < 2, !names.contains(where: { !$0.isEmpty && columns.isRead($0) }) {
+            throw RowFileFault(line: line, fault: .noJSON(line: text.withoutOuterSpace, looksLikeCSV: false))
+        } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns) {
+            throw RowFileFault(line: line, fault: fault)
+        }
+    }
+
+    /// The cells of a record's row; nil if the record is no row.
+    func cells(of record: [String]) throws(TaskFileFault) -> [String]? {
+        // Tables that were written one behind the other have the header again, and those of Markdown a line below it.
+        if !isQuiz && record == written || record.allSatisfy(Self.isRule) { return nil }
+        var cells = record
+        if separator == UInt8(ascii: "|") {
+            cells = cells.map(\.withoutOuterSpace)
+            if Self.isRemark(cells, below: names) { return nil }
+        }
+        guard cells.dropFirst(names.count).allSatisfy(\.isEmpty) else { throw .tooManyCells(found: cells.count, expected: names.count) }
+        return cells
+    }
+
+    /// A row as a JSON object, without its empty cells.
+    func json(of cells: [String], wholeNumbers: WholeNumberColumns) -> [UInt8] {
+        let named = zip(names, cells).enumerated().compactMap { place, member -> (String, JSONNode)? in
+            if member.0.isEmpty || member.1.isEmpty { return nil }
+            return (member.0, .string(wholeNumbers.contains(place) ? String(member.1.prefix { $0 != "." }) : Self.withoutFormula(member.1)))
+        }
+        return Array(JSONNode.object(Dictionary(named) { first, _ in first }).text.utf8)
+    }
+
+    /// What a cell says that a spreadsheet keeps as text by a formula, as `="02100"`.
+    private static func withoutFormula(_ cell: String) -> String {
+        cell.hasPrefix("=\"") && cell.hasSuffix("\"") && cell.count > 3 ? String(cell.dropFirst(2).dropLast()) : cell
+    }
+
+    /// The records from that on which names the columns: above it may stand a title, or what a program says of its export.
+    ///
+    /// Those have fewer cells than names are known.
+    private static func header(in text: ArraySlice<UInt8>, names: ColumnNames) -> RecordReader {
+        let all = RecordReader(text)
+        var (reader, mostCells) = (all, 0)
+        for _ in 0...mostTitles {
+            var (known, cells) = (0, 0)
+            for separator in separators {
+                var line = reader
+                let found = (line.record(between: separator)?.cells ?? []).filter { !$0.allSatisfy(\.isWhitespace) }
+                known = max(known, found.count { names.isRead($0.withoutOuterSpace) })
+                cells = max(cells, found.count)
+            }
+            if known > mostCells { return reader }
+            mostCells = max(mostCells, cells)
+            guard reader.record(between: UInt8(ascii: ",")) != nil, reader.openQuote == nil else { break }
+        }
+        return all
+    }
+
+    /// Whether a cell has nothing but the line that sets off names.
+    private static func isRule(_ cell: String) -> Bool {
+        cell.isEmpty || cell.utf8.allSatisfy { " :-+".utf8.contains($0) } && cell.contains("--")
+    }
+
+    /// Whether a line without a stroke is no row: text below a table whose rows begin with one, or `(30 rows)` as databases end theirs.
+    private static func isRemark(_ cells: [String], below header: [String]) -> Bool {
+        guard cells.count == 1, header.count > 1 else { return false }
+        return header[0].isEmpty || cells[0].wholeMatch(of: /\([0-9]+ rows?\)/) != nil
+    }
+
+    /// The separator by which most names are known, and else most cells found.
+    private static func separator(of reader: RecordReader, names: ColumnNames) -> UInt8 {
+        func worth(_ separator: UInt8) -> (Int, Int) {
+            var reader = reader
+            let cells = reader.nextRecord(between: separator)?.cells ?? []
+            return (cells.count { names.isRead($0.withoutOuterSpace) }, cells.count)
+        }
+        let worths = separators.map { (separator: $0, worth: worth($0)) }
+        let best = worths.reduce(worths[0]) { $1.worth > $0.worth ? $1 : $0 }
+        return best.worth.1 > 1 ? best.separator : 0
+    }
+
+    /// The fault of a header that holds data instead of names, or one name twice; nil if it has none.
+    static func fault(of header: [String], separator: String, columns: ColumnNames) -> TaskFileFault? {
+        let known = header.filter { !$0.isEmpty }
+        // Names are short, and neither numbers nor questions.
+        let isText = { (cell: String) in
+            Double(cell) != nil || cell.count > 40 || cell.contains("?") || cell.split(separator: " ").count > 2
+        }
+        if !known.contains(where: columns.isRead), known.contains(where: isText) {
+            return .noHeader(likely: likelyNames(of: header), separator: separator)
+        }
+        return known.first { name in known.count { $0 == name } > 1 }.map { .repeatedColumn($0) }
+    }
+
+    /// Names for the cells of a record: a question, its choices and the letter of one, as MMLU has them, else a prompt and its answer.
+    private static func likelyNames(of cells: [String]) -> [String] {
+        let letters = (0..<max(0, min(26, cells.count - 2))).map { String(UnicodeScalar(UInt8(ascii: "A") + UInt8($0))) }
+        if letters.count > 1, letters.contains(cells[cells.count - 1].withoutOuterSpace) { return ["question"] + letters + ["answer"] }
+        return Array((["prompt", "answer"] + (0..<max(0, cells.count - 2)).map { "column\($0 + 3)" }).prefix(cells.count))
+    }
+}

@@ -1,0 +1,97 @@
+import Texts
+
+/// Reads records cell by cell.
+struct RecordReader: Sendable {
+    private let bytes: ArraySlice<UInt8>
+    private var position: Int
+    /// The number of the line that comes next.
+    private(set) var line: Int
+    /// The line of a quote that is not closed; nothing is read behind it.
+    private(set) var openQuote: Int?
+    /// Whether quotes are text from here on.
+    private(set) var isPlain = false
+
+    init(_ bytes: ArraySlice<UInt8>, line: Int = 1) {
+        (self.bytes, position, self.line) = (bytes, bytes.startIndex, line)
+    }
+
+    /// The bytes that have not been read.
+    var rest: ArraySlice<UInt8> { bytes[position...] }
+
+    /// The line that comes next, without its end.
+    var nextLine: ArraySlice<UInt8> { bytes[position...].prefix { !$0.isLineEnd } }
+
+    /// The next record that is not empty; nil at the end.
+    mutating func nextRecord(between separator: UInt8) -> (line: Int, cells: [String])? {
+        while let record = record(between: separator) {
+            if !record.cells.allSatisfy({ $0.allSatisfy(\.isWhitespace) }) { return record }
+        }
+        return nil
+    }
+
+    /// The next record; nil at the end.
+    mutating func record(between separator: UInt8) -> (line: Int, cells: [String])? {
+        guard position < bytes.endIndex, openQuote == nil else { return nil }
+        let start = line
+        var cells: [String] = []
+        while true {
+            cells.append(cell(before: separator).withoutByteOrderMark)
+            guard position < bytes.endIndex else { return (start, cells) }
+            let end = bytes[position]
+            position += 1
+            if end == separator { continue }
+            if end == UInt8(ascii: "\r"), position < bytes.endIndex, bytes[position] == UInt8(ascii: "\n") { position += 1 }
+            line += 1
+            return (start, cells)
+        }
+    }
+
+    /// The cell that comes next, up to what ends it.
+    private mutating func cell(before separator: UInt8) -> String {
+        if rest.starts(with: "\u{FEFF}".utf8) { position += 3 }
+        let isQuoted = !isPlain && position < bytes.endIndex && bytes[position] == UInt8(ascii: "\"")
+        if isQuoted, let text = quoted(before: separator) { return text }
+        let text = bytes[position...].prefix { $0 != separator && !$0.isLineEnd }
+        position = text.endIndex
+        return String(decoding: isQuoted && Self.quotesWithin(text) ? text.dropFirst().dropLast() : text, as: UTF8.self)
+    }
+
+    /// Whether quotes stand around a text that has others, not doubled, as in `"say "hi" twice"`: its second one opens.
+    private static func quotesWithin(_ text: ArraySlice<UInt8>) -> Bool {
+        let quote = UInt8(ascii: "\"")
+        guard text.count > 1, text.last == quote, let second = text.dropFirst().firstIndex(of: quote) else { return false }
+        return text[second - 1] == UInt8(ascii: " ") && second < text.endIndex - 1
+    }
+
+    /// The cell whose opening quote comes next; nil where the quote is part of the text, since what follows the closing one is no end.
+    private mutating func quoted(before separator: UInt8) -> String? {
+        let quote = UInt8(ascii: "\"")
+        var (place, text) = (position + 1, [UInt8]())
+        while let end = bytes[place...].firstIndex(of: quote) {
+            text += bytes[place..<end]
+            place = end + 1
+            if place < bytes.endIndex, bytes[place] == quote {
+                text.append(quote)
+                place += 1
+                continue
+            }
+            guard place == bytes.endIndex || bytes[place] == separator || bytes[place].isLineEnd else { return nil }
+            line += Self.lineEnds(in: bytes[position..<place])
+            position = place
+            return String(decoding: text, as: UTF8.self)
+        }
+        // Between tabs a quote is mostly text.
+        isPlain = separator == UInt8(ascii: "\t")
+        if !isPlain { (openQuote, position) = (line, bytes.endIndex) }
+        return nil
+    }
+
+    private static func lineEnds(in text: ArraySlice<UInt8>) -> Int {
+        zip(text, text.dropFirst() + [0]).count { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") && $1 != UInt8(ascii: "\n") }
+    }
+}
+
+extension UInt8 {
+    /// Whether the byte ends a line or is part of what does.
+    var isLineEnd: Bool { self == 0x0A || self == 0x0D }
+}

@@ -1,0 +1,221 @@
+public import Answers
+import Autodidact
+import Texts
+
+/// What can be wrong with a file of problems.
+public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
+    /// There is no row.
+    case noRows
+    /// The file is of a kind that is not read.
+    case foreign(ForeignFile)
+    /// The file is of a kind that is read, and cannot be.
+    case damaged(PackedKind, reason: String)
+    /// The file is no text.
+    case binary
+    /// The text is in a code that is not read, or is damaged; likely it is in that of this name.
+    case encoding(name: String)
+    /// The file has several lists that may be its rows.
+    case severalLists(names: [String])
+    /// A workbook has several sheets that may hold its rows.
+    case severalSheets(names: [String])
+    /// A workbook was saved without the value of a formula.
+    case uncomputedFormula(cell: String)
+    /// The system cannot read the file.
+    case unreadableFile(reason: String)
+    /// The first record of a table is no list of names; these would fit its cells. A workbook has no separator.
+    case noHeader(likely: [String], separator: String)
+    /// A table has a name twice.
+    case repeatedColumn(String)
+    /// A record has more cells than there are names.
+    case tooManyCells(found: Int, expected: Int)
+    /// A cell begins with a quote that nothing closes.
+    case openQuote
+    /// The file has more bytes than are read.
+    case tooManyBytes(Int, limit: Int)
+    /// A compressed file holds more bytes than are read.
+    case unpacksTooLarge(PackedKind, limit: Int)
+    /// The rows that differ have more bytes than are read.
+    case tooLarge(limit: Int)
+    /// The file has more rows that differ than are read.
+    case tooManyRows(limit: Int)
+    /// A Parquet file has more rows than are read, repetitions included.
+    case tooManyStoredRows(Int, limit: Int)
+    /// A row of a large file has more bytes than are read; its end was not looked for.
+    case rowTooLong(limit: Int)
+    /// A line has more bytes than are read.
+    case lineTooLong(bytes: Int, limit: Int)
+    /// A byte of the line, counted from 1, is not UTF-8.
+    case notUTF8(byte: Int)
+    /// The line is not JSON from this column on, counted from 1 in characters.
+    case notJSON(column: Int, found: String, expected: String)
+    /// The line is not JSON and does not begin as an object does.
+    case noJSON(line: String, looksLikeCSV: Bool)
+    /// The line is JSON, but no object.
+    case notAnObject(found: String)
+    /// A field is not there; `option` names another one.
+    case missing(field: String, option: String?, known: [String])
+    /// Both `prompt` and `messages` are there.
+    case twoPrompts
+    /// Several fields may hold the prompt.
+    case ambiguousPrompt(fields: [String])
+    /// Fields of one rank state different answers.
+    case ambiguousAnswer(fields: [String])
+    /// Two fields may hold the script before a query.
+    case ambiguousSetup(fields: [String])
+    /// A field holds something else than it must.
+    case wrongType(field: String, found: String, expected: String)
+    /// A field holds text without content.
+    case blank(field: String)
+    /// A list of messages is not one turn of a user.
+    case turns(field: String, roles: [String])
+    /// A field holds nothing that the verifier can go by; `problem` says why.
+    case unreadable(field: String, problem: String)
+    /// An answer is none under the rule.
+    case notAnAnswer(field: String, value: String, rule: AnswerRule)
+    /// A field that the verifier does not read, though it belongs to the problem.
+    case unread(field: String, verifier: String)
+    /// A field would be replaced by one of a vote.
+    case taken(field: String)
+    /// A field that the verifier needs is not there; `remedy` says what to write.
+    case incomplete(field: String, known: [String], remedy: String)
+    /// Tests make values of a type that the program defines, and do not see the program.
+    case testsNeedTypes(names: [String])
+    /// An answer is neither the letter nor the text of a choice; `last` is the last letter.
+    case notAChoice(field: String, value: String, last: String)
+    /// An answer may mean several choices, by letter or by text.
+    case ambiguousChoice(value: String, letters: [String])
+    /// The letter of an answer has no choice.
+    case noSuchChoice(letter: String, choices: Int)
+    /// Answers such as `value` are places of choices, and nothing tells whether they count from 0 or from 1.
+    case unclearPlaces(field: String, value: String, layout: RowLayout)
+    /// An answer such as `1.250` in a table, whose other cells do not tell whether it has decimals.
+    case unclearNumber(field: String, value: String, meanings: [String], separator: UInt8)
+    /// No verifier was named, and the rows do not tell which is meant.
+    case noRule
+    /// The rows tell a verifier that needs more than rules.
+    case needsVerifier(String)
+    /// The prompt stands in an earlier line with another answer or level.
+    case contradiction(line: Int, what: String)
+    /// The same where rows are counted and not lines.
+    case contradictsRow(Int, what: String)
+    /// What only rows of preferences can have wrong.
+    case preference(PreferenceFault)
+    /// A split has fewer problems than a run needs.
+    case tooFew(split: String, count: Int, needed: Int, rows: Int, rowsNeeded: Int)
+    /// Never thrown, since JSON of any layout is read.
+    @available(*, deprecated, message: "files of JSON are read, however they are laid out") case wholeJSON(WholeJSON)
+    /// Never thrown, since Parquet is read.
+    @available(*, deprecated, message: "Parquet files are read") case parquet
+
+    /// What is wrong, and what can be done.
+    public var description: String {
+        switch self {
+        case .noRows: "has no rows; each must be a JSON object with a prompt and an answer, such as \(Self.sample)"
+        case .foreign(let kind): "is \(kind.name)"
+        case .damaged(_, let reason): reason.shown
+        case .binary: "is no text, and no file of rows that is read: JSON, JSON lines, CSV, TSV or Parquet"
+        case .encoding(let name): "is in no code that is read, or damaged; perhaps it is in \(name)"
+        case .severalLists(let names): "has several lists of rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown)"
+        case .severalSheets(let names):
+            "has several sheets that may hold the rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown); hide or "
+                + "delete the others, or save the right one as CSV"
+        case .uncomputedFormula(let cell):
+            "cell \(cell.shown) has a formula without a saved value; open the workbook in a spreadsheet program and save it again"
+        case .unreadableFile(let reason): "cannot be read (\(reason.shown)); check its name and permissions"
+        case .noHeader: "the first line must name the columns, such as prompt and answer"
+        case .repeatedColumn(let name): "the first line names column '\(name.shown)' twice; rename one of them"
+        case .tooManyCells(let found, let expected):
+            "the record has \(found) cells, and the first line names \(expected); put text that holds a separator into double quotes"
+        case .openQuote: "the cell begins with a quote that is never closed; close it, or write it as two within two others"
+        case .tooManyBytes(let bytes, let limit): "has \(bytes) bytes, more than the \(limit) that are read; take a part of it"
+        case .tooLarge(let limit): "has more than \(limit) bytes of different rows, and no more are read; take a part of it"
+        case .unpacksTooLarge(let kind, let limit):
+            "holds more than \(limit >> 20) MiB when unpacked, which is the limit; "
+                + (kind == .workbook
+                    ? "save the sheet as CSV"
+                    : kind == .parquet
+                        ? "write a file with fewer rows, or only the columns that you need"
+                        : "unpack only a part of it, such as its first 100,000 rows")
+        case .tooManyStoredRows(let rows, let limit):
+            "has \(rows) rows, and the limit for Parquet is \(limit); write a file with a part of them, such as the first 100,000"
+        case .rowTooLong(let limit):
+            "the row has more than \(limit) bytes, which is the limit; shorten or remove it, or add a missing line break or closing quote"
+        case .wholeJSON: "is one JSON value, and JSONL has one object a line"
+        case .parquet: "is a Parquet file"
+        case .tooManyRows(let limit): "has more than the \(limit) different rows that are read; take a part of it"
+        case .lineTooLong(let bytes, let limit): "the line has \(bytes) bytes, more than the \(limit) that are read; leave the row out"
+        case .notUTF8(let byte): "byte \(byte) of the line is not UTF-8; save the file as UTF-8"
+        case .notJSON(let column, let found, let expected): "column \(column) is not JSON: found \(found.shown), expected \(expected.shown)"
+        case .noJSON(let line, let looksLikeCSV):
+            "the line is no JSON object" + (looksLikeCSV ? ", perhaps CSV" : "") + " ('\(String(line.prefix(40)).shown)'); each row "
+                + "must be one line such as \(Self.sample)"
+        case .notAnObject(let found): "the line holds \(found.shown), not a JSON object such as \(Self.sample)"
+        case .missing(let field, let option, let known):
+            "field '\(field.shown)' is missing; the row has "
+                + (known.isEmpty ? "no fields" : known.prefix(12).joined(separator: ", ").shown)
+                + (known.contains("chosen") && known.contains("rejected")
+                    ? "; rows that say what somebody prefers are for --preferences"
+                    : (option.map { "; name another with \($0)" } ?? "")
+                        + (field == RowFields.defaultAnswer ? ", or let a model answer by vote: see 'autodidact vote --help'" : ""))
+        case .twoPrompts: "the row has both 'prompt' and 'messages'; name one of them with --prompt-field"
+        case .ambiguousPrompt(let fields):
+            "the row has \(fields.map { "'\($0)'" }.joined(separator: " and ")); name the one that is the prompt with --prompt-field"
+        case .ambiguousAnswer(let fields):
+            "the row states different answers in \(fields.map { "'\($0)'" }.joined(separator: " and ")); name one with --answer-field"
+        case .ambiguousSetup(let fields):
+            "the row has both \(fields.map { "'\($0)'" }.joined(separator: " and ")); name one with --setup-field, or rename the other"
+        case .wrongType(let field, let found, let expected): "field '\(field.shown)' holds \(found.shown); it must hold \(expected.shown)"
+        case .blank(let field): "field '\(field.shown)' is empty; leave the row out"
+        case .turns(let field, let roles):
+            "field '\(field.shown)' has the turns \(roles.joined(separator: ", ").shown); it needs a user's turn, and must end "
+                + "with a user's or a tool's" + (RowFields.mayEndInReply(field) ? ", before the assistant's reply if it has one" : "")
+        case .notAnAnswer(let field, let value, let rule):
+            "field '\(field.shown)' holds '\(value.shown)'; for verifier \(rule.rawValue) the answer must be \(rule.requirement)"
+        case .unreadable(let field, let problem): "field '\(field.shown)' cannot be used: \(problem.shown)"
+        case .incomplete(let field, let known, let remedy):
+            "field '\(field.shown)' is missing, which verifier python-tests needs: \(remedy); the row has "
+                + (known.isEmpty ? "no fields" : known.prefix(12).joined(separator: ", ").shown)
+        case .testsNeedTypes(let names):
+            "the tests use \(names.joined(separator: " and ").shown), which only the program defines; let them use plain data, or leave "
+                + "the row out"
+        case .unread(let field, let verifier):
+            "field '\(field.shown)' belongs to multiple choice and is not read by verifier \(verifier.shown); use choice, or "
+                + "rename the field"
+        case .taken(let field): "field '\(field.shown)' would be replaced by what the vote comes to; rename it"
+        case .notAChoice(let field, let value, let last):
+            "field '\(field.shown)' holds '\(value.shown)', which is neither a letter from A to \(last) nor the text of a choice; correct "
+                + "one of them"
+        case .ambiguousChoice(let value, let letters):
+            "the answer '\(value.shown)' may mean choice \(letters.joined(separator: " or ")), by letter or text; change the choices, or "
+                + "leave the row out"
+        case .noSuchChoice(let letter, let choices): "the answer is \(letter), but there are \(choices) choices"
+        case .unclearPlaces(let field, let value, _):
+            "field '\(field.shown)' holds places of choices, such as '\(value.shown)', and no row tells whether they count from 0 or from "
+                + "1; write letters"
+        case .unclearNumber(let field, let value, let meanings, _):
+            "field '\(field.shown)' holds '\(value.shown)', which may be \(meanings.joined(separator: " or ")), and no cell tells whether "
+                + "a point or a comma stands before decimals; for \(meanings.last ?? "") write ',' for '.'"
+        case .noRule:
+            "say with --verifier how responses are judged, such as answer or number, or vote:number without answers; "
+                + "'autodidact check --help' has all"
+        case .needsVerifier(let verifier): "its rows are for verifier \(verifier.shown); name it"
+        case .contradiction(let line, let what): "the prompt is that of line \(line), with another \(what); correct one or leave one out"
+        case .contradictsRow(let row, let what): "the prompt is that of row \(row), with another \(what); correct one or leave one out"
+        case .preference(let fault): "\(fault)"
+        case .tooFew(let split, let count, let needed, let rows, let rowsNeeded):
+            "its \(counted(rows, "problem")) \(rows == 1 ? "leaves" : "leave") \(count) for the \(split) split, and at least \(needed) "
+                + "are needed (a problem's text decides where it goes: 80 % train, 10 % held-out, 10 % sealed); "
+                + "add problems, about \(rowsNeeded) in all are enough to begin"
+        }
+    }
+
+    private static let sample = "{\"prompt\": \"2+2=\", \"answer\": \"4\"}"
+}
+
+/// The layout of a JSON file that is not JSON lines; such files were once refused and are now read.
+///
+/// Only the case that holds it is deprecated: otherwise the declaration of that case would cause a warning.
+public enum WholeJSON: Hashable, Sendable {
+    case array
+    case brokenObjects
+}

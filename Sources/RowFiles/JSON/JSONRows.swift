@@ -1,0 +1,157 @@
+import Texts
+
+/// The rows of a text of JSON, however it is laid out.
+///
+/// Read are objects one after another, a line each or not; an array of them; such an array under a name or two, beside whatever else;
+/// objects under names of their own; and tables by columns, as pandas and datasets write them: lists or numbered objects under each
+/// column's name, or `columns` with `data`.
+struct JSONRows {
+    /// Each with the position where it begins in the text; nil where it was put together.
+    typealias Rows = [(start: Int?, json: ArraySlice<UInt8>)]
+
+    private(set) var rows: Rows = []
+
+    /// Cuts a text that begins with a bracket.
+    ///
+    /// Where a line is not whole, lines are the rows, so that its fault is its own.
+    ///
+    /// - Throws: What is wrong with the text as a whole, and where.
+    init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
+        var lists: [String] = []
+        do throws(JSONCutter.Gap) {
+            let values = try JSONCutter.values(of: text)
+            if values.count == 1, values[0].first == UInt8(ascii: "[") {
+                rows = try Self.unwrapped(try JSONCutter.elements(of: values[0]))
+            } else if values.count == 1, values[0].first == UInt8(ascii: "{") {
+                switch try Self.content(of: values[0], names: names) {
+                case .row: rows = [(values[0].startIndex, values[0])]
+                case .rows(let found): rows = found
+                case .lists(let found): lists = found
+                }
+            } else if values.allSatisfy({ $0.first == UInt8(ascii: "{") }) {
+                rows = values.map { ($0.startIndex, $0) }
+            } else {
+                rows = Self.lines(of: text)
+            }
+        } catch {
+            if Self.isLaidOut(text) { throw RowFileFault(error, in: text) }
+            rows = Self.lines(of: text)
+        }
+        if !lists.isEmpty { throw RowFileFault(.severalLists(names: lists)) }
+    }
+
+    /// Whether a text that is not whole was one value over several lines, or an array, and not a value a line.
+    private static func isLaidOut(_ text: ArraySlice<UInt8>) -> Bool {
+        let start = text.drop(while: \.isSpace)
+        return start.first == UInt8(ascii: "[") || start.dropFirst().prefix { $0 != UInt8(ascii: "\n") }.allSatisfy(\.isSpace)
+    }
+
+    private static func lines(of text: ArraySlice<UInt8>) -> Rows {
+        text.split { $0 == UInt8(ascii: "\n") }.filter { !$0.allSatisfy(\.isSpace) }.map { ($0.startIndex, $0) }
+    }
+
+    // MARK: - One object for all rows
+
+    private typealias Members = [(name: String, value: ArraySlice<UInt8>)]
+
+    /// How many objects may stand around the one that has the rows.
+    private static let mostNames = 3
+
+    /// What the one object of a text holds.
+    private enum Content {
+        /// It is a row itself.
+        case row
+        case rows(Rows)
+        /// Lists of these names, of which any may be meant.
+        case lists([String])
+    }
+
+    private static func content(of object: ArraySlice<UInt8>, names: ColumnNames, depth: Int = 0) throws(JSONCutter.Gap) -> Content {
+        let members = try JSONCutter.members(of: object)
+        if members.isEmpty || members.contains(where: { names.isPrompt($0.name) && isPrompt($0.value) }) { return .row }
+        if let table = try split(members) { return .rows(table) }
+        var lists: [(name: String, rows: [ArraySlice<UInt8>], isLikely: Bool)] = []
+        for (name, value) in members where value.first == UInt8(ascii: "[") {
+            let rows = try JSONCutter.elements(of: value)
+            if let first = rows.first, first.first == UInt8(ascii: "{") { lists.append((name, rows, isRow(first, names: names))) }
+        }
+        // What else is a list of objects describes the rows.
+        if lists.contains(where: \.isLikely) { lists.removeAll { !$0.isLikely } }
+        if depth > 0 { lists.removeAll { !$0.isLikely } }
+        if lists.count > 1 { return .lists(lists.map(\.name)) }
+        if let list = lists.first { return .rows(try unwrapped(list.rows)) }
+        // Such as {"data": {"train": […]}}.
+        let objects = members.filter { $0.value.first == UInt8(ascii: "{") }
+        if objects.count == 1, depth < mostNames, !names.isPrompt(objects[0].name) {
+            switch try content(of: objects[0].value, names: names, depth: depth + 1) {
+            case .row: break
+            case .rows(let rows): return .rows(rows)
+            case .lists(let names): return .lists(names.map { "\(objects[0].name).\($0)" })
+            }
+        }
+        if depth > 0 { return .row }
+        var columns: [(name: String, cells: Members)] = []
+        for (name, value) in members {
+            if value.first == UInt8(ascii: "{") {
+                columns.append((name, try JSONCutter.members(of: value)))
+            } else if value.first == UInt8(ascii: "[") {
+                columns.append((name, try JSONCutter.elements(of: value).enumerated().map { ("\($0.offset)", $0.element) }))
+            } else {
+                return .row
+            }
+        }
+        if members.allSatisfy({ isRow($0.value, names: names) }) { return .rows(members.map { ($0.value.startIndex, $0.value) }) }
+        return joined(columns).map { .rows($0) } ?? .row
+    }
+
+    /// Whether a value is what a row has as its prompt: text, or messages.
+    private static func isPrompt(_ value: ArraySlice<UInt8>) -> Bool {
+        if value.first == UInt8(ascii: "\"") { return true }
+        guard let first = try? JSONCutter.elements(of: value).first, let parts = try? JSONCutter.members(of: first) else { return false }
+        return parts.contains { $0.name == "role" || $0.name == "from" }
+    }
+
+    /// Whether an object has a prompt, or a row that has.
+    private static func isRow(_ object: ArraySlice<UInt8>, names: ColumnNames) -> Bool {
+        let members = (try? JSONCutter.members(of: object)) ?? []
+        return members.contains { names.isPrompt($0.name) && isPrompt($0.value) || $0.name == wrapped }
+    }
+
+    /// The field in which the hub's viewer puts a row, beside its number.
+    private static let wrapped = "row"
+
+    /// The rows of a list; where the first is wrapped as the hub's viewer does it, what is in that field of each.
+    private static func unwrapped(_ list: [ArraySlice<UInt8>]) throws(JSONCutter.Gap) -> Rows {
+        // A row that is not whole is a fault of its own, told in its turn.
+        let names = list.first.flatMap { first in (try? JSONCutter.members(of: first))?.map(\.name) } ?? []
+        guard names.contains(wrapped), names.contains("row_idx") else { return list.map { ($0.startIndex, $0) } }
+        return try list.map { object throws(JSONCutter.Gap) in
+            (object.startIndex, try JSONCutter.members(of: object).first { $0.name == wrapped }?.value ?? object)
+        }
+    }
+
+    /// Rows of lists in `data`, whose places are named in `columns`; nil where the members are others.
+    private static func split(_ members: Members) throws(JSONCutter.Gap) -> Rows? {
+        func member(_ name: String) -> ArraySlice<UInt8>? { members.first { $0.name == name }?.value }
+        guard let columns = member("columns"), let data = member("data"), columns.first == UInt8(ascii: "["),
+            data.first == UInt8(ascii: "[")
+        else { return nil }
+        let names = try JSONCutter.elements(of: columns), rows = try JSONCutter.elements(of: data)
+        guard rows.allSatisfy({ $0.first == UInt8(ascii: "[") }) else { return nil }
+        return try rows.map { row throws(JSONCutter.Gap) in (row.startIndex, object(Array(zip(names, try JSONCutter.elements(of: row))))) }
+    }
+
+    /// Rows put together of columns whose cells have the same names, in the order of the first; nil where they differ.
+    private static func joined(_ columns: [(name: String, cells: Members)]) -> Rows? {
+        guard let keys = columns.first?.cells.map(\.name), !keys.isEmpty, columns.allSatisfy({ $0.cells.map(\.name) == keys }) else {
+            return nil
+        }
+        let names = columns.map { Array(JSONNode.string($0.name).text.utf8)[...] }
+        return keys.indices.map { place in (nil, object(Array(zip(names, columns.map { $0.cells[place].value })))) }
+    }
+
+    private static func object(_ members: [(name: ArraySlice<UInt8>, value: ArraySlice<UInt8>)]) -> ArraySlice<UInt8> {
+        let texts = members.map { $0.name + [UInt8(ascii: ":")] + $0.value }
+        return ([UInt8(ascii: "{")] + texts.joined(separator: [UInt8(ascii: ",")]) + [UInt8(ascii: "}")])[...]
+    }
+}

@@ -1,0 +1,130 @@
+package import Texts
+
+extension RowFile.Row {
+    /// What a row has, as it is written.
+    package func members() throws(TaskFileFault) -> [String: JSONNode] {
+        guard json.count <= RowLimits.mostBytesOfLine else {
+            throw .lineTooLong(bytes: json.count, limit: RowLimits.mostBytesOfLine)
+        }
+        if let text = String(validating: json, as: UTF8.self) { return try Self.members(of: text) }
+        var (decoder, bytes, valid) = (UTF8(), json.makeIterator(), 0)
+        while case .scalarValue(let scalar) = decoder.decode(&bytes) { valid += UTF8.width(scalar) }
+        throw .notUTF8(byte: indent + valid + 1)
+    }
+
+    /// The fields of a row as they are written.
+    ///
+    /// What is nearly JSON is read as that, and so are dictionaries as Python prints them, with their names in single quotes.
+    static func members(of row: String) throws(TaskFileFault) -> [String: JSONNode] {
+        let node: JSONNode
+        do {
+            node = try JSONNode.read(row, keepsNumbers: true)
+        } catch {
+            if let corrected = JSONCutter.corrected(row), let read = try? JSONNode.read(corrected, keepsNumbers: true) {
+                node = read
+            } else if row.withoutOuterSpace.hasPrefix("{'"), let read = PythonLiteral.read(row) {
+                node = read
+            } else {
+                let text = row.withoutOuterSpace
+                if text.first != "{" && text.first != "[" {
+                    throw .noJSON(line: text, looksLikeCSV: looksLikeCSV(text))
+                }
+                throw .notJSON(column: error.column, found: error.found, expected: error.expected)
+            }
+        }
+        // A byte order mark begins with this byte, or is escaped.
+        let mayHaveMarks = row.utf8.contains { $0 == 0xEF || $0 == UInt8(ascii: "\\") }
+        guard case .object(let members) = mayHaveMarks ? node.withoutByteOrderMarks : node else { throw .notAnObject(found: node.name) }
+        return JSONNode.keepingOrder(members, written: row)
+    }
+
+    /// Whether a line may be a row of a table, with an answer at its end; the comma of a sentence separates nothing.
+    private static func looksLikeCSV(_ line: String) -> Bool {
+        guard let separator = line.lastIndex(where: { [",", ";", "\t"].contains($0) }), !line.hasPrefix("- ") else { return false }
+        let last = line[line.index(after: separator)...]
+        return line[separator] == "\t" || last.first != " " || !last.contains { ".?!".contains($0) }
+    }
+}
+
+extension JSONNode {
+    /// What the value is called in messages, with the value itself where it is short.
+    package var name: String {
+        switch self {
+        case .null: "null"
+        case .bool(let value): "\(value)"
+        case .number(let digits): "the number \(digits.prefix(40))"
+        case .string(let text): text.isEmpty ? "an empty text" : "the text '\(text.prefix(40))'"
+        case .array: "a list"
+        case .object: "an object"
+        }
+    }
+
+    /// The list or object that a text spells, as JSON or as Python and numpy print them into tables; any other value as it is.
+    package var spelled: JSONNode {
+        guard case .string(let text) = self, let first = text.first, let last = text.last, ["[]", "{}"].contains("\(first)\(last)") else {
+            return self
+        }
+        return (try? JSONNode.read(text, keepsNumbers: true)) ?? PythonLiteral.read(text) ?? self
+    }
+
+    /// Whether it is an object with a speaker.
+    package var isMessage: Bool { self[["role"]] != nil || self[["from"]] != nil }
+
+    /// Whether an object called `arguments` is somewhere within.
+    private var hasObjectArguments: Bool {
+        switch self {
+        case .array(let elements): elements.contains(where: \.hasObjectArguments)
+        case .object(let members):
+            if case .object? = members["arguments"] { true } else { members.values.contains(where: \.hasObjectArguments) }
+        default: false
+        }
+    }
+
+    /// The value of a JSON text in which each object called `arguments` stays text, and so keeps its order; nil if it is no JSON.
+    package static func keepingArguments(in json: String) -> JSONNode? {
+        guard let value = try? read(json, keepsNumbers: true) else { return nil }
+        guard json.contains("\"arguments\""), let parts = parts(of: json) else { return value }
+        guard case .object(var members) = value else { return .array(parts.compactMap { keepingArguments(in: $0.text) }) }
+        for case (let name?, let text) in parts {
+            members[name] = name == "arguments" && text.hasPrefix("{") ? .string(text) : keepingArguments(in: text)
+        }
+        return .object(members)
+    }
+
+    /// A row's members with its tools and the arguments of its calls as text: a model sees their members in the order of the file.
+    static func keepingOrder(_ members: [String: JSONNode], written row: String) -> [String: JSONNode] {
+        func firstElement(_ value: JSONNode?) -> JSONNode? { if case .array(let elements)? = value { elements.first } else { nil } }
+        let hasTools = ["tools", "functions"].contains { firstElement(members[$0]).map { $0[["function"]] ?? $0[["name"]] } != nil }
+        func hasArguments(_ value: JSONNode?) -> Bool { firstElement(value)?.isMessage == true && value?.hasObjectArguments == true }
+        guard hasTools || members.values.contains(where: hasArguments) else { return members }
+        var members = members
+        for case (let name?, let text) in parts(of: row.withoutOuterSpace) ?? [] {
+            guard let first = firstElement(members[name]) else { continue }
+            if hasArguments(members[name]) {
+                members[name] = keepingArguments(in: text)
+            } else if ["tools", "functions"].contains(name), first[["function"]] ?? first[["name"]] != nil {
+                members[name] = .string(text)
+            }
+        }
+        return members
+    }
+}
+
+extension String {
+    /// The text as a JSON string with the usual short escapes, such as `\n`, and with characters beyond ASCII unescaped.
+    package var jsonLiteral: String {
+        var literal = "\""
+        for scalar in unicodeScalars {
+            switch scalar {
+            case "\"": literal += "\\\""
+            case "\\": literal += "\\\\"
+            case "\n": literal += "\\n"
+            case "\r": literal += "\\r"
+            case "\t": literal += "\\t"
+            case ..<" ": literal += (scalar.value < 16 ? "\\u000" : "\\u00") + String(scalar.value, radix: 16)
+            default: literal.unicodeScalars.append(scalar)
+            }
+        }
+        return literal + "\""
+    }
+}

@@ -1,0 +1,140 @@
+/// Tables in Parquet, in which the field's data sets are shared (apache/parquet-format).
+///
+/// Rows are put together as they are asked for, so that no more of a file is unpacked at once than a page of each column.
+enum ParquetTable {
+    fileprivate static let mark = Array("PAR1".utf8)
+    fileprivate static let markOfEncrypted = Array("PARE".utf8)
+
+    /// The most rows of a file, so that short ones cannot fill memory.
+    static let mostRows = 1 << 22
+
+    /// Whether a file begins as Parquet does; no JSON begins so.
+    static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: mark) || bytes.starts(with: markOfEncrypted) }
+
+    /// The rows as JSON objects in UTF-8, each on one line, with every number as exact as the file has it.
+    ///
+    /// - Parameter most: The most bytes that all rows together may have.
+    static func rows(of bytes: [UInt8], atMost most: Int) throws(TableFault) -> [[UInt8]] {
+        var rows: [[UInt8]] = []
+        try read(bytes, fileSize: bytes.count, atMost: most, longestRow: .max) {
+            rows.append($0)
+            return true
+        }
+        return rows
+    }
+
+    /// Passes the rows to `take` until that returns false; a file whose footer states too much is refused first.
+    ///
+    /// - Parameter fileSize: The size of the file, of which `bytes` may be the start and the footer.
+    static func read(_ bytes: [UInt8], fileSize: Int, atMost most: Int, longestRow: Int, take: ([UInt8]) -> Bool) throws(TableFault) {
+        // Enough for whatever rows of so many bytes can stand for, and for bytes that no row shows, as those of pictures.
+        let allowance = 4 * min(max(most, 0), 1 << 40) + 2 * fileSize + 1 << 20
+        var (groups, rest) = (try ParquetGroups(bytes, allowance: ReadingAllowance(allowance)), most)
+        let stated = try groups.totals()
+        if stated.rows > mostRows { throw TableFault(reason: "is a Parquet file of more than \(mostRows) rows", statedRows: stated.rows) }
+        if stated.bytes > allowance { throw TableFault(.tooLarge) }
+        while var group = try groups.next() {
+            do {
+                while let row = try group.next(atMost: min(rest, longestRow)) {
+                    rest -= row.count
+                    guard take(row) else { return }
+                }
+            } catch {
+                throw error.isRowTooLong && rest < longestRow ? TableFault(reason: error.reason, isTooLarge: true) : error
+            }
+        }
+    }
+}
+
+/// The groups of rows of a file, which its end describes.
+private struct ParquetGroups {
+    private let file: ByteReader
+    private let allowance: ReadingAllowance
+    private let schema: ParquetSchema
+    /// Stands at the description of the next group.
+    private var reader: ThriftReader
+    /// How many groups are left.
+    private var rest: Int
+
+    init(_ bytes: [UInt8], allowance: ReadingAllowance) throws(TableFault) {
+        (file, self.allowance) = (ByteReader(bytes), allowance)
+        switch bytes.suffix(4) {
+        case ParquetTable.mark[...]: break
+        case ParquetTable.markOfEncrypted[...]: throw TableFault(reason: "is an encrypted Parquet file")
+        default: throw TableFault(reason: "is a Parquet file whose end is missing")
+        }
+        do throws(ReadingFault) {
+            var (end, file) = (file, file)
+            // Behind the description stand its length and the mark.
+            _ = try end.take(end.rest - 8)
+            let size = Int(try end.number(ofBytes: 4))
+            _ = try file.take(file.rest - 8 - size)
+            var reader = ThriftReader(try file.part(size))
+            var (groups, count, elements) = (reader, 0, [ParquetElement]())
+            try reader.fields { id, kind, reader throws(ReadingFault) in
+                switch id {
+                case 2:
+                    let fields = try reader.records(kind)
+                    guard fields <= ParquetSchema.mostElements else { throw .foreign("has more than \(ParquetSchema.mostElements) fields") }
+                    while elements.count < fields { elements.append(try ParquetElement(&reader)) }
+                case 4:
+                    groups = reader
+                    count = try groups.records(kind)
+                    try reader.skip(kind)
+                default: try reader.skip(kind)
+                }
+            }
+            (self.reader, rest, schema) = (groups, count, try ParquetSchema(elements))
+        } catch {
+            throw TableFault(error)
+        }
+    }
+
+    /// The number of rows and of uncompressed bytes that the remaining groups state.
+    func totals() throws(TableFault) -> (rows: Int, bytes: Int) {
+        var (reader, rows, bytes) = (reader, 0, 0)
+        do throws(ReadingFault) {
+            for _ in 0..<rest {
+                try reader.fields { id, kind, reader throws(ReadingFault) in
+                    guard id == 2 || id == 3 else { return try reader.skip(kind) }
+                    // Clamped so that no sum overflows.
+                    let number = min(max(try reader.integer(kind), 0), 1 << 60)
+                    if id == 2 { bytes = min(bytes + number, 1 << 60) } else { rows = min(rows + number, 1 << 60) }
+                }
+            }
+        } catch {
+            throw TableFault(error)
+        }
+        return (rows, bytes)
+    }
+
+    /// The next group; nil behind the last.
+    mutating func next() throws(TableFault) -> ParquetRows? {
+        if rest == 0 { return nil }
+        rest -= 1
+        var (count, parts) = (0, [ParquetPart]())
+        do throws(ReadingFault) {
+            try reader.fields { id, kind, reader throws(ReadingFault) in
+                switch id {
+                case 1:
+                    guard try reader.records(kind) == schema.columns.count else { throw .damaged }
+                    while parts.count < schema.columns.count { parts.append(try ParquetPart(&reader)) }
+                case 3: count = try reader.integer(kind)
+                default: try reader.skip(kind)
+                }
+            }
+            guard count >= 0, parts.count == schema.columns.count else { throw .damaged }
+        } catch {
+            throw TableFault(error)
+        }
+        var columns: [ParquetColumn] = []
+        for (leaf, part) in zip(schema.columns, parts) {
+            do throws(ReadingFault) {
+                columns.append(try ParquetColumn(leaf, part, in: file, allowance: allowance))
+            } catch {
+                throw TableFault(error, column: leaf)
+            }
+        }
+        return ParquetRows(count, of: schema.fields, from: columns)
+    }
+}

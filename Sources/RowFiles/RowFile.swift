@@ -1,0 +1,213 @@
+import Autodidact
+import Texts
+
+/// A file of rows as people bring it: JSON lines, JSON, comma-separated values, a workbook or Parquet, plain or compressed by gzip.
+///
+/// What it is its content tells, never its name. Each row is kept as a JSON object until its turn; rows that repeat an earlier one to the
+/// letter are left out at once, since published files have each of their rows a hundred times.
+public struct RowFile: Sendable {
+    /// The file as messages name it.
+    public let name: String
+    /// SHA-256 of the file's bytes.
+    public let contentHash: String
+    /// What rows are numbered by.
+    public let unit: RowUnit
+    /// Those that differ, in the order of the file.
+    package let rows: [Row]
+    /// Rows that are an earlier one to the letter.
+    package let repetitions: [(line: Int, earlier: Int)]
+    /// Rows that cannot be told apart.
+    package let faults: [(line: Int, fault: TaskFileFault)]
+    /// How numbers are written.
+    package let numbers: NumberStyle
+    /// The code page that was guessed; nil where the file is in a form of Unicode.
+    package let encodingGuess: EncodingGuess?
+    /// How the rows lie in the file, for commands that read it.
+    package let layout: RowLayout
+
+    /// One of the rows.
+    package struct Row: Sendable {
+        /// The line where it begins, or its place among the rows, from 1 up.
+        package let number: Int
+        /// Its place among the rows, from 1 up.
+        package let place: Int
+        /// How many bytes stand before it in its line.
+        package var indent = 0
+        package let json: ArraySlice<UInt8>
+    }
+
+    /// The most bytes of a file, and of what it unpacks to.
+    public static let mostBytes = 2 << 30
+
+    /// Reads a file's content.
+    ///
+    /// - Parameters:
+    ///   - name: The file as messages should name it.
+    ///   - fields: What was said of its fields: a table that has them is told from others by that.
+    /// - Throws: What is wrong with the file as a whole.
+    public init(_ bytes: [UInt8], named name: String, fields: RowFields = RowFields()) throws(TaskFileError) {
+        try self.init(bytes, named: name, columns: ColumnNames(fields))
+    }
+
+    /// The same of a file whose columns may have these names.
+    package init(_ bytes: [UInt8], named name: String, columns: ColumnNames) throws(TaskFileError) {
+        do {
+            try self.init(bytes, name: name, columns: columns)
+        } catch {
+            throw TaskFileError(file: name, line: error.line, unit: error.unit, fault: error.fault)
+        }
+    }
+
+    private init(_ file: [UInt8], name: String, columns: ColumnNames) throws(RowFileFault) {
+        guard file.count <= Self.mostBytes else { throw RowFileFault(.tooManyBytes(file.count, limit: Self.mostBytes)) }
+        (self.name, contentHash) = (name, ContentHash.hexadecimal(of: file))
+        let isPacked = Gzip.isOne(file)
+        let bytes = try Self.unpacked(file)
+        var (all, layout, numbers) = ([Row](), RowLayout.other, NumberStyle())
+        var guess: EncodingGuess?
+        var (unit, faults) = (RowUnit.line, [(line: Int, fault: TaskFileFault)]())
+        if ParquetTable.isOne(bytes) {
+            (all, unit) = (try Self.parquetRows(of: bytes), .row)
+        } else if let sheet = try SheetRows.read(bytes, names: columns) {
+            all = sheet.records.enumerated().map { Row(number: $1.number, place: $0 + 1, json: sheet.json(of: $1.cells)) }
+            unit = .row
+        } else if let other = ForeignFile(bytes) {
+            throw RowFileFault(.foreign(other))
+        } else {
+            var text: ArraySlice<UInt8>
+            do { (text, guess) = try TextEncoding.utf8(bytes) } catch { throw RowFileFault(error) }
+            text = Self.withoutFrame(text)
+            guard let first = JSONCutter.content(of: text).first else { throw RowFileFault(.noRows) }
+            if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") {
+                let found = try JSONRows(text, names: columns).rows
+                (all, unit) = Self.numbered(found, in: text)
+                let isLines = unit == .line && !all.contains { $0.json.contains(UInt8(ascii: "\n")) }
+                layout = first == UInt8(ascii: "[") ? .array : isLines && all.count > 1 ? .lines : .other
+            } else {
+                let table = try DelimitedRows(text, names: columns)
+                all = table.rows.enumerated().map { Row(number: $0.element.line, place: $0.offset + 1, json: $0.element.json[...]) }
+                (faults, layout, numbers) = (table.faults, .delimited(table.separator), table.numbers)
+            }
+        }
+        if all.isEmpty && faults.isEmpty { throw RowFileFault(.noRows) }
+        (self.unit, self.faults, self.layout) = (unit, faults, isPacked ? .other : layout)
+        (self.numbers, encodingGuess) = (numbers, guess)
+        var (known, rows, repetitions) = ([ArraySlice<UInt8>: Int](), [Row](), [(line: Int, earlier: Int)]())
+        for row in all {
+            if let earlier = known[row.json] {
+                repetitions.append((row.number, earlier))
+            } else {
+                known[row.json] = row.number
+                rows.append(row)
+            }
+        }
+        (self.rows, self.repetitions) = (rows, repetitions)
+    }
+
+    /// The content of a file that gzip has compressed; any other file as it is.
+    static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
+        if Gzip.isOne(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }
+        return Gzip.isOne(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
+    }
+
+    /// The rows of a Parquet file.
+    static func parquetRows(of bytes: [UInt8]) throws(RowFileFault) -> [Row] {
+        let rows: [[UInt8]]
+        do { rows = try ParquetTable.rows(of: bytes, atMost: mostBytes) } catch {
+            throw RowFileFault(error.limitOfParquet(bytes: mostBytes) ?? .damaged(.parquet, reason: error.reason))
+        }
+        return rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element[...]) }
+    }
+
+    /// The text without lines that belong to no row: a fence of Markdown around all, and comments before JSON.
+    ///
+    /// They are left empty, so that the others keep their numbers.
+    static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        func begins(_ rest: ArraySlice<UInt8>, _ marks: String...) -> Bool { marks.contains { rest.starts(with: $0.utf8) } }
+        func next(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8> { JSONCutter.content(of: rest.drop { $0 != UInt8(ascii: "\n") }) }
+        let fence = "```"
+        var (rest, end) = (JSONCutter.content(of: text), text.endIndex)
+        if begins(rest, fence) {
+            rest = next(rest)
+            end = rest.lastIndex { !$0.isSpace }.map { $0 + 1 } ?? end
+            if rest[..<end].suffix(fence.utf8.count).elementsEqual(fence.utf8) { end -= fence.utf8.count }
+        }
+        var rows = rest
+        while begins(rows, "//", "#") { rows = next(rows) }
+        if begins(rows, "{", "[") { rest = rows }
+        let skipped = text[..<rest.startIndex]
+        guard end < text.endIndex || skipped.contains(where: { !$0.isSpace }) else { return text }
+        return (skipped.filter { $0 == UInt8(ascii: "\n") } + rest[..<max(end, rest.startIndex)])[...]
+    }
+
+    /// What a reader of packed tables returns.
+    private static func table<Result>(_ kind: PackedKind, _ read: () throws(TableFault) -> Result) throws(RowFileFault) -> Result {
+        do { return try read() } catch { throw RowFileFault(.damaged(kind, reason: error.reason)) }
+    }
+
+    /// Rows with the lines where they begin, or with their places where several begin in one line or none is known.
+    static func numbered(_ rows: [(start: Int?, json: ArraySlice<UInt8>)], in text: ArraySlice<UInt8>) -> ([Row], RowUnit) {
+        var (line, lineStart, position, last) = (1, text.startIndex, text.startIndex, 0)
+        var found: [Row] = []
+        found.reserveCapacity(rows.count)
+        for (place, row) in rows.enumerated() {
+            guard let start = row.start else { break }
+            while position < start {
+                if text[position] == UInt8(ascii: "\n") {
+                    line += 1
+                    lineStart = position + 1
+                }
+                position += 1
+            }
+            if line == last { break }
+            found.append(Row(number: line, place: place + 1, indent: start - lineStart, json: row.json))
+            last = line
+        }
+        if found.count == rows.count { return (found, .line) }
+        return (rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element.json) }, .row)
+    }
+}
+
+/// What the rows of a file are numbered by, in messages and wherever else a `line` is told.
+public enum RowUnit: String, Sendable, Hashable, Codable {
+    /// The line of the file in which a row begins.
+    case line
+    /// A row's place among all, or its number in a workbook's sheet: lines tell nothing of it.
+    case row
+
+    /// A row of a file, for messages.
+    public func place(_ number: Int, in file: String) -> String { self == .line ? "\(file):\(number)" : "\(file), row \(number)" }
+}
+
+/// How rows lie in a file, as far as a short program cares that reads them.
+public enum RowLayout: Sendable, Hashable {
+    /// One object a line.
+    case lines
+    /// One array.
+    case array
+    /// Cells between these bytes.
+    case delimited(UInt8)
+    /// Packed, or in some other way.
+    case other
+}
+
+/// What is wrong with a file as a whole, and the line that shows it.
+struct RowFileFault: Error, Hashable {
+    let line: Int?
+    let unit: RowUnit
+    let fault: TaskFileFault
+
+    init(_ fault: TaskFileFault) { self.init(line: nil, fault: fault) }
+
+    init(line: Int?, unit: RowUnit = .line, fault: TaskFileFault) { (self.line, self.unit, self.fault) = (line, unit, fault) }
+
+    /// A text that stops being JSON at a position.
+    init(_ gap: JSONCutter.Gap, in text: ArraySlice<UInt8>) {
+        let before = text[..<min(gap.position, text.endIndex)].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        let found = String(decoding: text[min(gap.position, text.endIndex)...].prefix(8), as: UTF8.self).unicodeScalars.first
+        let column = String(decoding: before.last ?? [], as: UTF8.self).unicodeScalars.count + 1
+        self.init(
+            line: before.count,
+            fault: .notJSON(column: column, found: found.map { "'\($0)'" } ?? "the end of the text", expected: gap.expected))
+    }
+}

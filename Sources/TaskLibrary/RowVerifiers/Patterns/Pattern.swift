@@ -1,0 +1,82 @@
+/// A regular expression that is matched in time linear in the text, whatever either says.
+///
+/// Read are characters, `.`, sets such as `[^a-f\d]`, `\d \w \s` and their complements (`\d` and `\w` ASCII, `\s` Unicode), `\b \B`,
+/// `^ $ \A \z`, alternatives, groups, the repetitions `* + ? {m} {m,} {m,n}`, escapes, and the flags `(?i)`, `(?m)`, `(?s)` at the start.
+/// Groups capture nothing, and a lazy repetition is one like others: neither changes whether a text matches. Backreferences, assertions
+/// that look around, and possessive or atomic parts are refused: no automaton has them.
+///
+/// A pattern is compiled to an automaton whose states are followed all at once, character by character (Thompson, CACM 11(6), 1968), so the
+/// work is at most characters × states, and the states are bounded: backtracking, which needs exponential time for `(a+)+b`, cannot happen.
+struct Pattern: Sendable {
+    /// As it was written.
+    let text: String
+    let program: PatternProgram
+
+    /// The most characters of a pattern.
+    static let longest = 4_000
+
+    /// The pattern that a text spells.
+    init(_ text: String) throws(PatternFault) {
+        self.text = text
+        var parser = PatternParser(text)
+        program = try PatternProgram(try parser.pattern())
+    }
+
+    /// Whether all of the text matches.
+    func matches(_ text: String) -> Bool { program.matches(Array(text.unicodeScalars), isWhole: true) }
+
+    /// Whether all of a text matches that had white space at its ends, or not: what a pattern says of that does not count.
+    func matches(trimmed text: String) -> Bool { program.matches(Array(text.unicodeScalars), isWhole: true, lacksOuterSpace: true) }
+
+    /// Whether a part of the text matches.
+    func isFound(in text: String) -> Bool { program.matches(Array(text.unicodeScalars), isWhole: false) }
+}
+
+/// A part of a pattern.
+indirect enum PatternNode: Sendable, Hashable {
+    /// One character of a set.
+    case one(ScalarSet)
+    /// A place between characters.
+    case place(PatternPlace)
+    /// One part after the other; nothing at all where there is none.
+    case sequence([PatternNode])
+    /// Any one of the parts.
+    case choice([PatternNode])
+    /// A part as often as that; without an end where the upper bound is nil.
+    case repeated(PatternNode, least: Int, most: Int?)
+}
+
+/// What holds of a place between two characters, or at an end of the text.
+enum PatternPlace: Sendable, Hashable {
+    case start
+    case end
+    case startOfLine
+    case endOfLine
+    case wordBoundary
+    case noWordBoundary
+
+    /// Whether it holds before the character with this number.
+    func holds(_ text: [Unicode.Scalar], at place: Int) -> Bool {
+        switch self {
+        case .start: place == 0
+        case .end: place == text.count
+        case .startOfLine: place == 0 || text[place - 1] == "\n"
+        case .endOfLine: place == text.count || text[place] == "\n"
+        case .wordBoundary: Self.isInWord(text, place - 1) != Self.isInWord(text, place)
+        case .noWordBoundary: Self.isInWord(text, place - 1) == Self.isInWord(text, place)
+        }
+    }
+
+    private static func isInWord(_ text: [Unicode.Scalar], _ index: Int) -> Bool {
+        text.indices.contains(index) && ScalarSet.Class.word.contains(text[index])
+    }
+}
+
+/// Why a text is no pattern, and from where on, counted from 1 in characters (Unicode scalars).
+struct PatternFault: Error, Sendable, Hashable, CustomStringConvertible {
+    let column: Int
+    let problem: String
+
+    /// A part of a sentence for people.
+    var description: String { "column \(column) of the pattern: \(problem)" }
+}

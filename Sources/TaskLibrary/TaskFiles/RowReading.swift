@@ -1,0 +1,136 @@
+import Autodidact
+import Texts
+
+/// How the rows of a file are read: what was said of them, and what they tell together that one alone leaves open.
+struct RowReading: Sendable {
+    /// The names that were given.
+    let fields: RowFields
+    /// How they are judged.
+    let verifier: any RowVerifier
+    /// Whether choices are what tells the verifier, so that each row must have some.
+    let requiresChoices: Bool
+    private let names: ColumnNames
+    let numbers: NumberStyle
+    private(set) var census = ChoiceCensus()
+
+    /// - Parameters:
+    ///   - verifier: How rows are judged; nil where their shape tells.
+    ///   - runner: Where programs run, if it tells that they are asked for.
+    /// - Throws: `noRule` where it does not, `unclearPlaces` where answers are places that may begin at 0 or at 1, `unclearNumber`.
+    init(
+        of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
+    ) throws(TaskFileFault) {
+        (self.fields, numbers) = (fields, file.numbers)
+        let names = ColumnNames(fields)
+        self.names = names
+        if let verifier {
+            (self.verifier, requiresChoices) = (verifier, false)
+        } else {
+            // What cannot be read is told when its turn comes.
+            let rows = file.rows.lazy.compactMap { row in (try? row.members()).map { Self.said(in: $0, names: names) } }
+            let callsTools = rows.prefix(100).contains { row in
+                guard let (field, value) = try? TaskRow.prompt(in: row, fields: fields),
+                    let conversation = try? RowConversation(value, field: field, in: row),
+                    let answer = try? TaskRow.answer(in: row, fields: fields, reply: conversation.reply.map { (field, $0) })
+                else { return false }
+                let offersTools = conversation.asked.tools != nil
+                return (offersTools || conversation.reply != nil)
+                    && ToolCall.response(stated: answer.value, offersTools: offersTools) != nil
+            }
+            let rule: AnswerRule?
+            (rule, requiresChoices) = callsTools ? (nil, false) : try AnswerRule.implied(by: rows, fields: fields)
+            if callsTools {
+                self.verifier = ToolCallVerifier()
+            } else if let rule {
+                self.verifier = AnswerVerifier(rule)
+            } else if let runner {
+                self.verifier = PythonTestsVerifier(runner())
+            } else {
+                throw .needsVerifier(PythonTestsVerifier.card.names.joined())
+            }
+        }
+        try checkNumbers(of: file)
+        guard self.verifier.readsChoices else { return }
+        var field: String?
+        for row in file.rows {
+            guard let (members, answer) = answered(row),
+                let choices = (try? TaskRow.choices(in: members, fields: fields, verifier: self.verifier)) ?? nil
+            else { continue }
+            census.count(answer.value, among: choices)
+            field = field ?? answer.field
+        }
+        if census.isUnclear, let example = census.example {
+            throw .unclearPlaces(field: field ?? RowFields.defaultAnswer, value: example, layout: file.layout)
+        }
+    }
+
+    /// What a row has, and its answer; nil where they cannot be read, which is told when the row's turn comes.
+    private func answered(_ row: RowFile.Row) -> (members: [String: JSONNode], answer: (field: String, value: JSONNode))? {
+        guard let members = (try? row.members()).map({ Self.said(in: $0, names: names) }),
+            let answer = (try? TaskRow.answer(in: members, fields: fields, reply: nil)) ?? nil
+        else { return nil }
+        return (members, answer)
+    }
+
+    /// Refuses answers such as `1.250` in a table that does not tell how it writes decimals.
+    private func checkNumbers(of file: RowFile) throws(TaskFileFault) {
+        guard case .delimited(let separator) = file.layout, numbers.isUnclear,
+            [.number, .math].contains((verifier as? AnswerVerifier)?.rule)
+        else { return }
+        for row in file.rows {
+            guard let (_, answer) = answered(row), case .string(let text) = answer.value, let meanings = numbers.meanings(of: text) else {
+                continue
+            }
+            throw .unclearNumber(field: answer.field, value: text, meanings: meanings, separator: separator)
+        }
+    }
+
+    /// What a row says by what it has: a field that is null is not there, 4.0 is 4, and `Question` is `question`.
+    static func said(in members: [String: JSONNode], names: ColumnNames) -> [String: JSONNode] {
+        var said: [String: JSONNode] = [:]
+        for (name, value) in members where value != .null {
+            let common = names.common(name)
+            said[members[common] == nil ? common : name] = value.withSpelledTurns.withWholeNumbers
+        }
+        // ARC, OpenBookQA and CommonsenseQA as their authors publish them: the question holds its text and its choices.
+        if case .object(let question)? = said["question"], let stem = question["stem"], let choices = question["choices"] {
+            said["question"] = stem
+            said[RowFields.defaultChoices] = said[RowFields.defaultChoices] ?? choices
+        }
+        return said
+    }
+
+    /// A row of the file as a task's, or its fault.
+    func row(_ found: RowFile.Row) -> Result<TaskRow, TaskFileFault> {
+        do {
+            return .success(try read(try found.members()) { members throws(TaskFileFault) in try TaskRow(members, as: self) })
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// What `make` makes of a row's members; where a field is missing that is null, that is said.
+    func read<Result>(
+        _ members: [String: JSONNode], _ make: ([String: JSONNode]) throws(TaskFileFault) -> Result
+    ) throws(TaskFileFault) -> Result {
+        do {
+            return try make(Self.said(in: members, names: names))
+        } catch {
+            guard case .missing(let field, let option, let known) = error else { throw error }
+            let nulls = members.filter { $0.value == .null }.map { "\($0.key) (null)" }
+            throw .missing(field: field, option: option, known: (known + nulls).sorted())
+        }
+    }
+}
+
+extension JSONNode {
+    /// The value with whole numbers for those that pandas writes with a point.
+    fileprivate var withWholeNumbers: JSONNode {
+        switch self {
+        case .number(let digits): .number(digits.withoutZeros)
+        case .array(let elements): .array(elements.map(\.withWholeNumbers))
+        case .object(let members): .object(members.mapValues(\.withWholeNumbers))
+        case .null, .bool, .string: self
+        }
+    }
+}

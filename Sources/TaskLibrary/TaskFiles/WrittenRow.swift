@@ -1,0 +1,73 @@
+import Autodidact
+import Texts
+
+/// A row for a verifier to read: its prompt and choices are known, and all that it has.
+public struct WrittenRow: Sendable {
+    let members: [String: JSONNode]
+    let reading: RowReading
+    /// The conversation's transcript.
+    private(set) var prompt: String
+    let conversation: RowConversation
+    let choices: ChoiceList?
+    /// The assistant's turn that ends the row's messages, with the field that they are in.
+    private let reply: (field: String, text: String)?
+
+    var fields: RowFields { reading.fields }
+
+    init(_ members: [String: JSONNode], as reading: RowReading) throws(TaskFileFault) {
+        (self.members, self.reading) = (members, reading)
+        let (field, value) = try TaskRow.prompt(in: members, fields: reading.fields)
+        conversation = try RowConversation(
+            value, field: field, in: members, readsSystem: reading.fields.prompt == nil, isFlat: reading.fields.isFlat == true)
+        (prompt, reply) = (conversation.asked.transcript, conversation.reply.map { (field: field, text: $0) })
+        choices = try TaskRow.choices(in: members, fields: reading.fields, verifier: reading.verifier)
+    }
+
+    /// The conversation in which the model gets the text that a verifier made of the prompt; nil if that is one user's message.
+    ///
+    /// - Parameter show: Makes the same text of a row whose prompt is the user's last message alone.
+    func conversation(showing text: String, _ show: (WrittenRow) throws(TaskFileFault) -> String) throws(TaskFileFault)
+        -> AskedConversation?
+    {
+        guard let asked = conversation.asked.unlessPlain else { return nil }
+        if text == prompt { return asked }
+        var (row, shown) = (self, conversation)
+        row.prompt = conversation.question
+        shown.question = try show(row)
+        return shown.asked
+    }
+
+    /// The row's answer as a response in the tagged form, if it calls tools and rules judge it; nil otherwise.
+    func calls() throws(TaskFileFault) -> String? {
+        let offersTools = conversation.asked.tools != nil
+        guard fields.isFlat != true, reading.verifier.card.judge == .rules, offersTools || reply != nil else { return nil }
+        return try answer().flatMap { ToolCall.response(stated: $0.value, offersTools: offersTools) }
+    }
+
+    /// The field of the answer and what it holds; nil where there is none.
+    func answer() throws(TaskFileFault) -> (field: String, value: JSONNode)? {
+        try TaskRow.answer(in: members, fields: fields, reply: reply)
+    }
+
+    /// What responses are judged by: in the field that was named, in one of the verifier's own, or where other answers are.
+    func reference(named own: String) throws(TaskFileFault) -> (field: String, value: JSONNode) {
+        if let field = fields.answer { return (field, try TaskRow.value(at: field, in: members, option: "--answer-field")) }
+        if let stated = try StatedAnswer.itself(in: members, named: [own]) { return stated }
+        throw .missing(field: own, option: "--answer-field", known: members.keys.sorted())
+    }
+
+    /// A response that the row says is right; nil where it states none.
+    ///
+    /// - Parameter isValue: Whether a JSON value that is no text is one, too.
+    func solution(isValue: Bool = false) throws(TaskFileFault) -> String? {
+        guard let (field, value) = try StatedAnswer.response(in: members, reply: reply) else { return nil }
+        if isValue, case .object = value { return value.text }
+        if isValue, case .array = value { return value.text }
+        guard case .string(let text) = value else { throw .wrongType(field: field, found: value.name, expected: "a response as text") }
+        if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
+        return fields.isFlat == true ? text : TemplatedText.withoutEnd(text)
+    }
+}
+
+/// What a verifier reads in a row: the prompt, what responses are judged by, and one that must be right where the row states it apart.
+public typealias RowContent = (prompt: String, reference: String, solution: String?)
