@@ -1,3 +1,5 @@
+import BigInt
+
 /// What a question says about its answer.
 package enum MathPrompt {
     private static let orderings = [
@@ -109,6 +111,6 @@ extension MathAnswer {
     private var isLowest: Bool {
         guard case .number(let number)? = value, let rational = number.form.rational else { return false }
         let digits = text.split { !$0.isNumber }.joined(separator: "/").filter { $0 != "," }
-        return [rational.numerator.magnitude.decimal, rational.magnitude.text].contains(digits)
+        return [rational.numerator.magnitude.description, rational.magnitude.text].contains(digits)
     }
 }

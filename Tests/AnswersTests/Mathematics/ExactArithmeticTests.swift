@@ -1,3 +1,4 @@
+import BigInt
 import Testing
 
 @testable import Answers
@@ -5,14 +6,14 @@ import Testing
 @Suite("Exact arithmetic")
 struct ExactArithmeticTests {
     /// Numbers around the sizes at which limbs end.
-    private static let samples: [BigInteger] = {
+    private static let samples: [BigInt] = {
         let small = [0, 1, 2, 3, 7, 10, 4_294_967_295, 4_294_967_296, 4_294_967_297, 1_000_000_007, 1 << 61]
         let large = [
             "18446744073709551615", "18446744073709551616", "340282366920938463463374607431768211455", "79228162514264337593543950336",
         ]
         let numbers =
-            small.map { BigInteger($0) } + large.compactMap { BigInteger(digits: $0) } + [
-                BigInteger(3).power(200), BigInteger(2).power(320) - .one,
+            small.map { BigInt($0) } + large.compactMap { BigInt(digits: $0) } + [
+                BigInt(3).power(200), BigInt(2).power(320) - .one,
             ]
         return numbers + numbers.dropFirst().map { -$0 }
     }()
@@ -43,9 +44,16 @@ struct ExactArithmeticTests {
 
     @Test("digits are written as they are read")
     func digits() {
-        for number in Self.samples where !number.isNegative { #expect(BigInteger(digits: number.decimal) == number) }
-        #expect(BigInteger(digits: "") == nil && BigInteger(digits: "1a") == nil)
-        #expect(BigInteger(2).power(99).decimal == "633825300114114700748351602688")
+        for number in Self.samples where !number.isNegative { #expect(BigInt(digits: number.description) == number) }
+        #expect(BigInt(digits: "") == nil && BigInt(digits: "1a") == nil && BigInt(digits: "-1") == nil && BigInt(digits: "+1") == nil)
+        #expect(BigInt(2).power(99).description == "633825300114114700748351602688")
+    }
+
+    @Test("only numbers of at most 62 bits count as small")
+    func small() {
+        let largest = (1 << 62) - 1
+        #expect(BigInt(largest).int == largest && BigInt(-largest).int == -largest && BigInt(0).int == 0)
+        #expect(BigInt(largest + 1).int == nil && BigInt(-largest - 1).int == nil)
     }
 
     @Test("exact roots are found, and no others")
@@ -60,10 +68,10 @@ struct ExactArithmeticTests {
 
     @Test("fractions are in lowest terms, and rounded down to whole numbers")
     func fractions() {
-        #expect(Rational(6, -4) == Rational(-3, 2) && Rational(-3, 2).text == "-3/2" && Rational(-3, 2).floor == BigInteger(-2))
+        #expect(Rational(6, -4) == Rational(-3, 2) && Rational(-3, 2).text == "-3/2" && Rational(-3, 2).floor == BigInt(-2))
         #expect(Rational(7, 40).isTerminating && !Rational(7, 30).isTerminating && Rational(1, 3) < Rational(1, 2))
         #expect(Rational(2, 3).power(-2) == Rational(9, 4) && abs(Rational(1, 3).approximate - 1.0 / 3) < 1e-15)
-        let huge = Rational(BigInteger(10).power(400) + .one, over: BigInteger(10).power(400))
+        let huge = Rational(BigInt(10).power(400) + .one, over: BigInt(10).power(400))
         #expect(abs(huge.approximate - 1) < 1e-9)
     }
 

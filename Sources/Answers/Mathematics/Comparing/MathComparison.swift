@@ -1,3 +1,5 @@
+import BigInt
+
 /// Whether an answer says what the reference says; the two sides are not alike, because only the reference is trusted.
 struct MathComparison {
     var algebra = Algebra(work: 60_000)
@@ -38,7 +40,7 @@ struct MathComparison {
             return isStrict == otherIsStrict ? try areMultiples(other, form, isPositive: true) : false
         case (.based(let digits, _), .number(let number)):
             // The base is left out, as where the question names it.
-            guard number.writing.isLiteral, let value = BigInteger(digits: digits) else { return false }
+            guard number.writing.isLiteral, let value = BigInt(digits: digits) else { return false }
             return number.form.rational == Rational(value)
         case (.time(let hour, let minute, let half), .time(let otherHour, let otherMinute, let otherHalf)):
             return hour == otherHour && minute == otherMinute && (half == otherHalf || half == nil || otherHalf == nil)
@@ -119,7 +121,7 @@ struct MathComparison {
     }
 
     /// One in the last of some digits behind the point.
-    static func unit(places: Int) -> Double { 1 / BigInteger(10).power(min(places, 300)).approximate }
+    static func unit(places: Int) -> Double { 1 / BigInt(10).power(min(places, 300)).approximate }
 }
 
 extension MathComparison {
@@ -245,7 +247,7 @@ extension MathComparison {
         guard let places = reference.writing.places, reference.writing.significantDigits >= Self.fewestDigits, !answer.writing.hasDecimals,
             answer.form.isConstant, answer.form.rational.map({ !$0.isTerminating }) ?? true, let decimal = reference.form.rational
         else { return false }
-        let half = Rational(.one, over: BigInteger(2) * BigInteger(10).power(places))
+        let half = Rational(.one, over: BigInt(2) * BigInt(10).power(places))
         if let value = answer.form.rational { return (value - decimal).magnitude <= half }
         guard let value = answer.form.approximate else { return false }
         return abs(value - decimal.approximate) < half.approximate

@@ -1,3 +1,5 @@
+import BigInt
+
 extension Algebra {
     /// The sine, exact for multiples of 15° and 18°, and expanded for small whole multiples of one term.
     mutating func sine(of argument: Form) throws(MathFault) -> Form { try circular(argument).sine }
@@ -75,7 +77,7 @@ extension Algebra {
         for step in -24...24 {
             // Sine and tangent from −90° to 90°, cosine from 0° to 180°.
             let turns = Rational(name == "arccos" ? step + 24 : step, 48)
-            guard turns.denominator <= BigInteger(12) else { continue }
+            guard turns.denominator <= BigInt(12) else { continue }
             let angle = Form(Polynomial([Monomial(.pi): turns]))
             let (sine, cosine) = try circular(angle)
             if name == "arctan" && cosine.isZero { continue }

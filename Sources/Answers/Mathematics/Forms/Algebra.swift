@@ -1,3 +1,5 @@
+import BigInt
+
 /// Exact computation with forms, under a bound of work.
 ///
 /// What it finds equal is equal: forms agree where they are the same after rules that hold for all real values for which both sides have
@@ -262,7 +264,7 @@ extension Algebra {
                 coefficient = try bounded(coefficient * (try power(Rational(base), whole.int)))
                 rest[atom] = fraction
             case .i:
-                guard exponent.isWhole, let turns = whole.dividedDown(by: BigInteger(4)).remainder.int else { throw .unreadable }
+                guard exponent.isWhole, let turns = whole.dividedDown(by: BigInt(4)).remainder.int else { throw .unreadable }
                 if turns >= 2 { coefficient = -coefficient }
                 rest[atom] = Rational(turns % 2)
             case .radical(let base):
@@ -445,15 +447,15 @@ extension Algebra {
     }
 
     /// The powers of primes whose product is a positive number; what trial division leaves counts as a prime.
-    mutating func factors(of number: Rational) throws(MathFault) -> [(prime: BigInteger, exponent: Rational)] {
-        var found: [(prime: BigInteger, exponent: Rational)] = []
+    mutating func factors(of number: Rational) throws(MathFault) -> [(prime: BigInt, exponent: Rational)] {
+        var found: [(prime: BigInt, exponent: Rational)] = []
         for (prime, count) in try factors(of: number.numerator) { found.append((prime, Rational(count))) }
         for (prime, count) in try factors(of: number.denominator) { found.append((prime, Rational(-count))) }
         return found
     }
 
-    private mutating func factors(of number: BigInteger) throws(MathFault) -> [(prime: BigInteger, count: Int)] {
-        var (rest, found): (BigInteger, [(prime: BigInteger, count: Int)]) = (number, [])
+    private mutating func factors(of number: BigInt) throws(MathFault) -> [(prime: BigInt, count: Int)] {
+        var (rest, found): (BigInt, [(prime: BigInt, count: Int)]) = (number, [])
         // The larger the number, the fewer divisors are tried.
         let largest = number.bitCount <= 62 ? Self.largestTrialDivisor : number.bitCount <= 512 ? 1_000 : 50
         var divisor = 2
@@ -461,8 +463,9 @@ extension Algebra {
             if let small = rest.int, small < divisor * divisor { break }
             var count = 0
             while let quotient = Self.quotient(rest, divisor) { (rest, count) = (quotient, count + 1) }
-            if count > 0 { found.append((BigInteger(divisor), count)) }
-            try spend(1 + rest.limbs.count * count)
+            if count > 0 { found.append((BigInt(divisor), count)) }
+            // Each division costs one unit for every 32 bits.
+            try spend(1 + (rest.bitCount + 31) / 32 * count)
             divisor += divisor == 2 ? 1 : 2
         }
         guard rest != .one else { return found }
@@ -474,9 +477,9 @@ extension Algebra {
     }
 
     /// The quotient of a division without remainder.
-    private static func quotient(_ number: BigInteger, _ divisor: Int) -> BigInteger? {
-        if let small = number.int { return small.isMultiple(of: divisor) ? BigInteger(small / divisor) : nil }
-        let (quotient, remainder) = number.dividedDown(by: BigInteger(divisor))
+    private static func quotient(_ number: BigInt, _ divisor: Int) -> BigInt? {
+        if let small = number.int { return small.isMultiple(of: divisor) ? BigInt(small / divisor) : nil }
+        let (quotient, remainder) = number.dividedDown(by: BigInt(divisor))
         return remainder.isZero ? quotient : nil
     }
 }

@@ -1,3 +1,4 @@
+import BigInt
 import Foundation
 
 /// What a polynomial is made of: taken as independent, but for the rules that `Algebra` applies to powers.
@@ -13,9 +14,9 @@ indirect enum Atom: Hashable, Sendable {
     /// The imaginary unit; its square is −1.
     case i
     /// A whole number above 1 under a root; whole powers go to the coefficient.
-    case prime(BigInteger)
+    case prime(BigInt)
     /// The natural logarithm of a whole number above 1 that is taken for a prime.
-    case logarithm(BigInteger)
+    case logarithm(BigInt)
     /// A base to a power that holds more than a number, such as the 2 of 2ˣ.
     case power(Atom, Monomial)
     /// A polynomial under a root; whole powers are multiplied out.
@@ -76,8 +77,8 @@ extension Atom {
         case .pi: "pi"
         case .e: "e"
         case .i: "i"
-        case .prime(let base): base.decimal
-        case .logarithm(let base): "ln(\(base.decimal))"
+        case .prime(let base): base.description
+        case .logarithm(let base): "ln(\(base.description))"
         case .power(let base, let exponent): "\(base.textAsBase)^(\(exponent.text))"
         case .radical(let polynomial): "(\(polynomial.text))"
         case .sine(let form): "sin(\(form.text))"

@@ -1,3 +1,5 @@
+import BigInt
+
 /// A sum of monomials with rational coefficients, none of them zero.
 struct Polynomial: Hashable, Sendable {
     private(set) var terms: [Monomial: Rational]
@@ -31,10 +33,10 @@ struct Polynomial: Hashable, Sendable {
 
     /// The positive number that divides all coefficients into whole numbers without a common divisor; 1 for zero.
     var content: Rational {
-        var (top, bottom) = (BigInteger.zero, BigInteger.one)
+        var (top, bottom) = (BigInt.zero, BigInt.one)
         for coefficient in terms.values {
             top = .greatestCommonDivisor(top, coefficient.numerator)
-            let shared = BigInteger.greatestCommonDivisor(bottom, coefficient.denominator)
+            let shared = BigInt.greatestCommonDivisor(bottom, coefficient.denominator)
             bottom = bottom * coefficient.denominator.dividedDown(by: shared).quotient
         }
         return top.isZero ? .one : Rational(top, over: bottom)

@@ -1,19 +1,21 @@
+import BigInt
+
 /// A fraction of whole numbers in lowest terms, the denominator above zero.
 package struct Rational: Hashable, Sendable {
-    let numerator: BigInteger
-    let denominator: BigInteger
+    let numerator: BigInt
+    let denominator: BigInt
 
     package static let zero = Rational(0)
     package static let one = Rational(1)
 
-    package init(_ value: Int) { (numerator, denominator) = (BigInteger(value), .one) }
+    package init(_ value: Int) { (numerator, denominator) = (BigInt(value), .one) }
 
-    init(_ value: BigInteger) { (numerator, denominator) = (value, .one) }
+    init(_ value: BigInt) { (numerator, denominator) = (value, .one) }
 
     /// A fraction; the denominator is not zero.
-    init(_ numerator: BigInteger, over denominator: BigInteger) {
+    init(_ numerator: BigInt, over denominator: BigInt) {
         precondition(!denominator.isZero, "a denominator of zero")
-        let divisor = denominator == .one ? .one : BigInteger.greatestCommonDivisor(numerator, denominator)
+        let divisor = denominator == .one ? .one : BigInt.greatestCommonDivisor(numerator, denominator)
         let (top, bottom) =
             divisor == .one
             ? (numerator, denominator) : (numerator.dividedDown(by: divisor).quotient, denominator.dividedDown(by: divisor).quotient)
@@ -21,7 +23,7 @@ package struct Rational: Hashable, Sendable {
     }
 
     /// A fraction of small numbers.
-    package init(_ numerator: Int, _ denominator: Int) { self.init(BigInteger(numerator), over: BigInteger(denominator)) }
+    package init(_ numerator: Int, _ denominator: Int) { self.init(BigInt(numerator), over: BigInt(denominator)) }
 
     package var isZero: Bool { numerator.isZero }
 
@@ -38,7 +40,7 @@ package struct Rational: Hashable, Sendable {
     package var int: Int? { isWhole ? numerator.int : nil }
 
     /// The largest whole number that is not above.
-    var floor: BigInteger { numerator.dividedDown(by: denominator).quotient }
+    var floor: BigInt { numerator.dividedDown(by: denominator).quotient }
 
     /// The floor as a rational number.
     package var roundedDown: Rational { Rational(floor) }
@@ -46,7 +48,7 @@ package struct Rational: Hashable, Sendable {
     /// Whether a decimal of finitely many digits says it.
     var isTerminating: Bool {
         var rest = denominator
-        for factor in [BigInteger(2), BigInteger(5)] {
+        for factor in [BigInt(2), BigInt(5)] {
             while true {
                 let (quotient, remainder) = rest.dividedDown(by: factor)
                 guard remainder.isZero else { break }
@@ -60,7 +62,7 @@ package struct Rational: Hashable, Sendable {
     package var approximate: Double {
         let excess = max(numerator.bitCount, denominator.bitCount) - 1_000
         guard excess > 0 else { return numerator.approximate / denominator.approximate }
-        let scale = BigInteger(2).power(excess)
+        let scale = BigInt(2).power(excess)
         return numerator.dividedDown(by: scale).quotient.approximate / denominator.dividedDown(by: scale).quotient.approximate
     }
 
@@ -91,7 +93,7 @@ package struct Rational: Hashable, Sendable {
     }
 
     /// `p` or `p/q`.
-    package var text: String { isWhole ? numerator.decimal : "\(numerator.decimal)/\(denominator.decimal)" }
+    package var text: String { isWhole ? numerator.description : "\(numerator.description)/\(denominator.description)" }
 }
 
 extension Rational {
@@ -106,9 +108,9 @@ extension Rational {
         }
         let isNegative = mantissa.hasPrefix("-")
         let sides = (isNegative ? mantissa.dropFirst() : mantissa).split(separator: ".", omittingEmptySubsequences: false)
-        guard 1...2 ~= sides.count, let number = BigInteger(digits: sides.joined()) else { return nil }
+        guard 1...2 ~= sides.count, let number = BigInt(digits: sides.joined()) else { return nil }
         let scale = exponent - (sides.count == 2 ? sides[1].utf8.count : 0)
-        let power = BigInteger(10).power(abs(scale))
+        let power = BigInt(10).power(abs(scale))
         let magnitude = scale < 0 ? Rational(number, over: power) : Rational(number * power)
         self = isNegative ? -magnitude : magnitude
     }

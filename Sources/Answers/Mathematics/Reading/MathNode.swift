@@ -1,3 +1,5 @@
+import BigInt
+
 /// What a mathematical text says, as it was written.
 indirect enum MathNode: Hashable, Sendable {
     case number(WrittenNumber)
@@ -61,19 +63,19 @@ struct WrittenNumber: Hashable, Sendable {
 
     /// A whole number of these digits.
     init?(digits: String) {
-        guard let size = BigInteger(digits: digits) else { return nil }
+        guard let size = BigInt(digits: digits) else { return nil }
         (value, places, self.digits) = (Rational(size), nil, digits)
         significantDigits = digits.drop { $0 == "0" }.count
     }
 
     /// A decimal; `period` repeats without end.
     init?(whole: String, fraction: String, period: String = "") {
-        guard let digits = BigInteger(digits: whole + fraction) else { return nil }
-        let scale = BigInteger(10).power(fraction.utf8.count)
+        guard let digits = BigInt(digits: whole + fraction) else { return nil }
+        let scale = BigInt(10).power(fraction.utf8.count)
         var value = Rational(digits, over: scale)
         if !period.isEmpty {
-            guard let repeated = BigInteger(digits: period) else { return nil }
-            value = value + Rational(repeated, over: scale * (BigInteger(10).power(period.utf8.count) - .one))
+            guard let repeated = BigInt(digits: period) else { return nil }
+            value = value + Rational(repeated, over: scale * (BigInt(10).power(period.utf8.count) - .one))
         }
         self.value = value
         places = period.isEmpty ? fraction.utf8.count : nil
