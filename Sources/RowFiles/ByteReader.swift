@@ -87,5 +87,7 @@ enum ReadingFault: Error, Hashable {
     /// They hold more than is taken.
     case tooLarge
     /// They are of a form that is not read here: a clause that says which.
-    case foreign(String)
+    case unsupported(String)
+    /// A system library that they need cannot be loaded; the clause says which, and how to install it.
+    case missingLibrary(String)
 }

@@ -114,7 +114,7 @@ public struct RowFile: Sendable {
     static func parquetRows(of bytes: [UInt8]) throws(RowFileFault) -> [Row] {
         let rows: [[UInt8]]
         do { rows = try ParquetTable.rows(of: bytes, atMost: mostBytes) } catch {
-            throw RowFileFault(error.limitOfParquet(bytes: mostBytes) ?? .damaged(.parquet, reason: error.reason))
+            throw RowFileFault(error.limitOfParquet(bytes: mostBytes) ?? error.fault(of: .parquet))
         }
         return rows.enumerated().map { Row(number: $0.offset + 1, place: $0.offset + 1, json: $0.element[...]) }
     }
@@ -142,7 +142,7 @@ public struct RowFile: Sendable {
 
     /// What a reader of packed tables returns.
     private static func table<Result>(_ kind: PackedKind, _ read: () throws(TableFault) -> Result) throws(RowFileFault) -> Result {
-        do { return try read() } catch { throw RowFileFault(.damaged(kind, reason: error.reason)) }
+        do { return try read() } catch { throw RowFileFault(error.fault(of: kind)) }
     }
 
     /// Rows with the lines where they begin, or with their places where several begin in one line or none is known.

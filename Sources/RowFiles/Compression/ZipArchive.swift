@@ -53,18 +53,20 @@ struct ZipArchive {
         _ = try input.take(22)
         let skipped = try input.number(ofBytes: 2) + input.number(ofBytes: 2)
         _ = try input.take(Int(skipped))
-        var (packed, output) = (try input.part(entry.packedSize), UnpackedBytes(atMost: entry.size))
+        let packed = try input.part(entry.packedSize).slice
         guard entry.method == 0 || entry.method == 8 else {
-            throw .foreign("uses zip compression method \(entry.method), which is not read")
+            throw .unsupported("uses zip compression method \(entry.method), which is not read")
         }
-        do {
-            if entry.method == 0 { try output.add(packed.slice) } else { try Inflate.unpack(&packed, into: &output) }
+        guard entry.method == 8 || packed.count == entry.size else { throw .damaged }
+        let content: [UInt8]
+        do throws(ReadingFault) {
+            content = entry.method == 0 ? Array(packed) : try Zlib.inflated(packed, as: .deflate, atMost: entry.size)
         } catch {
             // Content beyond the stated size is damage too.
-            throw .damaged
+            throw error == .tooLarge ? .damaged : error
         }
-        guard output.bytes.count == entry.size, UInt64(Gzip.checksum(output.bytes[...])) == entry.checksum else { throw .damaged }
-        return output.bytes
+        guard content.count == entry.size, UInt64(try Zlib.crc32(content[...])) == entry.checksum else { throw .damaged }
+        return content
     }
 
     private mutating func readEntry(_ input: inout ByteReader) throws(ReadingFault) {

@@ -4,7 +4,7 @@ import CSystemZstd
 enum Zstandard {
     /// What was packed, of at most so many bytes.
     static func unpacked(_ packed: ByteReader, atMost most: Int) throws(ReadingFault) -> [UInt8] {
-        if let reason = unsafe cz_unusable() { throw .foreign(unsafe "is compressed by zstd, and \(String(cString: reason))") }
+        if let reason = unsafe cz_unusable() { throw .missingLibrary(unsafe String(cString: reason)) }
         let input = packed.slice
         var isWhole = true
         // Memory that nothing is written to costs nothing, whatever size a file states.

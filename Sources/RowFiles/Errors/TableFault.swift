@@ -7,4 +7,9 @@ struct TableFault: Error, Hashable, Sendable {
     var isRowTooLong = false
     /// The number of rows that a Parquet file states, if that is past the limit.
     var statedRows: Int?
+    /// Whether a system library is missing, so that the file itself may be intact.
+    var needsLibrary = false
+
+    /// The same as a fault of a file of this kind.
+    func fault(of kind: PackedKind) -> TaskFileFault { needsLibrary ? .missingLibrary(reason: reason) : .damaged(kind, reason: reason) }
 }

@@ -10,6 +10,8 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case foreign(ForeignFile)
     /// The file is of a kind that is read, and cannot be.
     case damaged(PackedKind, reason: String)
+    /// The file is compressed, and the system library that decompresses it cannot be loaded; `reason` names the package.
+    case missingLibrary(reason: String)
     /// The file is no text.
     case binary
     /// The text is in a code that is not read, or is damaged; likely it is in that of this name.
@@ -112,7 +114,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .noRows: "has no rows; each must be a JSON object with a prompt and an answer, such as \(Self.sample)"
         case .foreign(let kind): "is \(kind.name)"
-        case .damaged(_, let reason): reason.shown
+        case .damaged(_, let reason), .missingLibrary(let reason): reason.shown
         case .binary: "is no text, and no file of rows that is read: JSON, JSON lines, CSV, TSV or Parquet"
         case .encoding(let name): "is in no code that is read, or damaged; perhaps it is in \(name)"
         case .severalLists(let names): "has several lists of rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown)"

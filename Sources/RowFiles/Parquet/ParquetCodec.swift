@@ -11,10 +11,10 @@ enum ParquetCodec: Int {
         do throws(ReadingFault) {
             switch self {
             case .snappy: bytes = try Snappy.unpacked(packed, atMost: size)
-            case .gzip: bytes = try Gzip.unpacked(packed, atMost: size)
+            case .gzip: bytes = try Zlib.inflated(packed.slice, as: .gzip, atMost: size)
             case .zstd: bytes = try Zstandard.unpacked(packed, atMost: size)
             case .lz4Raw: bytes = try LZ4.unpacked(packed, atMost: size)
-            default: throw .foreign("is compressed by \("\(self)".uppercased()); SNAPPY, GZIP, ZSTD and LZ4_RAW are read")
+            default: throw .unsupported("is compressed by \("\(self)".uppercased()); SNAPPY, GZIP, ZSTD and LZ4_RAW are read")
             }
         } catch {
             // More than the page says it has.

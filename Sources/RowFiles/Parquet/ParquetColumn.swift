@@ -25,7 +25,7 @@ struct ParquetColumn {
     init(
         _ leaf: ParquetLeaf, _ part: ParquetPart, in file: ByteReader, allowance: ReadingAllowance
     ) throws(ReadingFault) {
-        if let obstacle = part.obstacle { throw .foreign(obstacle) }
+        if let obstacle = part.obstacle { throw .unsupported(obstacle) }
         (self.leaf, codec, self.allowance, self.file) = (leaf, part.codec, allowance, file)
         restOfPages = part.entries
         values = PlainValues(leaf.type, file)
@@ -65,7 +65,7 @@ struct ParquetColumn {
     /// Reads the next page; it may be one without entries.
     private mutating func beginPage() throws(ReadingFault) {
         let page = try ParquetPage(&file)
-        guard page.size <= 256 << 20 else { throw .foreign("has a page of more than 256 MiB, which is the limit") }
+        guard page.size <= 256 << 20 else { throw .unsupported("has a page of more than 256 MiB, which is the limit") }
         // What it costs to look at a page at all counts too: a file can have many that are empty.
         try allowance.spend(page.size + 64)
         switch page.kind {
@@ -99,7 +99,7 @@ struct ParquetColumn {
     /// The levels at the start of a page, behind their length.
     private func levels(upTo most: Int, encoding: Int, _ content: inout ByteReader) throws(ReadingFault) -> RunReader? {
         if most == 0 { return nil }
-        guard encoding == 3 else { throw .foreign("has levels in the old encoding BIT_PACKED, which is not read here") }
+        guard encoding == 3 else { throw .unsupported("has levels in the old encoding BIT_PACKED, which is not read here") }
         return Self.levels(upTo: most, try content.part(Int(try content.number(ofBytes: 4))))
     }
 
@@ -129,7 +129,7 @@ struct ParquetColumn {
         }
     }
 
-    private static func unknown(encoding: Int) -> ReadingFault { .foreign("has values in encoding \(encoding), which is not read here") }
+    private static func unknown(encoding: Int) -> ReadingFault { .unsupported("has values in encoding \(encoding), which is not read here") }
 }
 
 /// What reading a file may cost, so that a small one cannot fill memory, or keep a machine busy without end.

@@ -145,14 +145,16 @@ struct ParquetRows {
 extension TableFault {
     /// Why a Parquet file cannot be read, and by which column that shows.
     init(_ fault: ReadingFault, column: ParquetLeaf? = nil) {
-        let what =
+        let clause =
             switch fault {
             case .damaged: "is damaged"
             case .tooLarge: "holds far more than rows may have"
-            case .foreign(let what): what
+            case .unsupported(let clause): clause
+            case .missingLibrary(let reason): "is compressed, but \(reason)"
             }
-        reason = "is a Parquet file " + (column.map { "whose column '\($0.path.shown)' " } ?? "that ") + what
+        reason = "is a Parquet file " + (column.map { "whose column '\($0.path.shown)' " } ?? "that ") + clause
         isTooLarge = fault == .tooLarge
+        if case .missingLibrary = fault { needsLibrary = true }
     }
 
     /// The limit that a Parquet file exceeds, if its rows may have so many bytes; nil if the fault is another.

@@ -30,7 +30,7 @@ struct ParquetSchema {
         var (fields, names) = ([ParquetField](), Set<String>())
         while fields.count < element.children {
             let child = try next()
-            guard names.insert(child.name).inserted else { throw .foreign("has two fields of the name '\(child.name.shown)'") }
+            guard names.insert(child.name).inserted else { throw .unsupported("has two fields of the name '\(child.name.shown)'") }
             fields.append(try field(child, child.repetition, path: path.isEmpty ? child.name : path + "." + child.name, in: level))
         }
         return fields
@@ -65,7 +65,7 @@ struct ParquetSchema {
         guard element.children > 0, level.depth < 40 else { throw .damaged }
         var inner = level
         inner.depth += 1
-        if element.meaning == .variant { throw .foreign("holds variants in '\(path.shown)'") }
+        if element.meaning == .variant { throw .unsupported("holds variants in '\(path.shown)'") }
         guard element.children == 1, position < elements.count, elements[position].repetition == .repeated else {
             return .object(try children(of: element, path: path, at: inner))
         }

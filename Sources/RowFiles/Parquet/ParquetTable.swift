@@ -75,7 +75,7 @@ private struct ParquetGroups {
                 switch id {
                 case 2:
                     let fields = try reader.records(kind)
-                    guard fields <= ParquetSchema.mostElements else { throw .foreign("has more than \(ParquetSchema.mostElements) fields") }
+                    guard fields <= ParquetSchema.mostElements else { throw .unsupported("has more than \(ParquetSchema.mostElements) fields") }
                     while elements.count < fields { elements.append(try ParquetElement(&reader)) }
                 case 4:
                     groups = reader

@@ -52,14 +52,14 @@ extension [UInt8] {
     private mutating func appendJSON(_ bytes: ArraySlice<UInt8>, as meaning: ParquetMeaning) throws(ReadingFault) {
         switch (meaning, bytes.count) {
         case (.text, _):
-            guard bytes.isText else { throw .foreign("holds text that is not UTF-8") }
+            guard bytes.isText else { throw .unsupported("holds text that is not UTF-8") }
             appendText(bytes)
         case (.json, _):
-            guard bytes.isText else { throw .foreign("holds text that is not UTF-8") }
+            guard bytes.isText else { throw .unsupported("holds text that is not UTF-8") }
             // Line breaks stand between values only, where a space does as well.
             if Self.isJSON(bytes) { self += bytes.map { $0 < 0x20 ? 0x20 : $0 } } else { appendText(bytes) }
         case (.decimal(let scale), 1...32): self += Self.decimal(bytes, scale: scale).utf8
-        case (.decimal, _): throw .foreign("holds decimals of more than 76 digits")
+        case (.decimal, _): throw .unsupported("holds decimals of more than 76 digits")
         case (.julianMoment, 12):
             let (day, rest) = Int64(bitPattern: bytes.number(0..<8)).divided(by: 86_400_000_000_000)
             let date = Self.date(Int64(bytes.number(8..<12)) - 2_440_588 + day)

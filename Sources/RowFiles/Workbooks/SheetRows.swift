@@ -14,7 +14,7 @@ struct SheetRows {
         let workbook: Workbook?
         do { workbook = try Workbook.read(bytes) } catch {
             throw RowFileFault(
-                error.isTooLarge ? .unpacksTooLarge(.workbook, limit: Workbook.mostBytes) : .damaged(.workbook, reason: error.reason))
+                error.isTooLarge ? .unpacksTooLarge(.workbook, limit: Workbook.mostBytes) : error.fault(of: .workbook))
         }
         guard let sheets = workbook?.sheets else { return nil }
         if sheets.isEmpty { throw RowFileFault(.noRows) }

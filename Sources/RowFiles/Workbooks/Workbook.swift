@@ -40,7 +40,8 @@ struct Workbook {
             switch error {
             case .damaged: throw TableFault(reason: "is an Excel workbook, and damaged or cut off")
             case .tooLarge: throw TableFault(reason: "is an Excel workbook, and holds more than \(mostBytes) bytes", isTooLarge: true)
-            case .foreign(let clause): throw TableFault(reason: "is an Excel workbook, and \(clause)")
+            case .unsupported(let clause): throw TableFault(reason: "is an Excel workbook, and \(clause)")
+            case .missingLibrary(let reason): throw TableFault(reason: "is an Excel workbook, but \(reason)", needsLibrary: true)
             }
         }
     }

@@ -45,4 +45,33 @@ struct GzipTests {
             if case .success(let same) = Result(catching: { try Gzip.content(of: bytes, atMost: 1 << 20) }) { #expect(same == content) }
         }
     }
+
+    @Test("give the same content in chunks of any size, and all chunks but the last are full", arguments: [1, 7, 300, 4_096])
+    func chunks(size: Int) throws {
+        var chunks: [[UInt8]] = []
+        let isWhole = try Zlib.inflate(packed[...], as: .gzip, chunkSize: size) {
+            chunks.append(Array($0))
+            return true
+        }
+        #expect(isWhole && Array(chunks.joined()) == content && chunks.dropLast().allSatisfy { $0.count == size })
+    }
+
+    @Test("are refused if other bytes than zeros follow the last member")
+    func trailingBytes() {
+        #expect(throws: TableFault(reason: "is compressed by gzip, and damaged or cut off")) {
+            try Gzip.content(of: packed + [1], atMost: 1 << 20)
+        }
+    }
+
+    @Test("have the CRC-32 of the published check value")
+    func checksum() throws {
+        #expect(try Zlib.crc32(Array("123456789".utf8)[...]) == 0xCBF4_3926)
+        #expect(try Zlib.crc32([]) == 0)
+    }
+
+    @Test("are not called damaged if zlib is missing")
+    func missingLibrary() {
+        let fault = TableFault(reason: "is compressed by gzip, but zlib is missing", needsLibrary: true).fault(of: .gzip)
+        #expect("\(TaskFileError(file: "rows.gz", fault: fault))" == "rows.gz: is compressed by gzip, but zlib is missing")
+    }
 }

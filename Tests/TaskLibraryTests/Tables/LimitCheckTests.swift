@@ -19,17 +19,17 @@ struct LimitCheckTests {
     }
 
     /// The text in UTF-8, with a byte order mark, in UTF-16, and in a gzip file.
-    private func forms(of text: String) -> [[UInt8]] {
+    private func forms(of text: String) throws -> [[UInt8]] {
         let plain = Array(text.utf8)
         return [
-            plain, [0xEF, 0xBB, 0xBF] + plain, [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }, gzip(plain),
+            plain, [0xEF, 0xBB, 0xBF] + plain, [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }, try gzip(plain),
         ]
     }
 
     /// A gzip member with one stored block.
-    private func gzip(_ bytes: [UInt8]) -> [UInt8] {
+    private func gzip(_ bytes: [UInt8]) throws -> [UInt8] {
         let header: [UInt8] = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0, 1]
-        let parts = [little(bytes.count, 2), little(~bytes.count, 2), bytes, little(Int(Gzip.checksum(bytes[...])), 4)]
+        let parts = [little(bytes.count, 2), little(~bytes.count, 2), bytes, little(Int(try Zlib.crc32(bytes[...])), 4)]
         return header + parts.joined() + little(bytes.count, 4)
     }
 
@@ -80,7 +80,7 @@ struct LimitCheckTests {
             ("{\"prompt\": \"a\"}\n\n{\"prompt\": \"", 3), ("{\"prompt\": \"a\"}\n", 2), ("{\"data\": [\n{\"prompt\": \"", 2),
         ])
     func endless(start: String, line: Int) throws {
-        for bytes in forms(of: start + String(repeating: "x", count: 3_000)) {
+        for bytes in try forms(of: start + String(repeating: "x", count: 3_000)) {
             let error = try check(bytes, asTask: nil)
             #expect(error?.fault == .rowTooLong(limit: 200) && error?.line == line)
         }
@@ -151,8 +151,8 @@ struct LimitCheckTests {
     @Test("Settings and keys with a byte order mark or in UTF-16 equal the clean ones")
     func documents() throws {
         let settings = "{\n  \"instruction\": \"Grüße\"\n}\n"
-        for bytes in forms(of: settings.replacing("\n", with: "\r\n")).dropLast() { #expect(try TextEncoding.text(of: bytes) == settings) }
-        for bytes in forms(of: "hf_key\r\n").dropLast() { #expect(try Secret(bytes: bytes, from: .file("token")).revealed == "hf_key") }
+        for bytes in try forms(of: settings.replacing("\n", with: "\r\n")).dropLast() { #expect(try TextEncoding.text(of: bytes) == settings) }
+        for bytes in try forms(of: "hf_key\r\n").dropLast() { #expect(try Secret(bytes: bytes, from: .file("token")).revealed == "hf_key") }
     }
 
     @Test("A level is a whole number in one of a few spellings")
