@@ -1,7 +1,6 @@
-/// How the response to a row of a task file is compared with its answer.
+/// A rule by which a response is compared with the answer of a row.
 ///
-/// All rules read what a response says behind its thoughts, and of that the content of `<answer>…</answer>` where there is one
-/// (`JudgedResponse`).
+/// All rules read the text after a response's thoughts, or only the content of `<answer>…</answer>` if there is one (`JudgedResponse`).
 public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     /// The whole response is the answer, white space at either end left out and any other run of it counted as one space.
     ///
@@ -13,15 +12,15 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     case stated = "answer"
     /// The choice that the response settles on is the answer's.
     ///
-    /// By its letter, as in `B`, `So it must be B.` and `La réponse est B`, or by its text: `StatedChoice` says how.
+    /// It is named by its letter, as in `B`, `So it must be B.` and `La réponse est B`, or by its text; see `StatedChoice`.
     case choice
     /// The number that the response states is the answer, compared exactly.
     ///
-    /// The marked one, else the one it concludes with: `StatedNumber` says which, `PlainNumbers` how it may be written. Nothing is rounded.
+    /// That is the marked number, else the one in the conclusion; see `StatedNumber`, and `PlainNumbers` for notations. Nothing is rounded.
     case number
     /// The final answer of the response is proven to be equal.
     ///
-    /// LaTeX as it stands in answers of MATH, or plain text; `MathAnswer` says what is read, `MathResponse` where in a response.
+    /// It may be LaTeX as in the answers of MATH, or plain text; see `MathAnswer` for the syntax, and `MathResponse` for its place.
     case math
 
     /// Named in run records; changes with the rule.
@@ -38,15 +37,15 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
         }
     }
 
-    /// What an answer must be, to complete "the answer must be …".
+    /// The form of a valid answer, to complete "the answer must be …".
     package var requirement: String {
         switch self {
         case .exact, .stated: "some text"
-        case .math: "some text, its braces matched"
+        case .math: "some text with balanced braces"
         case .choice:
             "one letter from A to Z, or the text of a choice in the row's field 'choices'; write that as a list, such as "
                 + "[\"Rome\", \"Paris\"]"
-        case .number: "one number such as 42, -1,234.5, 3/4 or 6e-3, or a solution that ends in one behind ####"
+        case .number: "one number such as 42, -1,234.5, 3/4 or 6e-3, or a solution that ends in one after ####"
         }
     }
 }

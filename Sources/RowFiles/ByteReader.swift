@@ -1,4 +1,4 @@
-/// Reads a stretch of bytes from its start on, and never beyond its end.
+/// A bounds-checked cursor over a range of bytes.
 struct ByteReader {
     let bytes: [UInt8]
     private(set) var position: Int
@@ -14,10 +14,10 @@ struct ByteReader {
     /// The bytes that are left.
     var slice: ArraySlice<UInt8> { bytes[position..<end] }
 
-    /// A reader of the next bytes, which are passed over here.
+    /// Consumes the next bytes, and returns a reader of them.
     mutating func part(_ count: Int) throws(ReadingFault) -> ByteReader { ByteReader(bytes, try take(count)) }
 
-    /// Where the next bytes stand, which are passed over.
+    /// Consumes the next bytes, and returns their range.
     mutating func take(_ count: Int) throws(ReadingFault) -> Range<Int> {
         guard count >= 0, count <= rest else { throw .damaged }
         defer { position += count }
@@ -30,7 +30,7 @@ struct ByteReader {
         return bytes[position]
     }
 
-    /// A number of up to eight bytes, the lowest first.
+    /// Reads a little-endian number of up to eight bytes.
     mutating func number(ofBytes count: Int) throws(ReadingFault) -> UInt64 {
         let range = try take(count)
         var (number, place) = (UInt64(0), range.upperBound)
@@ -41,8 +41,8 @@ struct ByteReader {
         return number
     }
 
-    /// A number in groups of seven bits, the lowest first; what goes beyond 64 bits is lost.
-    mutating func groupedNumber() throws(ReadingFault) -> UInt64 {
+    /// Reads an unsigned LEB128 varint; bits beyond 64 are dropped.
+    mutating func varint() throws(ReadingFault) -> UInt64 {
         var (number, shift) = (UInt64(0), UInt64(0))
         while shift < 70 {
             let byte = try byte()
@@ -53,15 +53,15 @@ struct ByteReader {
         throw .damaged
     }
 
-    /// A grouped number that stands for one with a sign: 0, -1, 1, -2 and so on.
-    mutating func signedNumber() throws(ReadingFault) -> Int64 {
-        let number = try groupedNumber()
+    /// Reads a zigzag varint, which numbers 0, -1, 1, -2 and so on.
+    mutating func zigzagVarint() throws(ReadingFault) -> Int64 {
+        let number = try varint()
         return Int64(bitPattern: number >> 1) ^ -Int64(bitPattern: number & 1)
     }
 
-    /// A grouped number that says how many bytes follow, or how many things of at least one byte.
+    /// Reads a varint that counts the following bytes, or items of at least one byte.
     mutating func count() throws(ReadingFault) -> Int {
-        guard let count = Int(exactly: try groupedNumber()), count <= rest else { throw .damaged }
+        guard let count = Int(exactly: try varint()), count <= rest else { throw .damaged }
         return count
     }
 
@@ -80,13 +80,13 @@ struct ByteReader {
     }
 }
 
-/// Why bytes cannot be read as what they should be.
+/// A fault in binary data.
 enum ReadingFault: Error, Hashable {
-    /// They contradict themselves, or end too soon.
+    /// The data is inconsistent or truncated.
     case damaged
-    /// They hold more than is taken.
+    /// The data exceeds a limit.
     case tooLarge
-    /// They are of a form that is not read here: a clause that says which.
+    /// The data uses an unsupported feature, which the clause names.
     case unsupported(String)
     /// A system library that they need cannot be loaded; the clause says which, and how to install it.
     case missingLibrary(String)

@@ -1,6 +1,6 @@
 import Texts
 
-/// What the columns of a table may be called where it is to be told from other things.
+/// The known column names, by which a header is distinguished from a title or from data.
 package struct ColumnNames {
     /// The fields that were named, by their first parts.
     private let named: Set<String>
@@ -22,7 +22,7 @@ package struct ColumnNames {
         whole = []
     }
 
-    /// Names of columns that hold prompts with their responses, or what belongs to these.
+    /// Names of columns that hold prompts with their responses, or related values.
     package init(whole names: Set<String>) { (named, whole) = ([], names) }
 
     /// Whether a field of that name may hold a prompt.

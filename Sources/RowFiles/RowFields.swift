@@ -1,27 +1,28 @@
-/// Which fields of a row hold what: names, or paths such as `extra_info.question`.
+/// The fields of a row that hold its prompt, answer and other parts, as names or as paths such as `extra_info.question`.
 public struct RowFields: Sendable, Hashable, Codable {
-    /// The prompt's field; nil means `prompt`, else `messages`, else what `OtherPrompt` finds.
+    /// The prompt's field; nil means `prompt`, else `messages`, else a field that `OtherPrompt` finds.
     public let prompt: String?
     /// The field of SQL that makes a query's database; nil means `setup`, else `schema`.
     public let setup: String?
-    /// The field of the answer, or of what the verifier has instead, such as tests; nil means what `StatedAnswer` finds, `answer` first.
+    /// The field of the answer, or of the verifier's equivalent, such as tests; nil means a field that `StatedAnswer` finds, `answer`
+    /// first.
     public var answer: String?
     /// The field of the choices; nil means `choices`.
     public let choices: String?
     /// The level's field; nil means `level`.
     public let level: String?
-    /// True if each row becomes one user's message, as in the releases before conversations; their runs go on so.
+    /// True if each row becomes one user's message, as in the releases before conversations; their runs resume that way.
     package var isFlat: Bool?
 
-    /// What holds the prompt where nothing is named.
+    /// The default field of the prompt.
     public static let defaultPrompt = "prompt"
-    /// What holds the answer where nothing is named.
+    /// The default field of the answer.
     public static let defaultAnswer = "answer"
-    /// What holds the script before a query where nothing is named.
+    /// The default field of the script that runs before a query.
     public static let defaultSetup = "setup"
-    /// What holds the choices where nothing is named.
+    /// The default field of the choices.
     public static let defaultChoices = "choices"
-    /// What holds the level where nothing is named.
+    /// The default field of the level.
     public static let defaultLevel = "level"
 
     /// Fields of these names.

@@ -1,50 +1,50 @@
 import Autodidact
 import Texts
 
-/// A file of rows as people bring it: JSON lines, JSON, comma-separated values, a workbook or Parquet, plain or compressed by gzip.
+/// A file of rows: JSON lines, JSON, CSV or TSV, an Excel workbook or Parquet, each plain or compressed by gzip.
 ///
-/// What it is its content tells, never its name. Each row is kept as a JSON object until its turn; rows that repeat an earlier one to the
-/// letter are left out at once, since published files have each of their rows a hundred times.
+/// The format is detected from the content, never from the name. Each row is kept as unparsed JSON. Exact repetitions of a row are dropped
+/// at once, since some published files have each row a hundred times.
 public struct RowFile: Sendable {
     /// The file as messages name it.
     public let name: String
     /// SHA-256 of the file's bytes.
     public let contentHash: String
-    /// What rows are numbered by.
+    /// The unit of row numbers.
     public let unit: RowUnit
-    /// Those that differ, in the order of the file.
+    /// The distinct rows, in the order of the file.
     package let rows: [Row]
-    /// Rows that are an earlier one to the letter.
+    /// Rows that exactly repeat an earlier one.
     package let repetitions: [(line: Int, earlier: Int)]
-    /// Rows that cannot be told apart.
+    /// Records that could not be converted to rows.
     package let faults: [(line: Int, fault: TaskFileFault)]
     /// How numbers are written.
     package let numbers: NumberStyle
-    /// The code page that was guessed; nil where the file is in a form of Unicode.
+    /// The code page that was guessed; nil if the file is in a form of Unicode.
     package let encodingGuess: EncodingGuess?
-    /// How the rows lie in the file, for commands that read it.
+    /// The layout of the rows, for the conversion commands in messages.
     package let layout: RowLayout
 
     /// One of the rows.
     package struct Row: Sendable {
-        /// The line where it begins, or its place among the rows, from 1 up.
+        /// The number of its first line, or its row number, from 1.
         package let number: Int
-        /// Its place among the rows, from 1 up.
+        /// Its position among the rows, from 1.
         package let place: Int
-        /// How many bytes stand before it in its line.
+        /// The number of bytes before it in its line.
         package var indent = 0
         package let json: ArraySlice<UInt8>
     }
 
-    /// The most bytes of a file, and of what it unpacks to.
+    /// The maximum size of a file in bytes, before and after decompression.
     public static let mostBytes = 2 << 30
 
     /// Reads a file's content.
     ///
     /// - Parameters:
     ///   - name: The file as messages should name it.
-    ///   - fields: What was said of its fields: a table that has them is told from others by that.
-    /// - Throws: What is wrong with the file as a whole.
+    ///   - fields: The fields that the user named, which help to find the header of a table.
+    /// - Throws: A fault of the file as a whole.
     public init(_ bytes: [UInt8], named name: String, fields: RowFields = RowFields()) throws(TaskFileError) {
         try self.init(bytes, named: name, columns: ColumnNames(fields))
     }
@@ -61,12 +61,12 @@ public struct RowFile: Sendable {
     private init(_ file: [UInt8], name: String, columns: ColumnNames) throws(RowFileFault) {
         guard file.count <= Self.mostBytes else { throw RowFileFault(.tooManyBytes(file.count, limit: Self.mostBytes)) }
         (self.name, contentHash) = (name, ContentHash.hexadecimal(of: file))
-        let isPacked = Gzip.isOne(file)
+        let isPacked = Gzip.hasMagic(file)
         let bytes = try Self.unpacked(file)
         var (all, layout, numbers) = ([Row](), RowLayout.other, NumberStyle())
         var guess: EncodingGuess?
         var (unit, faults) = (RowUnit.line, [(line: Int, fault: TaskFileFault)]())
-        if ParquetTable.isOne(bytes) {
+        if ParquetTable.hasMagic(bytes) {
             (all, unit) = (try Self.parquetRows(of: bytes), .row)
         } else if let sheet = try SheetRows.read(bytes, names: columns) {
             all = sheet.records.enumerated().map { Row(number: $1.number, place: $0 + 1, json: sheet.json(of: $1.cells)) }
@@ -106,8 +106,8 @@ public struct RowFile: Sendable {
 
     /// The content of a file that gzip has compressed; any other file as it is.
     static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
-        if Gzip.isOne(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }
-        return Gzip.isOne(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
+        if Gzip.hasMagic(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }
+        return Gzip.hasMagic(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
     }
 
     /// The rows of a Parquet file.
@@ -140,12 +140,12 @@ public struct RowFile: Sendable {
         return (skipped.filter { $0 == UInt8(ascii: "\n") } + rest[..<max(end, rest.startIndex)])[...]
     }
 
-    /// What a reader of packed tables returns.
+    /// Calls a reader of a binary format, and converts its fault.
     private static func table<Result>(_ kind: PackedKind, _ read: () throws(TableFault) -> Result) throws(RowFileFault) -> Result {
         do { return try read() } catch { throw RowFileFault(error.fault(of: kind)) }
     }
 
-    /// Rows with the lines where they begin, or with their places where several begin in one line or none is known.
+    /// Numbers rows by their first lines, or by their positions if several begin in one line or their lines are unknown.
     static func numbered(_ rows: [(start: Int?, json: ArraySlice<UInt8>)], in text: ArraySlice<UInt8>) -> ([Row], RowUnit) {
         var (line, lineStart, position, last) = (1, text.startIndex, text.startIndex, 0)
         var found: [Row] = []
@@ -168,30 +168,30 @@ public struct RowFile: Sendable {
     }
 }
 
-/// What the rows of a file are numbered by, in messages and wherever else a `line` is told.
+/// The unit in which the rows of a file are numbered, in messages and in every `line` property.
 public enum RowUnit: String, Sendable, Hashable, Codable {
     /// The line of the file in which a row begins.
     case line
-    /// A row's place among all, or its number in a workbook's sheet: lines tell nothing of it.
+    /// A row's position among all rows, or its number in a workbook's sheet.
     case row
 
     /// A row of a file, for messages.
     public func place(_ number: Int, in file: String) -> String { self == .line ? "\(file):\(number)" : "\(file), row \(number)" }
 }
 
-/// How rows lie in a file, as far as a short program cares that reads them.
+/// The layout of the rows in a file, which selects the conversion command in an error message.
 public enum RowLayout: Sendable, Hashable {
     /// One object a line.
     case lines
     /// One array.
     case array
-    /// Cells between these bytes.
+    /// Delimited text with this separator.
     case delimited(UInt8)
-    /// Packed, or in some other way.
+    /// A compressed or binary file, or any other layout.
     case other
 }
 
-/// What is wrong with a file as a whole, and the line that shows it.
+/// A fault of a file as a whole, with the line at which it was found.
 struct RowFileFault: Error, Hashable {
     let line: Int?
     let unit: RowUnit

@@ -48,7 +48,7 @@ package struct RowStream: Sendable {
         try self.init(path: path, promptColumns: promptColumns, chunkSize: 1 << 18, headSize: 1 << 20)
     }
 
-    /// The same with the size of a chunk, and the size of the start from which format and header are told.
+    /// The same with the size of a chunk, and the size of the start from which format and header are inferred.
     init(path: String, promptColumns: Set<String>, chunkSize: Int, headSize: Int) throws {
         self.path = path
         let names = ColumnNames(whole: promptColumns)
@@ -98,7 +98,7 @@ package struct RowStream: Sendable {
     /// Whether a file that begins with these bytes is text in an encoding that `TextChunks` reads.
     private static func isChunkable(_ start: [UInt8]) -> Bool {
         let isUTF32 = start.count >= 4 && (start[0] == 0 && start[1] == 0 || start[2] == 0 && start[3] == 0)
-        return !isUTF32 && !Gzip.isOne(start) && !start.starts(with: "PAR1".utf8) && ForeignFile(start) == nil
+        return !isUTF32 && !Gzip.hasMagic(start) && !start.starts(with: "PAR1".utf8) && ForeignFile(start) == nil
     }
 
     private static func content(of file: FileHandle, after start: [UInt8]) throws -> [UInt8] {
@@ -130,7 +130,7 @@ package struct RowStream: Sendable {
 
     private mutating func openWhole(_ file: [UInt8], names: ColumnNames) throws {
         let bytes = try RowFile.unpacked(file)
-        if ParquetTable.isOne(bytes) {
+        if ParquetTable.hasMagic(bytes) {
             (source, unit) = (.rows(try RowFile.parquetRows(of: bytes)[...]), .row)
         } else if let sheet = try SheetRows.read(bytes, names: names) {
             (source, unit, columns) = (.sheet(sheet, next: 0), .row, sheet.written)

@@ -5,7 +5,7 @@ public import Autodidact
 /// The earlier name of `TaskFileFault`.
 @available(*, deprecated, renamed: "TaskFileFault") public typealias OwnTaskFault = TaskFileFault
 
-/// The kinds of `RowVerifier` that there were, by name.
+/// The earlier enumeration of the kinds of `RowVerifier`.
 @available(*, deprecated, message: "use VerifierName, or the verifier itself")
 public enum OwnVerifier: Sendable, Hashable, LosslessStringConvertible {
     case rule(AnswerRule)
@@ -16,7 +16,7 @@ public enum OwnVerifier: Sendable, Hashable, LosslessStringConvertible {
     case command(path: String)
     case judge(model: String)
 
-    /// What stands before the name of a model that judges.
+    /// The prefix of a judge model's name.
     public static let judgeMark = JudgeRowVerifier.mark
     /// The names that are words.
     public static let names = VerifierName.words
@@ -51,10 +51,10 @@ public enum OwnVerifier: Sendable, Hashable, LosslessStringConvertible {
     /// Matches a verifier's name, so that a pattern such as `.unread(_, .sql)` fits the string in `TaskFileFault.unread`.
     public static func ~= (pattern: OwnVerifier, name: String) -> Bool { pattern.description == name }
 
-    /// What it goes by where that is no row's answer.
+    /// The reason why rows need no answer for this verifier; nil if they need one.
     public var insteadOfAnswers: String? { VerifierName(description)?.kind.insteadOfAnswers(in: description) }
 
-    /// What a row states that it must accept.
+    /// The name of the part of a row that the verifier must accept.
     public var nameOfSolution: String { VerifierName(description)?.kind.card.solution ?? "answer" }
 }
 
@@ -67,7 +67,7 @@ public struct OwnJudge: Sendable {
 
     /// Gives the verdicts.
     public var verifier: any Verifier { row.verifier }
-    /// What a model judges by, where a row does not say.
+    /// The judge model's rubric for rows that have none.
     public var rubric: TaskRubric? { (row as? JudgeRowVerifier)?.rubric }
 
     fileprivate init(name: OwnVerifier, _ row: any RowVerifier) { (self.name, self.row) = (name, row) }

@@ -1,8 +1,8 @@
-/// A rational number by its text: equal numbers, however written, have equal texts.
+/// A rational number in canonical text form: equal numbers have equal texts, however they were written.
 ///
 /// Nothing is rounded, so 0.1 equals 1/10 and differs from 0.10000000000000001.
 package struct ExactNumber: Sendable, Hashable {
-    /// A decimal without needless digits where the number has finitely many, else `p/q` in lowest terms.
+    /// The shortest decimal if the number has a finite one, else `p/q` in lowest terms.
     package let text: String
 
     /// The longest text that is read, in bytes.
@@ -16,7 +16,7 @@ package struct ExactNumber: Sendable, Hashable {
 
     /// Reads `-1,234.50`, `.5`, `6e-3` or `3/4`, the sign optional, commas only between groups of three digits or as in `12,34,567`.
     ///
-    /// Where points can only set groups apart they do: `1.234.567` and `1.234,5`, but `1.234` is less than two.
+    /// Points are thousands separators if they cannot be anything else, as in `1.234.567` and `1.234,5`; `1.234` is less than two.
     /// Nil for everything else, white space included, for division by zero, and beyond the limits above.
     package init?(_ written: some StringProtocol) {
         var rest = Array(written.utf8)[...]
@@ -48,7 +48,7 @@ package struct ExactNumber: Sendable, Hashable {
         return canonical(digits: whole + sides[1], exponent: exponent - sides[1].count)
     }
 
-    /// The same with commas between groups and a point before decimals, where they stand the other way round beyond doubt.
+    /// Swaps points and commas if the number clearly has a decimal comma, or points between its groups.
     private static func pointed(_ written: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let (point, comma) = (UInt8(ascii: "."), UInt8(ascii: ","))
         let (points, commas) = (written.count { $0 == point }, written.count { $0 == comma })
@@ -102,7 +102,7 @@ package struct ExactNumber: Sendable, Hashable {
         return canonical(digits: digits, exponent: -places)
     }
 
-    /// The one text of digits · 10^exponent; nil where it would need more digits of an exponent than are read.
+    /// The canonical text of digits · 10^exponent; nil if its exponent would have too many digits.
     private static func canonical(digits: [UInt8], exponent: Int) -> String? {
         let zero = UInt8(ascii: "0")
         guard let first = digits.firstIndex(where: { $0 != zero }), let last = digits.lastIndex(where: { $0 != zero }) else { return "0" }

@@ -1,13 +1,13 @@
 /// A block of code in a response, as Markdown sets it off.
 package struct FencedBlock: Sendable, Hashable {
-    /// The word behind the first fence in small letters, such as `python`; empty where there is none.
+    /// The word after the opening fence in lower case, such as `python`; empty if there is none.
     package let language: String
     /// Without the indentation of the fence.
     package let text: String
 
     /// The blocks of a response, in their order, and the text before the first.
     ///
-    /// Fences are three or more backticks or tildes, indented as in a list or not. A block that is never closed goes on to the end, because
+    /// Fences are three or more backticks or tildes, indented as in a list or not. A block that is never closed runs to the end, because
     /// a response may be cut off there; so does one whose end is forgotten, to the next that has a language.
     package static func all(in response: String) -> (head: String, blocks: [FencedBlock]) {
         // Some models end lines as Windows does, which is one character in Swift.
@@ -45,7 +45,7 @@ package struct FencedBlock: Sendable, Hashable {
         let count: Int
         let indentation: Int
         let language: String
-        /// The content where the block ends in the same line.
+        /// The content, if the block ends in the same line.
         let inline: String?
 
         init?(_ line: Substring) {

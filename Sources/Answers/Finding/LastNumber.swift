@@ -1,14 +1,14 @@
 /// The last number that a text states.
 ///
-/// It stands where the text's last digit stands. Where that digit belongs to something else than a plain number (a date, a ratio, a range,
-/// `x2`, `2^5`, one side of `17 + 25`), no number is stated: a guess could take a wrong answer for a right one. Currency signs,
-/// `\boxed{…}`, Markdown and units around a number are left out of account.
+/// It is the number around the text's last digit. If that digit belongs to something other than a plain number (a date, a ratio, a range,
+/// `x2`, `2^5`, one side of `17 + 25`), no number is stated: a guess could accept a wrong answer. Currency signs, `\boxed{…}`, Markdown and
+/// units around a number are ignored.
 package enum LastNumber: Sendable, Hashable {
     /// The text has no digit, or none that is stated.
     case none
-    /// What stands around the last digit is not a plain number.
+    /// The last digit is not part of a plain number.
     case unclear(String)
-    /// The number, and the power of ten that a word behind it says: 6 in `1.2 million`.
+    /// The number, and the power of ten of a word after it: 6 in `1.2 million`.
     case number(ExactNumber, power: Int)
 
     /// The most characters of a number.
@@ -42,7 +42,7 @@ package enum LastNumber: Sendable, Hashable {
         self = .number(number, power: Self.power(in: rest))
     }
 
-    /// The same with the power in the number, unless the question itself counts in that, as `How many million?` does.
+    /// The same with the power multiplied in, unless the question asks in that unit, as `How many million?` does.
     func counted(in question: String) -> LastNumber {
         guard case .number(let number, let power) = self, power > 0 else { return self }
         let asked = question.lowercased().split { !$0.isLetter }
@@ -50,20 +50,20 @@ package enum LastNumber: Sendable, Hashable {
         return ExactNumber("\(number.text)e\(power)").map { .number($0, power: 0) } ?? .unclear(number.text)
     }
 
-    /// The power of ten that the first word behind a number says; 0 where it says none.
+    /// The power of ten of the first word after a number; 0 if it has none.
     private static func power(in rest: ArraySlice<Unicode.Scalar>) -> Int {
         let words = rest.drop { $0 == " " || $0 == "-" }
         let word = String(String.UnicodeScalarView(words.prefix { $0.properties.isAlphabetic || $0.properties.isDiacritic && !$0.isASCII }))
         // `300 K` is a temperature.
         if word.lowercased() == "k" && (word == "K" || words.startIndex > rest.startIndex) { return 0 }
-        // Chinese, Japanese and Korean set no space behind it.
+        // Chinese, Japanese and Korean have no space after it.
         let isEastern = word.unicodeScalars.first.map { $0.value >= 0x1100 } ?? false
         return Lexicon.power(of: isEastern ? String(word.prefix(1)) : word.lowercased()) ?? 0
     }
 
-    /// A number with the decimal comma that most of Europe writes as one with a point, where its commas set no groups apart: `3,5`.
+    /// Replaces a decimal comma by a point, if it cannot be a thousands separator: `3,5`.
     ///
-    /// So are points left out that do, which only the sign of money behind it tells: `1.500 €`.
+    /// A point that separates thousands is removed if a currency after the number reveals that: `1.500 €`.
     private static func pointed(_ written: String, before rest: ArraySlice<Unicode.Scalar>) -> String {
         let sides = written.split(separator: ",", omittingEmptySubsequences: false)
         if sides.count == 2, sides.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy(\.isDecimalDigit) }),
@@ -89,7 +89,7 @@ package enum LastNumber: Sendable, Hashable {
             || scalar == "_" && place > 0 && (scalars[place - 1].isASCIIDigit || scalars[place - 1].isASCIILetter)
     }
 
-    /// The number with the sign that may stand before it; nil where what stands before makes it part of something larger.
+    /// The number with its sign, if it has one; nil if the preceding text makes it part of something larger.
     private static func signed(_ written: String, after context: ArraySlice<Unicode.Scalar>) -> ExactNumber? {
         var before = context
         while let scalar = before.last, "$€£¥".unicodeScalars.contains(scalar) { before.removeLast() }
@@ -110,7 +110,7 @@ package enum LastNumber: Sendable, Hashable {
         return ExactNumber(written)
     }
 
-    /// A fraction with the whole number before it, as one fraction: `5 1/2`; nil where it is none.
+    /// Converts a mixed number such as `5 1/2` to one fraction; nil if the text is not one.
     private static func mixed(
         _ written: String, after context: ArraySlice<Unicode.Scalar>
     ) -> (written: String, context: ArraySlice<Unicode.Scalar>)? {
@@ -125,7 +125,7 @@ package enum LastNumber: Sendable, Hashable {
         return isLarge || product > 1 << 53 ? nil : ("\(product + sides[0])/\(sides[1])", rest)
     }
 
-    /// Whether a text ends in an operator between two numbers, or in a sign that stands apart and begins no line.
+    /// Whether a text ends in an operator between two numbers, or in a detached sign that does not begin a line.
     private static func isOperation(_ before: ArraySlice<Unicode.Scalar>) -> Bool {
         guard let last = before.last, "+-*/×·÷^±".unicodeScalars.contains(last) else { return false }
         let operand = before.trimmed { $0 == last }.trimmed(while: isSpace)
@@ -143,7 +143,7 @@ package enum LastNumber: Sendable, Hashable {
         return name.isEmpty || ["boxed", "fbox"].contains(String(String.UnicodeScalarView(name.reversed())))
     }
 
-    /// Whether what follows leaves the number as it is; units and closing marks do.
+    /// Whether the following text leaves the number's value unchanged, as units and closing marks do.
     private static func ends(_ rest: ArraySlice<Unicode.Scalar>) -> Bool {
         guard let next = rest.first else { return true }
         return next != "^" && (next.properties.numericType == nil || Lexicon.power(of: String(next)) != nil)

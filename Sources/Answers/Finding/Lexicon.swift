@@ -215,7 +215,7 @@ enum Lexicon {
     /// Words without a role that continue a sentence after the letter of a choice: `C given its size`.
     static let connectives = words("based given according due considering assuming using judging meaning namely again too overall")
 
-    /// Operators in words, which stand between two numbers.
+    /// Operators in words, which occur between two numbers.
     static let operators = words(
         """
         times plus minus divided multiplied over mod modulo power raised point x mal geteilt hoch fois moins divisé más menos dividido \

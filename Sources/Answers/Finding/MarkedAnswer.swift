@@ -84,7 +84,7 @@ package struct MarkedAnswer: Sendable {
         let (before, after) = (Passage(head.suffix(40).text).tokens, Passage(tail.text).tokens.drop { $0.isSign(",(") })
         let isNegated = before.reversed().first { !$0.has(.copula) }?.has(.negation) == true
         let isAlternative = after.first?.has(.or) == true && after.contains { $0.isContent && ($0.kind == .number || $0.isCapital) }
-        // `\boxed{1/2}, or 0.5` may restate the value; that cannot be told without reading both.
+        // `\boxed{1/2}, or 0.5` may restate the value; that cannot be decided without parsing both.
         return isNegated || isAlternative && !last.content.contains("\\") ? "" : last.content
     }
 
@@ -144,7 +144,7 @@ package struct MarkedAnswer: Sendable {
         var start = link ?? end
         if passage.tokens[(index + 1)..<start].contains(where: { $0.has([.negation, .doubt]) || $0.isSign(",") }) { return nil }
         while start < end, start == link || passage.tokens[start].continuesEntry || passage.tokens[start].isSign(":") { start += 1 }
-        // `This answer is correct` speaks of an answer that stands elsewhere.
+        // `This answer is correct` refers to an answer elsewhere.
         if start < end, passage.tokens[start].has(.right), passage.tokens[start].text != "true" { return nil }
         if passage.tokens[start..<end].contains(where: { !$0.isSign(".।。") }) { return start..<end }
         return sentence.isClosed || word.sentence + 1 == passage.sentences.count ? nil : passage.sentences[word.sentence + 1].tokens
@@ -158,7 +158,7 @@ extension ArraySlice<UInt8> {
     /// The bytes before the end of the line.
     var line: ArraySlice<UInt8> { prefix { $0 != UInt8(ascii: "\n") } }
 
-    /// The place behind the last occurrence of a word; nil where there is none.
+    /// The index after the last occurrence of a word; nil if there is none.
     package func endOfLast(_ word: String) -> Int? {
         let pattern = Array(word.utf8)
         guard let last = pattern.last, count >= pattern.count else { return nil }
@@ -171,7 +171,7 @@ extension ArraySlice<UInt8> {
         return nil
     }
 
-    /// What stands in balanced braces at the start; escaped ones do not count.
+    /// The content of the balanced braces at the start; escaped braces do not count.
     var braced: ArraySlice<UInt8>? {
         let rest = drop(while: \.isBlank)
         guard rest.first == UInt8(ascii: "{") else { return nil }

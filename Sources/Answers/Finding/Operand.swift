@@ -9,7 +9,7 @@ extension ProseAnswer {
         return hasVariable(response.tokens[number.upperBound - 1]) || isApplied(before: Array(before)) || isApplied(after: after)
     }
 
-    /// Whether a number ends in a letter that is no unit: `42x`, `42π`.
+    /// Whether a number ends in a letter that is not a unit: `42x`, `42π`.
     private func hasVariable(_ number: Token) -> Bool {
         let letters = response.scalars[number.range].drop { !$0.properties.isAlphabetic }
         return letters.count == 1 && "abeijnrxyzαβγθλπφ".unicodeScalars.contains(letters[letters.startIndex])
@@ -42,7 +42,7 @@ extension ProseAnswer {
         if next.isSign("(") && !next.isSpaced && second?.isQuantity == true { return true }
         // `42 dozen` answers `How many dozen?`.
         if Lexicon.postfixOperators.contains(next.text), !prompt.tokens.contains(where: { $0.stem == next.stem }) { return true }
-        // A unit may stand in between: `42 hours and a half`.
+        // A unit may come in between: `42 hours and a half`.
         return continuesCalculation(rest) || next.isContent && next.kind == .word && continuesCalculation(rest.dropFirst())
     }
 
@@ -59,7 +59,7 @@ extension ProseAnswer {
         let rest = tokens.drop(while: isLink)
         guard let name = rest.first, Lexicon.operators.contains(name.text) || name.isSign("+×÷") else { return false }
         let operand = rest.dropFirst().drop { isLink($0) || $0.text == "power" || $0.isSign("(") }
-        // `42 over 3 days` is no quotient.
+        // `42 over 3 days` is not a quotient.
         if name.text == "over" && operand.dropFirst().first?.kind == .word { return false }
         return operand.first.map { $0.isQuantity || Lexicon.fractions.contains($0.text) } == true
     }

@@ -1,4 +1,4 @@
-/// A text with the many ways to write a number made one: digits, a point, `/` and `e`.
+/// A text with all notations of numbers normalised to digits, a point, `/` and `e`.
 ///
 /// `\frac{1}{2}` and `½` become `1/2`, `6 × 10^3` becomes `6e3`, spaces and apostrophes between groups of digits are left out, and so
 /// are the powers of units, which would be taken for the last number: `24 m²` and `24 \text{ m}^2` state 24.
@@ -8,7 +8,7 @@ struct PlainNumbers {
     private(set) var text: [Unicode.Scalar] = []
     /// For each brace that is open whether it was left out.
     private var braces: [Bool] = []
-    /// Where a number ends in the text that has spaces between its groups.
+    /// The end in `text` of a number that has spaces between its groups.
     private var spacedEnd = 0
 
     private static let fractions = ["frac", "dfrac", "tfrac", "cfrac"]
@@ -112,7 +112,7 @@ struct PlainNumbers {
         }
     }
 
-    /// The whole number that is an argument of a fraction: between braces, or one digit.
+    /// The integer argument of a fraction: between braces, or one digit.
     private func argument(from start: Int) -> (String, end: Int)? {
         let rest = source[start...].drop { $0 == " " }
         guard rest.first == "{" else {
@@ -124,7 +124,7 @@ struct PlainNumbers {
         return (String(String.UnicodeScalarView(sign + digits)), digits.endIndex + 1)
     }
 
-    /// The exponent of `10^n` behind a number and a sign of multiplication.
+    /// The exponent of `10^n` after a number and a multiplication sign.
     private func powerOfTen(from start: Int) -> (Int, end: Int)? {
         guard text.last(where: { $0 != " " })?.isASCIIDigit == true else { return nil }
         let rest = source[min(start, source.count)...].drop { $0 == " " }
@@ -132,7 +132,7 @@ struct PlainNumbers {
         return exponent(from: rest.startIndex + 2)
     }
 
-    /// The exponent that stands there, as `^3`, `^{-3}` or raised digits.
+    /// The exponent at a position, written as `^3`, `^{-3}` or in superscript digits.
     private func exponent(from start: Int) -> (Int, end: Int)? {
         guard start < source.count else { return nil }
         if source[start] != "^" {
@@ -152,13 +152,13 @@ struct PlainNumbers {
         return (isNegative ? -value : value, digits.endIndex + (isBraced ? 1 : 0))
     }
 
-    /// Whether three digits begin there and no more, behind another digit.
+    /// Whether exactly three digits begin at a position, after another digit.
     private func isGroup(from start: Int) -> Bool {
         guard text.last?.isASCIIDigit == true, start <= source.count else { return false }
         return source[start...].prefix { $0.isASCIIDigit }.count == 3
     }
 
-    /// The same behind a space, where the digits before it are the beginning of a number, as in `12 500`, and no number by themselves.
+    /// The same after a space, if the digits before it begin a number, as in `12 500`, and are not a number of their own.
     private func isSpacedGroup(from start: Int) -> Bool {
         guard isGroup(from: start) else { return false }
         if spacedEnd == text.count { return true }
@@ -168,14 +168,15 @@ struct PlainNumbers {
         return digits.count <= 3 && digits.last != "0" && isAlone && before.trimmed(while: { $0 == " " }).last?.isASCIIDigit != true
     }
 
-    /// Where the power of a unit ends that stands here, as in `24 m^2`, `9.8 m/s²` and `5 km2`; nil where none does.
+    /// The end of a unit's exponent at the current position, as in `24 m^2`, `9.8 m/s²` and `5 km2`; nil if there is none.
     private func endOfUnitPower() -> Int? {
         guard "^23⁻".unicodeScalars.contains(source[place]) || Self.raised.contains(source[place]) else { return nil }
         let unit = text.suffix(13).reversed().prefix { $0.isASCIILetter }
         guard !unit.isEmpty, unit.count <= 12 else { return nil }
         let before = text.dropLast(unit.count).last
         let word = String(String.UnicodeScalarView(unit.reversed())).lowercased()
-        guard before.map({ $0.isASCIIDigit || " /·".unicodeScalars.contains($0) }) ?? false, MathUnit.isKnown(word) || word.hasPrefix("unit")
+        guard before.map({ $0.isASCIIDigit || " /·".unicodeScalars.contains($0) }) ?? false,
+            MathUnit.isKnown(word) || word.hasPrefix("unit")
         else {
             return nil
         }

@@ -5,7 +5,7 @@
 /// 1. A candidate counts only if it is asserted: not asked, supposed, negated or withdrawn (`Passage`).
 /// 2. A candidate in a reason, check or explanation counts only if there is no other.
 /// 3. Candidates that are joined by `or`, `and` or commas are a list and state no answer.
-/// 4. Words and numbers that repeat the question are no answer.
+/// 4. Words and numbers that repeat the question are not an answer.
 /// 5. A response that declines to answer or breaks off states none.
 struct ProseAnswer {
     let response: Passage
@@ -33,7 +33,7 @@ struct ProseAnswer {
             && prompt.sentences.contains { prompt.tokens[$0.tokens].lazy.filter { $0.kind != .sign }.map(\.text).elementsEqual(words) }
     }
 
-    /// Whether two candidates are items of one list: only `or`, `and`, commas and articles stand between them.
+    /// Whether two candidates are items of one list: only `or`, `and`, commas and articles are between them.
     func areListed(_ first: Range<Int>, _ second: Range<Int>) -> Bool {
         guard first.upperBound <= second.lowerBound, second.lowerBound - first.upperBound <= 8 else { return false }
         return response.tokens[first.upperBound..<second.lowerBound].allSatisfy {

@@ -9,12 +9,12 @@ package struct ShownChoices: Sendable {
     /// The longest part of a prompt that is looked at, from the end.
     private static let longest = 16_000
 
-    /// A label with its mark, as `A.`, and the line that it stands in.
+    /// A label with its mark, such as `A.`, and its line.
     private typealias Marker = (label: Character, start: Int, end: Int, line: Int, beginsLine: Bool)
 
-    /// The last run of labels in their order that a prompt has; none where there is no run of two.
+    /// Finds the last run of consecutive labels in a prompt; there are no choices unless it has at least two.
     ///
-    /// Of choices that stand one a line, what looks like a label within their texts is none, as in `B. sin(x - 1)`.
+    /// If choices are listed one a line, anything like a label within their texts is ignored, as in `B. sin(x - 1)`.
     package init(in question: String) {
         let scalars = Array(question.unicodeScalars.suffix(Self.longest))
         var (markers, line, isAtStart) = ([Marker](), 0, true)
@@ -50,7 +50,7 @@ package struct ShownChoices: Sendable {
         return runs.filter { $0.count > 1 }
     }
 
-    /// A label with its mark that begins at a place: `A.`, `(A)`, `A)` or `A:`, and white space behind it.
+    /// The label that begins at a position: `A.`, `(A)`, `A)` or `A:`, followed by white space.
     private static func marker(in scalars: [Unicode.Scalar], at place: Int) -> (label: Character, start: Int, end: Int)? {
         guard scalars[place] <= "Z", place == 0 || scalars[place - 1].properties.isWhitespace else { return nil }
         let isOpen = scalars[place] == "("
@@ -65,14 +65,14 @@ package struct ShownChoices: Sendable {
         label.unicodeScalars.first.flatMap { UnicodeScalar($0.value + 1) }.map { Character($0) }
     }
 
-    /// The label that a text is, in upper case; nil where it is none of these choices.
+    /// The text as a label; nil if it is not one of these choices.
     func label(_ text: String) -> Character? {
         guard text.utf8.count == 1, let label = text.first else { return nil }
         if labels.isEmpty { return "A"..."Z" ~= label ? label : nil }
         return labels.contains(label) ? label : nil
     }
 
-    /// The label of the choice at a place, from 1 up; nil where there is none, or where choices are called by numbers themselves.
+    /// The label of the choice at a position, from 1; nil if there is none, or if the labels are numbers themselves.
     func label(atPlace place: Int) -> Character? {
         labels.first == "A" && labels.indices.contains(place - 1) ? labels[place - 1] : nil
     }

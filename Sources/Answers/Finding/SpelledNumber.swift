@@ -7,18 +7,18 @@ enum SpelledNumber {
     private static let tens = ["twenty", "thirty", "forty", "fifty", "sixty", "seventy", "eighty", "ninety"]
     private static let scales = ["thousand": 1_000, "million": 1_000_000, "billion": 1_000_000_000]
     private static let longest = 120
-    /// Behind a number these make it another one.
+    /// Words that change the value of the number before them.
     private static let dividing = ["half", "halves", "third", "quarter", "fourth", "fifth", "sixth", "eighth", "tenth", "dozen", "percent"]
 
-    /// The number that a text spells and says nothing else beside; nil for any other text.
+    /// The number that a whole text spells; nil for any other text.
     static func value(of text: String) -> Int? {
         guard text.utf8.count <= longest else { return nil }
         let words = text.lowercased().split { $0 == " " || $0 == "-" }.map(String.init)
-        // Below a thousand; what stands before a scale adds up to `total`.
+        // `part` is below a thousand; it is multiplied by the next scale and added to `total`.
         var (total, part, last, scale) = (0, 0, Int.max, Int.max)
         for (index, word) in words.enumerated() {
             if let value = small.firstIndex(of: word) ?? tens.firstIndex(of: word).map({ 10 * $0 + 20 }) {
-                // `twenty one` is a number, `one twenty`, `twenty ten` and `twenty zero` are none.
+                // `twenty one` is a number; `one twenty`, `twenty ten` and `twenty zero` are not.
                 let unit = value >= 10 || value == 0 ? 100 : 10
                 guard last >= unit, value > 0 || words.count == 1 else { return nil }
                 part += value
@@ -34,9 +34,9 @@ enum SpelledNumber {
         return words.isEmpty ? nil : total + part
     }
 
-    /// A text with digits for its numbers in words, as in `Anna has 5 apples`; nil where it has none, or fractions in words.
+    /// A text with digits for its numbers in words, as in `Anna has 5 apples`; nil if it has none, or fractions in words.
     ///
-    /// `One` alone is mostly no number. Longer texts than answers of a few sentences are left as they are.
+    /// `One` alone is usually not a number. Texts of more than a few sentences are left as they are.
     static func inDigits(_ text: String) -> String? {
         guard text.utf8.count <= 2_000 else { return nil }
         let words = Token.all(in: Array(text.unicodeScalars)).filter { $0.kind != .sign }

@@ -7,7 +7,7 @@ package enum StatedChoice {
         let choices = ShownChoices(in: question)
         if let label = bare(text, among: choices) { return (label, .marked) }
         for mark in MarkedAnswer.all(in: text) {
-            // In other languages the lexicon has too few words to tell a term from the rest of a sentence.
+            // In other languages the lexicon has too few words to distinguish a term from the rest of a sentence.
             let excludesTerms = mark.form != .announcement || text.lowercased().contains("answer")
             func labels(in content: String) -> Set<Character>? {
                 bare(content, among: choices).map { [$0] }

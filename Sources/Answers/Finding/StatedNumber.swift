@@ -33,7 +33,7 @@ package enum StatedNumber {
         let line = inDigits(text).split(whereSeparator: \.isNewline).last { $0.contains(where: \.isNumber) } ?? ""
         let numbers = line.split { !$0.isNumber && !".,/".contains($0) }.count { $0.contains(where: \.isNumber) }
         let isSum = !line.contains(", ") && (line.contains("=") || line.contains(" is "))
-        // A row that says `at least 5` means the number, whatever a response would mean by it.
+        // A row with `at least 5` means the number, although in a response it would be a bound.
         if stated == .none && numbers == 1 && text.contains(where: \.isNumber) { stated = LastNumber(in: text).counted(in: question) }
         guard numbers == 1 || isSum || layer == .marked, case .number(let number, _) = stated else { return nil }
         return number

@@ -30,7 +30,7 @@ package enum StatedText {
     ///
     /// - Parameter labels: Other answers of the same file. One that contains a reference is a different answer.
     package static func layer(stating references: [String], in text: String, to question: String, labels: [String]) -> AnswerLayer? {
-        // A reference that is a whole sentence also stands for the answer in it.
+        // A reference that is a whole sentence also represents the answer in it.
         let references =
             references + references.compactMap { $0.utf8.count > 12 ? ProseAnswer($0, to: question).complement.flatMap(plain) : nil }
         let keys = Set(references.map(key))
@@ -83,7 +83,7 @@ extension ProseAnswer {
     }
 }
 
-/// Decides whether sentences give a reference as the answer to a question.
+/// A check of whether sentences give a reference as the answer to a question.
 ///
 /// The reference must be the first new name in the sentence that answers, so naming further candidates gains nothing.
 private struct TextProse {
@@ -236,7 +236,7 @@ private struct TextProse {
             guard response[sign]?.isSign("-_:/'.") == true, let word = response[other], word.kind != .sign, !word.isUnspacedScript else {
                 return false
             }
-            // An apostrophe that is no English possessive precedes a case ending, as in Turkish.
+            // An apostrophe that is not an English possessive precedes a case ending, as in Turkish.
             if other > sign && response.tokens[sign].isSign("'") && word.text != "s" { return false }
             return !response.tokens[sign].isSpaced && !response.tokens[sign + 1].isSpaced
                 && !(other < sign && (word.has([.article, .function]) || response.tokens[sign].isSign(":") && word.kind == .word))
@@ -246,7 +246,7 @@ private struct TextProse {
         if before.first?.has(.modifier) == true || after.first?.has(.modifier) == true && after.first?.isUnspacedScript == false {
             return false
         }
-        // A function word such as `no` is an answer only if it stands alone.
+        // A function word such as `no` is an answer only on its own.
         if mention.count == 1 && first.has(.negation) {
             return !(before + after).contains { $0.kind != .sign && !$0.has([.copula, .conclusion, .answer]) }
         }
@@ -266,7 +266,7 @@ private struct TextProse {
         let extra = tail.prefix { isNew($0) && (response.tokens[$0].isCapital || !first.isCased && first.kind == .word) }
         if first.isCased {
             let titles = head.prefix { response.tokens[$0].isCapital }, name = (start - titles.count)..<(end + extra.count)
-            // `London Paris` is no name if both are labels.
+            // `London Paris` is not a name if both are labels.
             let joinsLabels = otherLabels.contains { $0.clamped(to: name) == $0 && !$0.overlaps(mention) }
             return extra.count <= 1 && titles.count <= (extra.isEmpty ? 3 : 0) && !joinsLabels
         }
@@ -293,7 +293,7 @@ private struct TextProse {
             || !earlier.contains { isNew($0) && response[$0 + 1]?.isSign(",;") == true && $0 > sentence.tokens.lowerBound + 2 }
     }
 
-    /// Whether a mention is no item of a list and has no alternative.
+    /// Whether a mention is not an item of a list and has no alternative.
     private func isOnly(_ mention: Range<Int>, in sentence: Passage.Sentence) -> Bool {
         let tokens = response.tokens, first = tokens[mention.lowerBound]
         let rest = (mention.upperBound..<max(mention.upperBound, sentence.tokens.upperBound)).prefix(Passage.reach)

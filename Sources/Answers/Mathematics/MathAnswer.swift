@@ -1,16 +1,16 @@
-/// A final answer as it was written, and what it says where that can be read.
+/// A final mathematical answer: its text, and its value if it can be parsed.
 ///
-/// LaTeX as it stands in answers of MATH, or plain text: numbers, fractions, roots, powers, π, e, i, letters, functions, units, money,
+/// LaTeX as in the answers of MATH, or plain text: numbers, fractions, roots, powers, π, e, i, letters, functions, units, money,
 /// percentages, degrees, tuples, vectors, matrices, sets, intervals, inequalities, equations, ± and letters of multiple choice. The parser
 /// reads all of a text or nothing of it.
 package struct MathAnswer: Sendable {
-    /// As it was written, without what surrounds it.
+    /// The text as it was written, without surrounding markup.
     package let text: String
-    /// What it says; nil where that cannot be read.
+    /// The value; nil if the text cannot be parsed.
     let value: MathValue?
     private let tokens: [MathToken]?
 
-    /// Reads a text; nil where nothing stands in it.
+    /// Parses a text; nil if it is empty.
     package init?(_ written: some StringProtocol) {
         let text = MathText.cleaned(written)
         guard !text.isEmpty else { return nil }
@@ -30,7 +30,7 @@ package struct MathAnswer: Sendable {
         }
     }
 
-    /// Whether what it says is known; else it is only compared as text.
+    /// Whether its value is known; otherwise it is only compared as text.
     package var isReadable: Bool { value != nil }
 
     /// Whether both are written alike, but for spaces and spellings of the same sign.
@@ -39,11 +39,11 @@ package struct MathAnswer: Sendable {
         return tokens.map(\.text) == others.map(\.text)
     }
 
-    /// Whether it is proven to say what the reference says.
+    /// Whether it is proven to equal the reference.
     ///
-    /// Written alike, or with the same value; what cannot be read on either side only counts where it is written alike.
+    /// It is if both are written alike or have the same value. If either cannot be parsed, they must be written alike.
     ///
-    /// - Throws: `tooMuchWork` where that could not be found out.
+    /// - Throws: `tooMuchWork` if the limit of work is reached first.
     package func agrees(with reference: MathAnswer, listsAreOrdered: Bool = false) throws(MathFault) -> Bool {
         if isWritten(as: reference) { return true }
         guard let value, let expected = reference.value else { return false }
@@ -63,6 +63,6 @@ package struct MathAnswer: Sendable {
             && !text.contains(#/(?:\b(?:or|and|oder|und|ou|et)\b|\\text|\\quad|\\le|\\ge|\\ne)/#)
     }
 
-    /// One text for answers of one value, where it can be read: for votes and records.
+    /// A text that parsed answers of equal value share, for votes and records.
     package var canonical: String { value.map { MathText.cleaned($0.text) } ?? text }
 }

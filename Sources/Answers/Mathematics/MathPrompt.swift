@@ -1,6 +1,6 @@
 import BigInt
 
-/// What a question says about its answer.
+/// The rules that use a question to judge its mathematical answer.
 package enum MathPrompt {
     private static let orderings = [
         "in order", "order the", "order these", "order from", "increasing order", "decreasing order", "ascending order", "descending order",
@@ -14,9 +14,9 @@ package enum MathPrompt {
         return orderings.contains { text.contains($0) }
     }
 
-    /// What an equation comes to whose left side the question gives, or names as its derivative: `(x+1)^2 = x^2 + 2x + 1`, `f'(x) = 2x`.
+    /// The result of an equation whose left side the question gives, or names as its derivative: `(x+1)^2 = x^2 + 2x + 1`, `f'(x) = 2x`.
     ///
-    /// Of `x = 3, y = -1` that is the pair where the reference is one. Nil for all else, and where the reference itself is an equation.
+    /// For `x = 3, y = -1` it is the pair, if the reference is one. Nil otherwise, and if the reference itself is an equation.
     package static func result(of answer: MathAnswer, besides reference: MathAnswer, in prompt: String) -> MathAnswer? {
         if let pair = pair(in: answer.text, besides: reference, in: prompt) { return pair }
         let sides = answer.text.split(separator: "=", omittingEmptySubsequences: false)
@@ -26,7 +26,7 @@ package enum MathPrompt {
         let isDerivative = left.wholeMatch(of: /[A-Za-z]'+(?:\([^()=]*\))?|\\d?frac\{d.*/) != nil
         let asked = plain(prompt)
         let asksForOne = ["derivative", "differentiate", "'"].contains { asked.lowercased().contains($0) }
-        // What stands in an equation of the question is what is looked for.
+        // If the question has an equation with this left side, the whole equation is the answer.
         guard isDerivative && asksForOne || left.count > 2 && asked.contains(left) && !asked.contains(left + "=") else { return nil }
         return MathAnswer(sides[sides.count - 1])
     }
@@ -37,7 +37,7 @@ package enum MathPrompt {
             let found = answer.wholeMatch(
                 of: /([A-Za-z]) ?= ?([^=,;]+?)(?: ?[,;]| and| und| et| y|\\text\{ ?and ?\}) ?(?:and )?([A-Za-z]) ?= ?([^=,;]+)/)
         else { return nil }
-        // Of width and height nothing else tells the order.
+        // For other variables, such as width and height, only the question can give the order.
         guard plain(prompt).contains("(\(found.1),\(found.3))") || found.1 == "x" && found.3 == "y" && !plain(prompt).contains("(y,x)")
         else {
             return nil
@@ -51,14 +51,14 @@ package enum MathPrompt {
             .filter { !$0.isWhitespace }
     }
 
-    /// Whether an answer of the right value only stands in the question, and is not written in the simplest way.
+    /// Whether an answer of the right value only repeats the question, and is not in its simplest form.
     ///
     /// `17 * 23` boxed again is right by value and answers nothing.
     package static func states(_ answer: MathAnswer, insteadOf reference: MathAnswer, in prompt: String) -> Bool {
         guard !answer.isWritten(as: reference), !answer.isSimple(like: reference) else { return false }
         let (piece, whole) = (letters(of: answer.text), letters(of: prompt))
         guard piece.count >= 3 else { return false }
-        /// Whether a longer number or word goes on there.
+        /// Whether a position is inside a number or word.
         func goesOn(at place: Int) -> Bool {
             place > 0 && place < whole.count && !whole[place].isApart && isPart(whole[place - 1].byte) && isPart(whole[place].byte)
         }
@@ -74,7 +74,7 @@ package enum MathPrompt {
         ("\\dfrac", "\\frac"), ("\\tfrac", "\\frac"), ("\\left", ""), ("\\right", ""), ("\\,", ""), ("\\!", ""), ("\\ ", ""),
     ]
 
-    /// The bytes that say something, each with whether a space or dollar sign stands before it.
+    /// The significant bytes, each with whether a space or dollar sign precedes it.
     private static func letters(of text: String) -> [(byte: UInt8, isApart: Bool)] {
         let text = spellings.reduce(text) { $0.replacing($1.0, with: $1.1) }
         var (letters, isApart): ([(byte: UInt8, isApart: Bool)], Bool) = ([], false)

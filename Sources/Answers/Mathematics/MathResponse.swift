@@ -1,6 +1,6 @@
 import Texts
 
-/// The final answer of a mathematical response; it never sees the reference.
+/// The finder of the final answer in a mathematical response; it never sees the reference.
 ///
 /// That is the marked answer, else the formula that ends the response in lines of its own, else the last line: as a whole if it can be
 /// read, or the answer that `MathSentence` finds in it.
@@ -27,7 +27,7 @@ package enum MathResponse {
             if found != nil || mark.form != .announcement || mark.content.isEmpty { return found.map { ($0, .marked) } }
         }
         var rest = Array(Passage(response).statement.utf8)[...]
-        // A last line may say what a letter stands for.
+        // A last line may define a variable.
         if let legend = rest.endOfLast("\nwhere "), !trimmed(rest[legend...]).contains(UInt8(ascii: "\n")) {
             rest = rest[..<(legend - "where ".utf8.count)]
         }
@@ -46,7 +46,7 @@ package enum MathResponse {
         if whole.isReadable { return whole }
         let (pieces, _) = MathText.segments(of: sentence[...])
         if pieces.count == 1 { return MathAnswer(pieces[0]) }
-        // `72 clips (48 in April and 24 in May)`: what ends in brackets explains what stands before.
+        // In `72 clips (48 in April and 24 in May)` the brackets only explain the answer.
         let end = sentence.last { !".* ".contains($0) }
         guard pieces.isEmpty, end == ")", let start = sentence.ranges(of: " (").last?.lowerBound else { return whole }
         return MathAnswer(sentence[..<start]).flatMap { $0.isReadable ? $0 : nil } ?? whole
@@ -57,7 +57,7 @@ package enum MathResponse {
         ("\\begin{aligned}", "\\end{aligned}"), ("\\begin{equation*}", "\\end{equation*}"), ("\\begin{equation}", "\\end{equation}"),
     ].map { (start: Array($0.0.utf8), end: Array($0.1.utf8)) }
 
-    /// What the formula comes to that ends a text; nil where none does.
+    /// The result of the displayed formula that ends a text; nil if there is none.
     private static func display(endOf text: ArraySlice<UInt8>) -> MathAnswer? {
         var formula = trimmed(text.suffix(longestLine))
         var isDisplay = false
@@ -109,7 +109,7 @@ package enum MathResponse {
             // A line of words is read from its end, sentence by sentence.
             for sentence in said.suffix(3).reversed() where said.count > 1 {
                 guard let answer = MathSentence.answer(in: sentence, to: question), answer.isReadable else {
-                    // What was said last is not passed over because it cannot be read.
+                    // The last statement is not skipped just because it cannot be read.
                     if sentence.contains(where: { $0.isNumber || "√π".contains($0) }) { break }
                     continue
                 }

@@ -5,12 +5,12 @@ import Texts
 /// The first of these that is there decides:
 ///
 /// 1. several equations for one letter at the end: `x = 1 or x = -3`;
-/// 2. what stands before `, which is …` or behind a colon, if it is an answer as a whole;
-/// 3. what follows the last `so`, `therefore` and the like, as a whole or as below;
-/// 4. the only formula, if it ends the line or no number stands beside it, or what another `gives`; the result behind the last `=`; the
+/// 2. the text before `, which is …` or after a colon, if it is an answer as a whole;
+/// 3. the text after the last `so`, `therefore` and the like, as a whole or as below;
+/// 4. the only formula, if it ends the line or no number is beside it, or the one that another `gives`; the result after the last `=`; the
 ///    only number.
 ///
-/// A line that rejects what it names states nothing: `It could be 45, but that is wrong.`
+/// A line that rejects its own candidate states nothing: `It could be 45, but that is wrong.`
 enum MathSentence {
     /// The sentences of a line that state something, up to a check of the answer.
     static func sentences(of line: String) -> [String] {
@@ -19,7 +19,7 @@ enum MathSentence {
             .map { passage.text(of: $0.tokens) }
     }
 
-    /// A text up to where it says what a letter stands for: `x² + C, where C is a constant`.
+    /// A text without the definition of a variable at its end: `x² + C, where C is a constant`.
     static func withoutLegend(_ text: String) -> String {
         guard text.contains(", where ") else { return text }
         return text.firstMatch(of: #/, where [$(\\]*[A-Za-z][$)\\]* (?:is|denotes|represents|stands) /#).map {
@@ -28,7 +28,7 @@ enum MathSentence {
             ?? text
     }
 
-    /// A line up to where it says when or why that is so, and without the signs of money, which also begin formulas.
+    /// A line without a trailing condition or reason, and without dollar signs of money, which would begin formulas.
     private static func statement(of line: String) -> String {
         let plain = line.replacing(/\\?\$([0-9][0-9,]*(?:\.[0-9]+)?)(?=[\s.,;:!]|$)/) { $0.output.1 }
         let said = withoutLegend(plain.contains("$") ? line : plain)
@@ -49,7 +49,7 @@ enum MathSentence {
         return String(said[..<place])
     }
 
-    /// The answer; nil where the line states none that can be told from its other words.
+    /// The answer; nil if the line states none that can be separated from its other words.
     static func answer(in line: String, to question: String = "") -> MathAnswer? {
         let line = statement(of: line)
         guard let answer = stated(in: line, to: question) else { return nil }
@@ -83,7 +83,7 @@ enum MathSentence {
             ?? number(in: line, to: question)
     }
 
-    /// What a sentence says that something is: `12π cm²` of `The area is 12π cm²`.
+    /// The complement of a sentence's verb: `12π cm²` of `The area is 12π cm²`.
     static func answer(behindVerbOf line: String) -> MathAnswer? {
         let response = Passage(line)
         for word in response.tokens.filter({ $0.has(.copula) || ["have", "as"].contains($0.text) }).suffix(Passage.reach).reversed() {
@@ -94,14 +94,14 @@ enum MathSentence {
         return nil
     }
 
-    /// The only formula of a line that does not stand in the question.
+    /// The only formula of a line that is not in the question.
     private static func newFormula(in line: String, besides question: String) -> MathAnswer? {
         let asked = question.filter { !$0.isWhitespace }
         let new = MathText.segments(of: line[...]).pieces.filter { !asked.contains($0.filter { !$0.isWhitespace }) }
         return new.count == 1 ? MathAnswer(new[0]).flatMap { $0.isReadable ? $0 : nil } : nil
     }
 
-    /// The number that a line of words states, as under rule `number`; nil where it has formulas.
+    /// The number that a line of words states, as under rule `number`; nil if it has formulas.
     private static func number(in line: String, to question: String) -> MathAnswer? {
         guard !line.contains(where: { "$\\^_√π²³".contains($0) }),
             case .number(let number, _) = StatedNumber.find(in: line, to: question).value
@@ -111,7 +111,8 @@ enum MathSentence {
         return MathAnswer(number.text)
     }
 
-    /// What may be an answer as a whole: `x = 11/4` of `x = 11/4, which is 2.75`, and `(-∞, 3)` of `In interval notation: (-∞, 3)`.
+    /// The parts that may be an answer as a whole: `x = 11/4` of `x = 11/4, which is 2.75`, and `(-∞, 3)` of `In interval notation: (-∞,
+    /// 3)`.
     private static func wholes(in line: String) -> [Substring] {
         let before = line.firstMatch(of: #/, (?:which|was|ce qui|lo que) /#).map { line[..<$0.range.lowerBound] }
         let behind = line.ranges(of: ": ").last.map { line[$0.upperBound...] }
@@ -143,14 +144,14 @@ enum MathSentence {
             return nil
         }
         let numbers = said.replacing(/[0-9]+ [0-9]+\/[0-9]+/, with: "1").split { !($0.isASCII && $0.isNumber || ".,/".contains($0)) }
-        // A comma that sets no groups of digits apart stands between values here.
+        // A comma that does not separate thousands separates values here.
         guard numbers.count(where: { $0.contains(where: \.isNumber) }) == 1, !said.contains(where: { "π√".contains($0) }),
             case .number(let number, _) = LastNumber(in: said, readsCommas: false).counted(in: "")
         else { return nil }
         return MathAnswer(number.text)
     }
 
-    /// Whether the only formula of a clause is its answer: it ends the line, or no number stands beside it.
+    /// Whether the only formula of a clause is its answer: it ends the line, or no number is beside it.
     ///
     /// One that rounds it may: `$\sqrt{2}$, which is about 1.41`.
     private static func isValue(in clause: String, endsLine: Bool) -> Bool {
@@ -171,7 +172,7 @@ enum MathSentence {
 
     // MARK: Several values
 
-    /// The same of a formula that has nothing else, whose words may be typeset and its letters numbered; nil where it is no such list.
+    /// The same for a bare formula, whose words may be typeset and whose variables may be numbered; nil if it is not such a list.
     static func solutions(in formula: String) -> String? {
         guard formula.utf8.count(where: { $0 == UInt8(ascii: "=") }) > 1 else { return nil }
         let plain = formula.replacing(/\\(?:text|textrm|mathrm|mbox)\{([^{}]*)\}/) { " \($0.output.1) " }
@@ -180,7 +181,7 @@ enum MathSentence {
         return values(endOf: plain)
     }
 
-    /// The equations for one letter at the end of a line, with `or` between them; nil where there are not two.
+    /// The equations for one letter at the end of a line, with `or` between them; nil if there are not two.
     private static func values(endOf line: String) -> String? {
         var plain = line.replacing("$", with: "").replacing("\\(", with: "").replacing("\\)", with: "").replacing("**", with: "")
         if plain.last == "。" { plain.removeLast() }
@@ -194,7 +195,7 @@ enum MathSentence {
         return values.count > 1 ? values.map { "\(letter) = \($0.withoutOuterSpace)" }.joined(separator: " or ") : nil
     }
 
-    /// The letter for which an equation is solved that goes on behind a text, and where it begins: `x` and `x_1`, but not `2x`.
+    /// The variable at the end of an equation's left side, and its position: `x` and `x_1`, but not `2x`.
     private static func letter(endOf side: Substring) -> (name: Substring, start: Substring.Index)? {
         let end = side.suffix(12)
         guard let found = end.firstMatch(of: /(?:^|[^A-Za-z0-9\\])([A-Za-z])(?:_?\{?[0-9]\}?)?\s*$/) else { return nil }

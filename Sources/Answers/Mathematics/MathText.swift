@@ -1,4 +1,4 @@
-/// What surrounds mathematics in text.
+/// The handling of delimiters and markup around mathematics in text.
 package enum MathText {
     private static let delimiters = [("$$", "$$"), ("$", "$"), ("\\(", "\\)"), ("\\[", "\\]"), ("**", "**"), ("`", "`")]
         .map { (start: Array($0.0.unicodeScalars), end: Array($0.1.unicodeScalars)) }
@@ -24,7 +24,7 @@ package enum MathText {
         }
     }
 
-    /// The pieces of a line that stand between delimiters of mathematics, with whether nothing but punctuation follows the last.
+    /// The formulas of a line, and whether only punctuation follows the last.
     static func segments(of line: Substring) -> (pieces: [Substring], endsLine: Bool) {
         var (pieces, rest): ([Substring], Substring) = ([], line.replacing("\\(", with: "$").replacing("\\)", with: "$")[...])
         while let start = rest.firstIndex(of: "$") {

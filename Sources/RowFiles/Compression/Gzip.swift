@@ -1,7 +1,7 @@
 /// The reader of gzip files (RFC 1952).
 enum Gzip {
     /// Whether a file begins with gzip's magic number.
-    static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: [0x1F, 0x8B]) }
+    static func hasMagic(_ bytes: [UInt8]) -> Bool { bytes.starts(with: [0x1F, 0x8B]) }
 
     /// Returns the content of all members, concatenated as by `gzip -d`; it may have at most `most` bytes.
     static func content(of bytes: [UInt8], atMost most: Int) throws(TableFault) -> [UInt8] {

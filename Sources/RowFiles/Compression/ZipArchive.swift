@@ -3,7 +3,7 @@ struct ZipArchive {
     private struct Entry {
         let method: UInt64
         let checksum: UInt64
-        let packedSize: Int
+        let compressedSize: Int
         let size: Int
         let offset: Int
     }
@@ -11,7 +11,7 @@ struct ZipArchive {
     private let bytes: [UInt8]
     /// By name in lower case: the names of a workbook's parts are compared without regard to case.
     private var entries: [String: Entry] = [:]
-    /// The number of bytes that may still be unpacked.
+    /// The number of bytes that may still be decompressed.
     private var room: Int
 
     /// Reads the directory.
@@ -41,7 +41,7 @@ struct ZipArchive {
     /// Whether the archive has a member of this name.
     func contains(_ name: String) -> Bool { entries[name.lowercased()] != nil }
 
-    /// The unpacked content of a member.
+    /// The decompressed content of a member.
     ///
     /// - Throws: `damaged` if it is missing or fails its checksum, `tooLarge` if it exceeds the limit.
     mutating func content(of name: String) throws(ReadingFault) -> [UInt8] {
@@ -53,9 +53,9 @@ struct ZipArchive {
         _ = try input.take(22)
         let skipped = try input.number(ofBytes: 2) + input.number(ofBytes: 2)
         _ = try input.take(Int(skipped))
-        let packed = try input.part(entry.packedSize).slice
+        let packed = try input.part(entry.compressedSize).slice
         guard entry.method == 0 || entry.method == 8 else {
-            throw .unsupported("uses zip compression method \(entry.method), which is not read")
+            throw .unsupported("uses zip compression method \(entry.method), which is not supported")
         }
         guard entry.method == 8 || packed.count == entry.size else { throw .damaged }
         let content: [UInt8]
@@ -75,7 +75,7 @@ struct ZipArchive {
         let method = try input.number(ofBytes: 2)
         _ = try input.take(4)
         let checksum = try input.number(ofBytes: 4)
-        var (packedSize, size) = (try input.number(ofBytes: 4), try input.number(ofBytes: 4))
+        var (compressedSize, size) = (try input.number(ofBytes: 4), try input.number(ofBytes: 4))
         let lengths = (name: try input.number(ofBytes: 2), extra: try input.number(ofBytes: 2), comment: try input.number(ofBytes: 2))
         _ = try input.take(8)
         var offset = try input.number(ofBytes: 4)
@@ -83,16 +83,16 @@ struct ZipArchive {
         var extra = try input.part(Int(lengths.extra))
         _ = try input.take(Int(lengths.comment))
         let wide: UInt64 = 0xFFFF_FFFF
-        while [size, packedSize, offset].contains(wide), extra.rest >= 4 {
+        while [size, compressedSize, offset].contains(wide), extra.rest >= 4 {
             let kind = try extra.number(ofBytes: 2), length = try extra.number(ofBytes: 2)
             var field = try extra.part(Int(length))
             guard kind == 1 else { continue }
             if size == wide { size = try field.number(ofBytes: 8) }
-            if packedSize == wide { packedSize = try field.number(ofBytes: 8) }
+            if compressedSize == wide { compressedSize = try field.number(ofBytes: 8) }
             if offset == wide { offset = try field.number(ofBytes: 8) }
         }
         entries[name.lowercased().replacing("\\", with: "/")] = Entry(
-            method: method, checksum: checksum, packedSize: try Self.size(packedSize), size: try Self.size(size),
+            method: method, checksum: checksum, compressedSize: try Self.size(compressedSize), size: try Self.size(size),
             offset: try Self.size(offset))
     }
 

@@ -1,9 +1,9 @@
 import CSystemZstd
 
-/// What zstd packed (RFC 8878), unpacked by the system's library, whose calls alone stand in this file.
+/// Zstandard decompression (RFC 8878) by the system's libzstd, which no other file calls.
 enum Zstandard {
-    /// What was packed, of at most so many bytes.
-    static func unpacked(_ packed: ByteReader, atMost most: Int) throws(ReadingFault) -> [UInt8] {
+    /// Returns the decompressed data, which may have at most `most` bytes.
+    static func decompressed(_ packed: ByteReader, atMost most: Int) throws(ReadingFault) -> [UInt8] {
         if let reason = unsafe cz_unusable() { throw .missingLibrary(unsafe String(cString: reason)) }
         let input = packed.slice
         var isWhole = true

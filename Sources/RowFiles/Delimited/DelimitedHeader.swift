@@ -19,7 +19,7 @@ struct DelimitedHeader: Sendable {
     /// The most lines above the names.
     static let mostTitles = 10
     private static let separators = [",", ";", "\t", "|"].map { UInt8(ascii: $0) }
-    /// What some spreadsheets write first, followed by the separator.
+    /// The prefix of the line in which some spreadsheets state their separator.
     private static let mark = Array("sep=".utf8)
 
     /// Finds the first record in the start of a text, and returns a reader of the records below it.
@@ -65,9 +65,9 @@ struct DelimitedHeader: Sendable {
         }
     }
 
-    /// The cells of a record's row; nil if the record is no row.
+    /// The cells of a record's row; nil if the record is not a row.
     func cells(of record: [String]) throws(TaskFileFault) -> [String]? {
-        // Tables that were written one behind the other have the header again, and those of Markdown a line below it.
+        // Concatenated tables repeat the header, and Markdown tables have a rule below it.
         if !isQuiz && record == written || record.allSatisfy(Self.isRule) { return nil }
         var cells = record
         if separator == UInt8(ascii: "|") {
@@ -87,14 +87,14 @@ struct DelimitedHeader: Sendable {
         return Array(JSONNode.object(Dictionary(named) { first, _ in first }).text.utf8)
     }
 
-    /// What a cell says that a spreadsheet keeps as text by a formula, as `="02100"`.
+    /// The text of a cell that a spreadsheet protects from conversion by a formula, such as `="02100"`.
     private static func withoutFormula(_ cell: String) -> String {
         cell.hasPrefix("=\"") && cell.hasSuffix("\"") && cell.count > 3 ? String(cell.dropFirst(2).dropLast()) : cell
     }
 
-    /// The records from that on which names the columns: above it may stand a title, or what a program says of its export.
+    /// Returns a reader that begins at the header, below any title or export notes.
     ///
-    /// Those have fewer cells than names are known.
+    /// A title has fewer cells than the header has known names.
     private static func header(in text: ArraySlice<UInt8>, names: ColumnNames) -> RecordReader {
         let all = RecordReader(text)
         var (reader, mostCells) = (all, 0)
@@ -113,18 +113,18 @@ struct DelimitedHeader: Sendable {
         return all
     }
 
-    /// Whether a cell has nothing but the line that sets off names.
+    /// Whether a cell is empty, or part of the rule below a header.
     private static func isRule(_ cell: String) -> Bool {
         cell.isEmpty || cell.utf8.allSatisfy { " :-+".utf8.contains($0) } && cell.contains("--")
     }
 
-    /// Whether a line without a stroke is no row: text below a table whose rows begin with one, or `(30 rows)` as databases end theirs.
+    /// Whether a line without a `|` is not a row: text below a Markdown table, or a database's footer such as `(30 rows)`.
     private static func isRemark(_ cells: [String], below header: [String]) -> Bool {
         guard cells.count == 1, header.count > 1 else { return false }
         return header[0].isEmpty || cells[0].wholeMatch(of: /\([0-9]+ rows?\)/) != nil
     }
 
-    /// The separator by which most names are known, and else most cells found.
+    /// The separator that gives the most known column names, and on a tie the most cells.
     private static func separator(of reader: RecordReader, names: ColumnNames) -> UInt8 {
         func worth(_ separator: UInt8) -> (Int, Int) {
             var reader = reader

@@ -1,13 +1,13 @@
-/// The rows of a table as spreadsheets save it: values between commas, semicolons or tabs (RFC 4180), a record of names first.
+/// The rows of delimited text (RFC 4180): a header, then records of values separated by commas, semicolons or tabs.
 ///
-/// A cell in double quotes may hold separators and line breaks. Empty cells are fields that a row lacks; names are read without regard to
-/// case. Which separator is meant the names tell.
+/// A cell in double quotes may contain separators and line breaks. An empty cell is a missing field; column names are matched without
+/// regard to case. The separator is inferred from the header.
 struct DelimitedRows {
-    /// Each with the line where it begins.
+    /// The rows, each with the number of its first line.
     private(set) var rows: [(line: Int, json: [UInt8])] = []
     /// Lines that cannot be read.
     private(set) var faults: [(line: Int, fault: TaskFileFault)] = []
-    /// What stands between cells; 0 where there is one column, whose texts may hold anything.
+    /// The byte between cells; 0 if there is one column, whose cells may contain anything.
     let separator: UInt8
 
     /// How numbers are written.
@@ -15,7 +15,7 @@ struct DelimitedRows {
 
     /// Reads a text that is not JSON.
     ///
-    /// - Throws: What is wrong with the text as a whole.
+    /// - Throws: A fault of the text as a whole.
     init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
         var (header, reader) = DelimitedHeader.read(text, columns: names)
         separator = header.separator

@@ -1,22 +1,22 @@
 import Answers
 import Texts
 
-/// How a file writes its numbers, as far as they tell: `3,5` or `3.5`.
+/// The decimal separator of a file, `3,5` or `3.5`, as far as its numbers reveal it.
 ///
-/// Spreadsheets put semicolons between cells where numbers have a decimal comma. There `12.000` is twelve thousand, unless another number
-/// has a point that can only be decimal.
+/// Spreadsheets separate cells by semicolons in locales with a decimal comma. In such a file `12.000` is twelve thousand, unless another
+/// number has a point that can only be decimal.
 package struct NumberStyle: Sendable {
-    /// Whether semicolons stand between cells.
+    /// Whether cells are separated by semicolons.
     private var isBetweenSemicolons = false
-    /// Whether some number has a comma that sets no groups of three apart, as in `12,5`.
+    /// Whether some number has a comma that cannot be a thousands separator, as in `12,5`.
     private var hasCommas = false
-    /// The same of points.
+    /// The same for points.
     private var hasPoints = false
 
     /// The style of JSON.
     package init() {}
 
-    /// What the cells of a table tell.
+    /// Infers the style from the cells of a table.
     init(of cells: some Sequence<String>, between separator: UInt8) {
         isBetweenSemicolons = separator == UInt8(ascii: ";")
         for cell in cells where !hasPoints || !hasCommas {
@@ -28,7 +28,7 @@ package struct NumberStyle: Sendable {
         }
     }
 
-    /// The sign in a number that can only stand before decimals; nil in all else.
+    /// The separator in a number if it can only be a decimal separator; otherwise nil.
     private static func decimalSign(in cell: String.UTF8View) -> UInt8? {
         // Most cells are long texts.
         guard let first = cell.first, first.isDecimalDigit || first == UInt8(ascii: "-") || first == UInt8(ascii: "+") else { return nil }
@@ -48,19 +48,19 @@ package struct NumberStyle: Sendable {
     /// Whether `1,234` is less than two.
     package var hasDecimalCommas: Bool { isBetweenSemicolons && !hasPoints }
 
-    /// A number as JSON has it: `1.234,5` becomes `1234.5`, and `12.000` becomes `12000`, where that is the style; other texts stay.
+    /// Converts a number in this style to JSON's: `1.234,5` becomes `1234.5`, and `12.000` becomes `12000`; other text is unchanged.
     ///
-    /// - Parameter mayList: Whether `2,7` may be two values. Without semicolons it then tells nothing about points.
+    /// - Parameter mayList: Whether `2,7` may be two values. Without semicolons it is then no evidence about points.
     package func plain(_ text: String, mayList: Bool) -> String {
         if hasPoints { return text }
         if isBetweenSemicolons || hasCommas && !mayList, text.unsigned.pointedGroups > 0 { return text.replacing(".", with: "") }
         return hasDecimalCommas ? text.withDecimalPoint : text
     }
 
-    /// Whether no cell tells what a number such as `12.000` is.
+    /// Whether no cell resolves the meaning of a number such as `12.000`.
     package var isUnclear: Bool { isBetweenSemicolons && !hasPoints && !hasCommas }
 
-    /// What a number such as `12.000` may be, 12000 and 12, where nothing tells; nil for others.
+    /// The two readings of a number such as `12.000`, 12000 and 12, if the style is unclear; otherwise nil.
     package func meanings(of number: String) -> [String]? {
         guard isUnclear, number.unsigned.pointedGroups == 2,
             let small = ExactNumber(number.withoutOuterSpace)?.text

@@ -1,12 +1,12 @@
 import Texts
 
-/// Reads records cell by cell.
+/// A reader of the records of delimited text.
 struct RecordReader: Sendable {
     private let bytes: ArraySlice<UInt8>
     private var position: Int
     /// The number of the line that comes next.
     private(set) var line: Int
-    /// The line of a quote that is not closed; nothing is read behind it.
+    /// The line of a quote that is not closed; nothing after it is read.
     private(set) var openQuote: Int?
     /// Whether quotes are text from here on.
     private(set) var isPlain = false
@@ -46,7 +46,7 @@ struct RecordReader: Sendable {
         }
     }
 
-    /// The cell that comes next, up to what ends it.
+    /// Reads the next cell, up to its separator or line end.
     private mutating func cell(before separator: UInt8) -> String {
         if rest.starts(with: "\u{FEFF}".utf8) { position += 3 }
         let isQuoted = !isPlain && position < bytes.endIndex && bytes[position] == UInt8(ascii: "\"")
@@ -56,14 +56,14 @@ struct RecordReader: Sendable {
         return String(decoding: isQuoted && Self.quotesWithin(text) ? text.dropFirst().dropLast() : text, as: UTF8.self)
     }
 
-    /// Whether quotes stand around a text that has others, not doubled, as in `"say "hi" twice"`: its second one opens.
+    /// Whether a quoted text contains quotes that are not doubled, as in `"say "hi" twice"`: its second quote opens a quotation.
     private static func quotesWithin(_ text: ArraySlice<UInt8>) -> Bool {
         let quote = UInt8(ascii: "\"")
         guard text.count > 1, text.last == quote, let second = text.dropFirst().firstIndex(of: quote) else { return false }
         return text[second - 1] == UInt8(ascii: " ") && second < text.endIndex - 1
     }
 
-    /// The cell whose opening quote comes next; nil where the quote is part of the text, since what follows the closing one is no end.
+    /// Reads a quoted cell; nil if the quote is part of the text, because no separator or line end follows the closing one.
     private mutating func quoted(before separator: UInt8) -> String? {
         let quote = UInt8(ascii: "\"")
         var (place, text) = (position + 1, [UInt8]())
@@ -92,6 +92,6 @@ struct RecordReader: Sendable {
 }
 
 extension UInt8 {
-    /// Whether the byte ends a line or is part of what does.
+    /// Whether the byte is LF or CR.
     var isLineEnd: Bool { self == 0x0A || self == 0x0D }
 }

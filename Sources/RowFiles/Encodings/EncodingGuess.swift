@@ -1,10 +1,10 @@
 import Texts
 
-/// The code page that a text was taken for: nothing in a file says it.
+/// The code page that was guessed for a file that is not in a Unicode encoding.
 public struct EncodingGuess: Sendable, Hashable {
     /// The page's name, such as `Windows-1250`.
     public let name: String
-    /// Some words as they were read, by which people can tell whether the guess is right.
+    /// A sample of the decoded text, by which the user can check the guess.
     public let words: String
 
     /// The first words of a text in UTF-8 that have a letter beyond ASCII.
@@ -18,7 +18,7 @@ public struct EncodingGuess: Sendable, Hashable {
 }
 
 extension EncodingGuess: CustomStringConvertible {
-    /// What was guessed, and what to do if that is wrong.
+    /// The guess, and the remedy if it is wrong.
     public var description: String { "\(name), as in '\(words.shown)'; if that is wrong, save it as UTF-8" }
 }
 
@@ -36,7 +36,7 @@ extension TextEncoding {
 }
 
 extension JSONNode {
-    /// The value without byte order marks at the start of its names and strings, where programs that converted a file leave them.
+    /// The value without the byte order marks that converters leave at the start of its names and strings.
     var withoutByteOrderMarks: JSONNode {
         switch self {
         case .string(let text): .string(text.withoutByteOrderMark)

@@ -1,31 +1,31 @@
 import Texts
 
-/// Commands that write a file anew in a form that is read, for messages.
+/// Shell commands that convert a file to a supported format, for error messages.
 enum FileCommand {
-    /// A word as a shell reads it back.
+    /// An argument, quoted for a shell.
     static func quoted(_ word: String) -> String { word.shown.shellWord }
 
     /// A program without single quotes, for a shell.
     static func python(_ program: String) -> String { "python3 -c '\(program)'" }
 
-    /// A name for what is written anew, beside the file and never its own; `endings` are those that its form has no more.
+    /// A name for the converted file that differs from the original's; `endings` are the extensions to remove.
     static func target(of file: String, without endings: [String], ending: String) -> String {
         let old = endings.first { file.lowercased().hasSuffix($0) && file.count > $0.count } ?? ""
         let target = file.dropLast(old.count) + ending
         return target == file ? file + ".new" + ending : String(target)
     }
 
-    /// Writes a text in another code as UTF-8, without what is damaged.
+    /// Converts text from another encoding to UTF-8, dropping invalid bytes.
     static func inUTF8(_ file: String, from code: String) -> String {
         "iconv -c -f \(code) -t UTF-8 \(quoted(file)) > \(quoted(target(of: file, without: [], ending: ".utf8")))"
     }
 
-    /// Writes UTF-8 without the bytes that are none.
+    /// Removes the bytes that are not valid UTF-8.
     static func withoutDamage(_ file: String) -> String {
         "iconv -c -f UTF-8 -t UTF-8 \(quoted(file)) > \(quoted(target(of: file, without: [], ending: ".utf8")))"
     }
 
-    /// Puts names before the records of a table.
+    /// Adds a header to a table.
     static func named(_ file: String, _ names: [String], separator: String) -> String {
         // A tab would not be seen.
         let isTab = separator == "\t"
@@ -34,7 +34,7 @@ enum FileCommand {
             + quoted(target(of: file, without: [".csv"], ending: ".named.csv"))
     }
 
-    /// What Python reads numbers by, so that each is written as it was, or as its text.
+    /// The argument of Python's JSON parser that preserves each number's spelling, as a float or else as text.
     private static let exactly = "parse_float=lambda t: float(t) if repr(float(t)) == t else t"
 
     /// Writes one of several lists of rows.
@@ -46,7 +46,7 @@ enum FileCommand {
             + " \(quoted(name)) < \(quoted(file)) > \(quoted(target(of: file, without: [".json"], ending: ".\(name).json")))"
     }
 
-    /// Writes letters for answers that are places from 0; nil where no short program reads the rows.
+    /// Replaces answers that are zero-based indices by letters; nil if no short program can read this layout.
     static func lettered(_ file: String, field: String, layout: RowLayout) -> String? {
         let rows: String
         switch layout {
@@ -62,7 +62,8 @@ enum FileCommand {
             + " \(quoted(field)) < \(quoted(file)) > \(quoted(target))"
     }
 
-    /// Writes numbers such as `1.250` in a table without their point; with `','` for `''` at its end they are decimals.
+    /// Removes the thousands separator from numbers such as `1.250`; with `','` as the last argument in place of `''`, they become
+    /// decimals.
     static func withoutPoints(_ file: String, separator: UInt8) -> String {
         let cell = #"re.sub(r"^(\s*[-+]?\d+)\.(\d{3}\s*)$", r"\1" + sys.argv[1] + r"\2", c)"#
         return python(

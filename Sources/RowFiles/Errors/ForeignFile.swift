@@ -1,31 +1,31 @@
 import Texts
 
-/// A kind of file that may hold rows and is not read, told by its first bytes.
+/// An unsupported file format, recognised by a file's first bytes.
 public enum ForeignFile: Sendable, Hashable, CaseIterable {
-    /// Of Excel, since 2007, in a form other than .xlsx, such as .xlsb.
+    /// An Excel workbook of 2007 or later in a format other than .xlsx, such as .xlsb.
     case workbook
-    /// Of other spreadsheets, or of Excel before.
+    /// An OpenDocument spreadsheet, or an Excel workbook from before 2007.
     case spreadsheet
     case zip
     case tar
     case bzip2
     case xz
     case zstandard
-    /// Of Arrow, as datasets keep them on disk.
+    /// An Arrow file, as Hugging Face's datasets library stores them.
     case arrow
     case yaml
-    /// What a browser shows where a file is to be downloaded.
+    /// An HTML page that was downloaded in place of the file that it shows.
     case webPage
-    /// What stands for a large file in a repository.
+    /// A Git LFS pointer.
     case pointer
 
-    /// What a file's content shows it to be; nil where it may be rows.
+    /// Recognises the format of a file; nil if it may hold rows that can be read.
     init?(_ bytes: [UInt8]) {
         func begins(_ mark: [UInt8], at place: Int = 0) -> Bool { bytes.dropFirst(place).starts(with: mark) }
         func begins(_ mark: String, at place: Int = 0) -> Bool { begins(Array(mark.utf8), at: place) }
         let start = String(decoding: bytes.prefix(64).drop { $0.isSpace || $0 > 0x7F }, as: UTF8.self).lowercased()
         if begins("PK\u{3}\u{4}") {
-            // An archive ends in the names of what it holds; a spreadsheet's first is its type.
+            // An archive ends in the names of its members; the first member of a spreadsheet is its MIME type.
             let names = String(decoding: bytes.prefix(4_096) + bytes.suffix(1 << 16), as: UTF8.self)
             self = names.contains("xl/workbook") ? .workbook : names.contains("opendocument.spreadsheet") ? .spreadsheet : .zip
         } else if begins([0xD0, 0xCF, 0x11, 0xE0]) {
@@ -62,7 +62,7 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
             || first.wholeMatch(of: /[A-Za-z_]\w*:\s*/) != nil && lines.count > 1 && lines[1].wholeMatch(of: isMapping) != nil
     }
 
-    /// What it is, after `is`.
+    /// The format's name, to follow `is` in a message.
     var name: String {
         switch self {
         case .workbook: "an Excel workbook"
@@ -75,11 +75,11 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
         case .arrow: "an Arrow file"
         case .yaml: "YAML"
         case .webPage: "a web page and not the file that it shows"
-        case .pointer: "a pointer of Git LFS and not the file that it stands for"
+        case .pointer: "a pointer of Git LFS and not the file that it points to"
         }
     }
 
-    /// What to do with it, with a command where one helps.
+    /// The remedy, with a shell command if there is one.
     func remedy(for file: String) -> String {
         let quoted = FileCommand.quoted(file)
         func into(_ target: String) -> String { FileCommand.quoted(target) }
@@ -115,7 +115,7 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
         """
 }
 
-/// What a packed table is, that cannot be read.
+/// A compressed or binary file format that is supported.
 public enum PackedKind: Sendable, Hashable {
     case gzip
     case parquet

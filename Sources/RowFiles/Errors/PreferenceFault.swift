@@ -1,6 +1,6 @@
 import Texts
 
-/// What only rows of preferences can have wrong.
+/// A fault in a file of preferences.
 public enum PreferenceFault: Sendable, Hashable, CustomStringConvertible {
     /// There is no row.
     case noRows
@@ -14,10 +14,10 @@ public enum PreferenceFault: Sendable, Hashable, CustomStringConvertible {
     case noBeginning
     /// `chosen` and `rejected` say the same.
     case equalResponses
-    /// The row says what an earlier one does, with another doubt.
+    /// The row repeats an earlier one with another doubt.
     case otherDoubt(line: Int, unit: RowUnit)
 
-    /// What is wrong, and what can be done.
+    /// The fault and its remedy.
     public var description: String {
         switch self {
         case .noRows: "has no rows; each must have \(Self.forms)"

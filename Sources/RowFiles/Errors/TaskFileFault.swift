@@ -2,19 +2,19 @@ public import Answers
 import Autodidact
 import Texts
 
-/// What can be wrong with a file of problems.
+/// A fault in a task file.
 public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     /// There is no row.
     case noRows
-    /// The file is of a kind that is not read.
+    /// The file's format is not supported.
     case foreign(ForeignFile)
-    /// The file is of a kind that is read, and cannot be.
+    /// The file's format is supported, but its content cannot be decoded.
     case damaged(PackedKind, reason: String)
     /// The file is compressed, and the system library that decompresses it cannot be loaded; `reason` names the package.
     case missingLibrary(reason: String)
-    /// The file is no text.
+    /// The file is binary, and in no supported format.
     case binary
-    /// The text is in a code that is not read, or is damaged; likely it is in that of this name.
+    /// The text is damaged, or in an unsupported encoding; `name` is the likeliest one.
     case encoding(name: String)
     /// The file has several lists that may be its rows.
     case severalLists(names: [String])
@@ -24,7 +24,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case uncomputedFormula(cell: String)
     /// The system cannot read the file.
     case unreadableFile(reason: String)
-    /// The first record of a table is no list of names; these would fit its cells. A workbook has no separator.
+    /// The first record of a table is not a header; `likely` are names that would fit its cells. A workbook has no separator.
     case noHeader(likely: [String], separator: String)
     /// A table has a name twice.
     case repeatedColumn(String)
@@ -32,19 +32,19 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case tooManyCells(found: Int, expected: Int)
     /// A cell begins with a quote that nothing closes.
     case openQuote
-    /// The file has more bytes than are read.
+    /// The file exceeds the size limit.
     case tooManyBytes(Int, limit: Int)
-    /// A compressed file holds more bytes than are read.
+    /// A compressed file exceeds the size limit after decompression.
     case unpacksTooLarge(PackedKind, limit: Int)
-    /// The rows that differ have more bytes than are read.
+    /// The distinct rows exceed the size limit.
     case tooLarge(limit: Int)
-    /// The file has more rows that differ than are read.
+    /// The number of distinct rows exceeds the limit.
     case tooManyRows(limit: Int)
-    /// A Parquet file has more rows than are read, repetitions included.
+    /// The number of rows of a Parquet file, repetitions included, exceeds the limit.
     case tooManyStoredRows(Int, limit: Int)
-    /// A row of a large file has more bytes than are read; its end was not looked for.
+    /// A row of a large file exceeds the size limit; its end was not looked for.
     case rowTooLong(limit: Int)
-    /// A line has more bytes than are read.
+    /// A line exceeds the size limit.
     case lineTooLong(bytes: Int, limit: Int)
     /// A byte of the line, counted from 1, is not UTF-8.
     case notUTF8(byte: Int)
@@ -52,7 +52,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case notJSON(column: Int, found: String, expected: String)
     /// The line is not JSON and does not begin as an object does.
     case noJSON(line: String, looksLikeCSV: Bool)
-    /// The line is JSON, but no object.
+    /// The line is JSON, but not an object.
     case notAnObject(found: String)
     /// A field is not there; `option` names another one.
     case missing(field: String, option: String?, known: [String])
@@ -64,21 +64,21 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case ambiguousAnswer(fields: [String])
     /// Two fields may hold the script before a query.
     case ambiguousSetup(fields: [String])
-    /// A field holds something else than it must.
+    /// A field has the wrong type.
     case wrongType(field: String, found: String, expected: String)
     /// A field holds text without content.
     case blank(field: String)
     /// A list of messages is not one turn of a user.
     case turns(field: String, roles: [String])
-    /// A field holds nothing that the verifier can go by; `problem` says why.
+    /// The verifier cannot use the value of a field; `problem` gives the reason.
     case unreadable(field: String, problem: String)
-    /// An answer is none under the rule.
+    /// An answer is not valid under the rule.
     case notAnAnswer(field: String, value: String, rule: AnswerRule)
     /// A field that the verifier does not read, though it belongs to the problem.
     case unread(field: String, verifier: String)
     /// A field would be replaced by one of a vote.
     case taken(field: String)
-    /// A field that the verifier needs is not there; `remedy` says what to write.
+    /// A field that the verifier needs is missing; `remedy` describes it.
     case incomplete(field: String, known: [String], remedy: String)
     /// Tests make values of a type that the program defines, and do not see the program.
     case testsNeedTypes(names: [String])
@@ -88,19 +88,19 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case ambiguousChoice(value: String, letters: [String])
     /// The letter of an answer has no choice.
     case noSuchChoice(letter: String, choices: Int)
-    /// Answers such as `value` are places of choices, and nothing tells whether they count from 0 or from 1.
+    /// Answers such as `value` are indices of choices, and it is unclear whether they count from 0 or from 1.
     case unclearPlaces(field: String, value: String, layout: RowLayout)
-    /// An answer such as `1.250` in a table, whose other cells do not tell whether it has decimals.
+    /// An answer such as `1.250` is ambiguous, and no other cell of the table reveals the decimal separator.
     case unclearNumber(field: String, value: String, meanings: [String], separator: UInt8)
-    /// No verifier was named, and the rows do not tell which is meant.
+    /// No verifier was named, and none can be inferred from the rows.
     case noRule
-    /// The rows tell a verifier that needs more than rules.
+    /// The rows imply a verifier that must be named, because it needs more than rules.
     case needsVerifier(String)
-    /// The prompt stands in an earlier line with another answer or level.
+    /// An earlier line has the same prompt with another answer or level.
     case contradiction(line: Int, what: String)
-    /// The same where rows are counted and not lines.
+    /// The same in a file whose rows are numbered by position.
     case contradictsRow(Int, what: String)
-    /// What only rows of preferences can have wrong.
+    /// A fault that only rows of preferences can have.
     case preference(PreferenceFault)
     /// A split has fewer problems than a run needs.
     case tooFew(split: String, count: Int, needed: Int, rows: Int, rowsNeeded: Int)
@@ -109,14 +109,14 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     /// Never thrown, since Parquet is read.
     @available(*, deprecated, message: "Parquet files are read") case parquet
 
-    /// What is wrong, and what can be done.
+    /// The fault and its remedy.
     public var description: String {
         switch self {
         case .noRows: "has no rows; each must be a JSON object with a prompt and an answer, such as \(Self.sample)"
         case .foreign(let kind): "is \(kind.name)"
         case .damaged(_, let reason), .missingLibrary(let reason): reason.shown
-        case .binary: "is no text, and no file of rows that is read: JSON, JSON lines, CSV, TSV or Parquet"
-        case .encoding(let name): "is in no code that is read, or damaged; perhaps it is in \(name)"
+        case .binary: "is a binary file in an unsupported format; use JSON, JSON lines, CSV, TSV, .xlsx or Parquet"
+        case .encoding(let name): "is damaged or has an unsupported text encoding, perhaps \(name)"
         case .severalLists(let names): "has several lists of rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown)"
         case .severalSheets(let names):
             "has several sheets that may hold the rows: \(names.prefix(12).map { "'\($0)'" }.joined(separator: ", ").shown); hide or "
@@ -128,9 +128,9 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .repeatedColumn(let name): "the first line names column '\(name.shown)' twice; rename one of them"
         case .tooManyCells(let found, let expected):
             "the record has \(found) cells, and the first line names \(expected); put text that holds a separator into double quotes"
-        case .openQuote: "the cell begins with a quote that is never closed; close it, or write it as two within two others"
-        case .tooManyBytes(let bytes, let limit): "has \(bytes) bytes, more than the \(limit) that are read; take a part of it"
-        case .tooLarge(let limit): "has more than \(limit) bytes of different rows, and no more are read; take a part of it"
+        case .openQuote: "the cell begins with a quote that is never closed; close it, or quote the cell and double the quotes inside it"
+        case .tooManyBytes(let bytes, let limit): "has \(bytes) bytes, and the limit is \(limit); use a part of the file"
+        case .tooLarge(let limit): "has more than \(limit) bytes of different rows, which is the limit; use a part of the file"
         case .unpacksTooLarge(let kind, let limit):
             "holds more than \(limit >> 20) MiB when unpacked, which is the limit; "
                 + (kind == .workbook
@@ -144,19 +144,19 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
             "the row has more than \(limit) bytes, which is the limit; shorten or remove it, or add a missing line break or closing quote"
         case .wholeJSON: "is one JSON value, and JSONL has one object a line"
         case .parquet: "is a Parquet file"
-        case .tooManyRows(let limit): "has more than the \(limit) different rows that are read; take a part of it"
-        case .lineTooLong(let bytes, let limit): "the line has \(bytes) bytes, more than the \(limit) that are read; leave the row out"
+        case .tooManyRows(let limit): "has more than \(limit) different rows, which is the limit; use a part of the file"
+        case .lineTooLong(let bytes, let limit): "the line has \(bytes) bytes, and the limit is \(limit); shorten or remove the row"
         case .notUTF8(let byte): "byte \(byte) of the line is not UTF-8; save the file as UTF-8"
         case .notJSON(let column, let found, let expected): "column \(column) is not JSON: found \(found.shown), expected \(expected.shown)"
         case .noJSON(let line, let looksLikeCSV):
-            "the line is no JSON object" + (looksLikeCSV ? ", perhaps CSV" : "") + " ('\(String(line.prefix(40)).shown)'); each row "
+            "the line is not a JSON object" + (looksLikeCSV ? ", perhaps CSV" : "") + " ('\(String(line.prefix(40)).shown)'); each row "
                 + "must be one line such as \(Self.sample)"
         case .notAnObject(let found): "the line holds \(found.shown), not a JSON object such as \(Self.sample)"
         case .missing(let field, let option, let known):
             "field '\(field.shown)' is missing; the row has "
                 + (known.isEmpty ? "no fields" : known.prefix(12).joined(separator: ", ").shown)
                 + (known.contains("chosen") && known.contains("rejected")
-                    ? "; rows that say what somebody prefers are for --preferences"
+                    ? "; to learn from preference pairs, give the file to --preferences"
                     : (option.map { "; name another with \($0)" } ?? "")
                         + (field == RowFields.defaultAnswer ? ", or let a model answer by vote: see 'autodidact vote --help'" : ""))
         case .twoPrompts: "the row has both 'prompt' and 'messages'; name one of them with --prompt-field"
@@ -183,7 +183,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .unread(let field, let verifier):
             "field '\(field.shown)' belongs to multiple choice and is not read by verifier \(verifier.shown); use choice, or "
                 + "rename the field"
-        case .taken(let field): "field '\(field.shown)' would be replaced by what the vote comes to; rename it"
+        case .taken(let field): "field '\(field.shown)' would be overwritten by the result of the vote; rename it"
         case .notAChoice(let field, let value, let last):
             "field '\(field.shown)' holds '\(value.shown)', which is neither a letter from A to \(last) nor the text of a choice; correct "
                 + "one of them"
@@ -192,21 +192,21 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
                 + "leave the row out"
         case .noSuchChoice(let letter, let choices): "the answer is \(letter), but there are \(choices) choices"
         case .unclearPlaces(let field, let value, _):
-            "field '\(field.shown)' holds places of choices, such as '\(value.shown)', and no row tells whether they count from 0 or from "
-                + "1; write letters"
+            "field '\(field.shown)' holds indices of choices, such as '\(value.shown)', and it is unclear whether they count from 0 or "
+                + "from 1; write letters"
         case .unclearNumber(let field, let value, let meanings, _):
-            "field '\(field.shown)' holds '\(value.shown)', which may be \(meanings.joined(separator: " or ")), and no cell tells whether "
-                + "a point or a comma stands before decimals; for \(meanings.last ?? "") write ',' for '.'"
+            "field '\(field.shown)' holds '\(value.shown)', which may be \(meanings.joined(separator: " or ")), and no other cell shows "
+                + "whether the decimal separator is a point or a comma; for \(meanings.last ?? "") write ',' for '.'"
         case .noRule:
-            "say with --verifier how responses are judged, such as answer or number, or vote:number without answers; "
-                + "'autodidact check --help' has all"
-        case .needsVerifier(let verifier): "its rows are for verifier \(verifier.shown); name it"
+            "choose a --verifier, such as answer or number, or vote:number if rows have no answers; "
+                + "'autodidact check --help' lists all verifiers"
+        case .needsVerifier(let verifier): "its rows need verifier \(verifier.shown); choose it with --verifier"
         case .contradiction(let line, let what): "the prompt is that of line \(line), with another \(what); correct one or leave one out"
         case .contradictsRow(let row, let what): "the prompt is that of row \(row), with another \(what); correct one or leave one out"
         case .preference(let fault): "\(fault)"
         case .tooFew(let split, let count, let needed, let rows, let rowsNeeded):
             "its \(counted(rows, "problem")) \(rows == 1 ? "leaves" : "leave") \(count) for the \(split) split, and at least \(needed) "
-                + "are needed (a problem's text decides where it goes: 80 % train, 10 % held-out, 10 % sealed); "
+                + "are needed (a problem's text decides its split: 80 % train, 10 % held-out, 10 % sealed); "
                 + "add problems, about \(rowsNeeded) in all are enough to begin"
         }
     }

@@ -1,10 +1,10 @@
 import Texts
 
-/// Cuts a text of JSON into its values without reading them, so that each row is read in its turn, and spoils no other.
+/// A splitter of JSON text into unparsed values, so that each row is parsed on its own and a faulty row does not affect others.
 ///
 /// Only brackets, quotes and commas are looked at. Positions are those of the bytes that it was given.
 struct JSONCutter {
-    /// Where a text stops being whole, and what should stand there.
+    /// A syntax error: its position, and the token that was expected there.
     struct Gap: Error, Hashable {
         let position: Int
         let expected: String
@@ -24,7 +24,7 @@ struct JSONCutter {
         return text[cutter.position...]
     }
 
-    /// The values that stand one after another; commas between them, as in an array without its brackets, do no harm.
+    /// The values of a sequence; commas between them, as in an array without its brackets, are allowed.
     static func values(of text: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
         var (cutter, values) = (JSONCutter(text), [ArraySlice<UInt8>]())
         cutter.skipSpace()
@@ -72,9 +72,9 @@ struct JSONCutter {
         }
     }
 
-    /// The text as JSON has it, where it is nearly that; nil where it has none of these faults.
+    /// Repairs text that is nearly JSON; nil if it has none of these faults.
     ///
-    /// `NaN` and `Infinity`, which Python writes, become `null`; a comma behind the last value, which people leave there, is left out.
+    /// `NaN` and `Infinity`, which Python writes, become `null`, and trailing commas are removed.
     static func corrected(_ text: String) -> String? {
         let bytes = Array(text.utf8)
         var (cutter, kept, start, comma) = (JSONCutter(bytes[...]), [UInt8](), 0, nil as Int?)
@@ -111,7 +111,7 @@ struct JSONCutter {
         position += 1
     }
 
-    /// Passes what follows a value within brackets, a comma behind the last one among it; whether that closes them.
+    /// Skips the comma or closing bracket after a value, or both; returns whether the brackets are closed.
     private mutating func isLast(before end: Unicode.Scalar) throws(Gap) -> Bool {
         skipSpace()
         if next == UInt8(ascii: ",") {

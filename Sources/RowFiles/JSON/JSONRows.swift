@@ -1,21 +1,21 @@
 import Texts
 
-/// The rows of a text of JSON, however it is laid out.
+/// The rows of JSON text in any layout.
 ///
-/// Read are objects one after another, a line each or not; an array of them; such an array under a name or two, beside whatever else;
-/// objects under names of their own; and tables by columns, as pandas and datasets write them: lists or numbered objects under each
-/// column's name, or `columns` with `data`.
+/// The supported layouts are a sequence of objects, one a line or not; an array of objects; such an array nested under one or more keys,
+/// beside other members; objects under keys of their own; and column-oriented tables as pandas and datasets write them: a list or a
+/// numbered object for each column, or `columns` with `data`.
 struct JSONRows {
-    /// Each with the position where it begins in the text; nil where it was put together.
+    /// The rows, each with its offset in the text; nil for a row that was assembled from columns.
     typealias Rows = [(start: Int?, json: ArraySlice<UInt8>)]
 
     private(set) var rows: Rows = []
 
     /// Cuts a text that begins with a bracket.
     ///
-    /// Where a line is not whole, lines are the rows, so that its fault is its own.
+    /// If a line is invalid, each line is taken as a row, so that the fault affects no other.
     ///
-    /// - Throws: What is wrong with the text as a whole, and where.
+    /// - Throws: A fault of the text as a whole, with its place.
     init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
         var lists: [String] = []
         do throws(JSONCutter.Gap) {
@@ -54,10 +54,10 @@ struct JSONRows {
 
     private typealias Members = [(name: String, value: ArraySlice<UInt8>)]
 
-    /// How many objects may stand around the one that has the rows.
+    /// The maximum number of objects around the one that has the rows.
     private static let mostNames = 3
 
-    /// What the one object of a text holds.
+    /// The content of a text that is one object.
     private enum Content {
         /// It is a row itself.
         case row
@@ -75,7 +75,7 @@ struct JSONRows {
             let rows = try JSONCutter.elements(of: value)
             if let first = rows.first, first.first == UInt8(ascii: "{") { lists.append((name, rows, isRow(first, names: names))) }
         }
-        // What else is a list of objects describes the rows.
+        // Any other list of objects is metadata.
         if lists.contains(where: \.isLikely) { lists.removeAll { !$0.isLikely } }
         if depth > 0 { lists.removeAll { !$0.isLikely } }
         if lists.count > 1 { return .lists(lists.map(\.name)) }
@@ -104,7 +104,7 @@ struct JSONRows {
         return joined(columns).map { .rows($0) } ?? .row
     }
 
-    /// Whether a value is what a row has as its prompt: text, or messages.
+    /// Whether a value has the form of a prompt: text, or messages.
     private static func isPrompt(_ value: ArraySlice<UInt8>) -> Bool {
         if value.first == UInt8(ascii: "\"") { return true }
         guard let first = try? JSONCutter.elements(of: value).first, let parts = try? JSONCutter.members(of: first) else { return false }
@@ -120,9 +120,9 @@ struct JSONRows {
     /// The field in which the hub's viewer puts a row, beside its number.
     private static let wrapped = "row"
 
-    /// The rows of a list; where the first is wrapped as the hub's viewer does it, what is in that field of each.
+    /// The rows of a list, unwrapped if the first is wrapped as the hub's viewer does it.
     private static func unwrapped(_ list: [ArraySlice<UInt8>]) throws(JSONCutter.Gap) -> Rows {
-        // A row that is not whole is a fault of its own, told in its turn.
+        // An invalid row is reported when it is parsed.
         let names = list.first.flatMap { first in (try? JSONCutter.members(of: first))?.map(\.name) } ?? []
         guard names.contains(wrapped), names.contains("row_idx") else { return list.map { ($0.startIndex, $0) } }
         return try list.map { object throws(JSONCutter.Gap) in
@@ -130,7 +130,7 @@ struct JSONRows {
         }
     }
 
-    /// Rows of lists in `data`, whose places are named in `columns`; nil where the members are others.
+    /// Converts pandas' layout of `columns` and `data`; nil if the object has another.
     private static func split(_ members: Members) throws(JSONCutter.Gap) -> Rows? {
         func member(_ name: String) -> ArraySlice<UInt8>? { members.first { $0.name == name }?.value }
         guard let columns = member("columns"), let data = member("data"), columns.first == UInt8(ascii: "["),
@@ -141,7 +141,7 @@ struct JSONRows {
         return try rows.map { row throws(JSONCutter.Gap) in (row.startIndex, object(Array(zip(names, try JSONCutter.elements(of: row))))) }
     }
 
-    /// Rows put together of columns whose cells have the same names, in the order of the first; nil where they differ.
+    /// Assembles rows from columns whose cells have the same keys, in the order of the first; nil if the keys differ.
     private static func joined(_ columns: [(name: String, cells: Members)]) -> Rows? {
         guard let keys = columns.first?.cells.map(\.name), !keys.isEmpty, columns.allSatisfy({ $0.cells.map(\.name) == keys }) else {
             return nil

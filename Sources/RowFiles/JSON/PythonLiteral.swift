@@ -1,6 +1,6 @@
 package import Texts
 
-/// Values as Python and numpy print them into the cells of tables: `['a', 'b']`, `['a' 'b']`, `{'text': array(['a'], dtype=object)}`.
+/// A parser of values as Python and numpy print them: `['a', 'b']`, `['a' 'b']`, `{'text': array(['a'], dtype=object)}`.
 package struct PythonLiteral {
     private var rest: Substring
     private var depth = 0
@@ -17,7 +17,7 @@ package struct PythonLiteral {
         }
     }
 
-    /// The first character that is no space.
+    /// The next character that is not white space.
     private var next: Character? {
         mutating get {
             rest = rest.drop(while: \.isWhitespace)
@@ -37,7 +37,7 @@ package struct PythonLiteral {
         guard depth <= Self.mostLevels else { return nil }
         if take("array(") {
             let value = value()
-            // What numpy says of an array besides its elements.
+            // Skip further arguments, such as `dtype`.
             if take(",") { rest = rest.drop { $0 != ")" } }
             return take(")") ? value : nil
         }

@@ -1,7 +1,7 @@
 package import Texts
 
 extension RowFile.Row {
-    /// What a row has, as it is written.
+    /// The fields of the row as they are written.
     package func members() throws(TaskFileFault) -> [String: JSONNode] {
         guard json.count <= RowLimits.mostBytesOfLine else {
             throw .lineTooLong(bytes: json.count, limit: RowLimits.mostBytesOfLine)
@@ -14,7 +14,7 @@ extension RowFile.Row {
 
     /// The fields of a row as they are written.
     ///
-    /// What is nearly JSON is read as that, and so are dictionaries as Python prints them, with their names in single quotes.
+    /// Text that is nearly JSON is repaired, and Python dictionaries with keys in single quotes are accepted.
     static func members(of row: String) throws(TaskFileFault) -> [String: JSONNode] {
         let node: JSONNode
         do {
@@ -47,7 +47,7 @@ extension RowFile.Row {
 }
 
 extension JSONNode {
-    /// What the value is called in messages, with the value itself where it is short.
+    /// A description of the value for messages, with the start of a number or text.
     package var name: String {
         switch self {
         case .null: "null"
@@ -80,7 +80,7 @@ extension JSONNode {
         }
     }
 
-    /// The value of a JSON text in which each object called `arguments` stays text, and so keeps its order; nil if it is no JSON.
+    /// Parses JSON, leaving each object called `arguments` as text so that it keeps its order; nil if the text is not JSON.
     package static func keepingArguments(in json: String) -> JSONNode? {
         guard let value = try? read(json, keepsNumbers: true) else { return nil }
         guard json.contains("\"arguments\""), let parts = parts(of: json) else { return value }

@@ -40,8 +40,8 @@ package struct LimitCheck {
     private func run() throws {
         guard size <= limits.content else { throw RowFileFault(.tooManyBytes(size, limit: limits.content)) }
         let start = try bytes(0..<min(size, 8))
-        if ParquetTable.isOne(start) { return try checkParquet() }
-        let packed = Gzip.isOne(start) ? try bytes(0..<min(size, Self.mostPacked)) : nil
+        if ParquetTable.hasMagic(start) { return try checkParquet() }
+        let packed = Gzip.hasMagic(start) ? try bytes(0..<min(size, Self.mostPacked)) : nil
         if let packed, Gzip.exceeds(limits.content, packed) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: limits.content)) }
         // A row takes more than one byte.
         if packed == nil, size <= min(limits.rows, limits.smallContent) { return }
@@ -146,7 +146,7 @@ private struct RowCount {
     }
 }
 
-/// Tells the layout of a text from its start, and counts its rows.
+/// A scanner that infers the layout of a text from its start, and counts its rows.
 private final class TextScan {
     /// The header of delimited text.
     struct Table {
@@ -160,7 +160,7 @@ private final class TextScan {
 
     private let names: ColumnNames
     private let limits: RowLimits
-    /// The text from its first byte that is no white space, until the layout is known.
+    /// The text from its first byte that is not white space, until the layout is known.
     private var head: [UInt8] = []
     /// The line in which `head` begins.
     private var line = 1
@@ -214,7 +214,7 @@ private final class TextScan {
 
     /// Chooses the layout and cuts the head; false if no more is needed.
     private func begin() -> Bool {
-        if ParquetTable.isOne(head) || ForeignFile(head) != nil || isExempt(head) { return false }
+        if ParquetTable.hasMagic(head) || ForeignFile(head) != nil || isExempt(head) { return false }
         if head.prefix(1 << 12).contains(0) {
             count.fault = RowFileFault(.binary)
             return false

@@ -1,6 +1,6 @@
-/// Finds the rows of JSON or delimited text that arrives in chunks, and holds at most one row.
+/// A scanner that finds the rows of JSON or delimited text in chunks, and holds at most one row.
 ///
-/// It checks no syntax. If it cannot tell where rows end, it reports fewer and shorter ones than the full reader finds.
+/// It checks no syntax. If the ends of rows are unclear, it reports fewer and shorter rows than the full reader finds.
 struct RowCutter {
     /// The arrangement of rows in the text.
     enum Layout: Equatable {
@@ -33,7 +33,7 @@ struct RowCutter {
     /// The part of the current row that earlier chunks held, unless it is too long.
     private var held: [UInt8] = []
     private var lineStart = 0
-    /// The last byte of JSON that is no white space; in delimited text, the last byte.
+    /// The last byte of JSON that is not white space; in delimited text, the last byte.
     private var previous: UInt8 = 0
     private var (depth, rowDepth) = (0, 0)
     /// Bit `n` is set if the bracket at depth `n` opens an array.

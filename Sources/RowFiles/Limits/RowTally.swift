@@ -1,6 +1,6 @@
 package import Texts
 
-/// Counts the rows of a task whose prompts differ, and their bytes, by hashes alone.
+/// A counter of a task's rows with distinct prompts, and of their bytes, that keeps only hashes.
 ///
 /// A collision of hashes can only lower the counts.
 package struct RowTally {

@@ -1,29 +1,29 @@
-/// The part of a column that stands in one group of rows, read entry by entry.
+/// A reader of one column chunk: the entries of a column in one row group.
 ///
-/// An entry is a value, or says how far up it is missing.
+/// An entry is a value, or a null with the level at which its path ends.
 struct ParquetColumn {
     let leaf: ParquetLeaf
     private let codec: ParquetCodec
     private let allowance: ReadingAllowance
     /// The file from the next page on.
     private var file: ByteReader
-    /// How many entries are left in the pages to come, and in that under way.
+    /// The number of entries left in the remaining pages, and in the current page.
     private var restOfPages: Int
     private var restOfPage = 0
-    /// Nil where each entry says the same.
-    private var repetitions: RunReader?
-    private var definitions: RunReader?
+    /// Nil if the level's maximum is 0, so that it is not stored.
+    private var repetitions: RLEHybridDecoder?
+    private var definitions: RLEHybridDecoder?
     private var values: any ParquetValues
     private var dictionary: ParquetDictionary?
 
-    /// Which list the entry under way goes on with, 0 where a row begins; as `ParquetLevel` counts them.
+    /// The repetition level of the current entry: the depth of the list that it continues, or 0 if it begins a row.
     private(set) var repetition = 0
-    /// How much of its path is there; -1 behind the last entry.
+    /// The definition level of the current entry; -1 after the last entry.
     private(set) var definition = -1
 
-    /// A column whose first entry is under way.
+    /// Opens a column chunk at its first entry.
     init(
-        _ leaf: ParquetLeaf, _ part: ParquetPart, in file: ByteReader, allowance: ReadingAllowance
+        _ leaf: ParquetLeaf, _ part: ParquetColumnChunk, in file: ByteReader, allowance: ReadingAllowance
     ) throws(ReadingFault) {
         if let obstacle = part.obstacle { throw .unsupported(obstacle) }
         (self.leaf, codec, self.allowance, self.file) = (leaf, part.codec, allowance, file)
@@ -33,7 +33,7 @@ struct ParquetColumn {
         try advance()
     }
 
-    /// Goes on to the next entry.
+    /// Moves to the next entry.
     mutating func advance() throws(ReadingFault) {
         while restOfPage == 0 {
             if restOfPages == 0 {
@@ -47,14 +47,14 @@ struct ParquetColumn {
         definition = try definitions?.next() ?? leaf.level.definition
     }
 
-    /// Writes the value of the entry under way as JSON, and goes on to the next one.
+    /// Writes the value of the current entry as JSON, and moves to the next one.
     ///
     /// - Returns: False, without writing, if it is a text of more than `most` bytes.
     mutating func write(to line: inout [UInt8], atMost most: Int) throws(ReadingFault) -> Bool {
         let (value, start) = (try values.next(), line.count)
-        if case .bytes(let bytes) = value, bytes.count > most, leaf.meaning == .text { return false }
-        try line.appendJSON(value, as: leaf.meaning)
-        // Rows are measured by others, but not what they do not show.
+        if case .bytes(let bytes) = value, bytes.count > most, leaf.logicalType == .text { return false }
+        try line.appendJSON(value, as: leaf.logicalType)
+        // The caller limits the size of rows, which does not cover bytes that are left out of them.
         if case .bytes(let bytes) = value, line.count - start < bytes.count { try allowance.spend(bytes.count) }
         try advance()
         return true
@@ -66,24 +66,26 @@ struct ParquetColumn {
     private mutating func beginPage() throws(ReadingFault) {
         let page = try ParquetPage(&file)
         guard page.size <= 256 << 20 else { throw .unsupported("has a page of more than 256 MiB, which is the limit") }
-        // What it costs to look at a page at all counts too: a file can have many that are empty.
+        // Each page has a fixed cost too, since a file can have many empty ones.
         try allowance.spend(page.size + 64)
         switch page.kind {
         case .dictionary:
-            let content = try codec.unpacked(page.body, size: page.size)
-            guard page.encoding == 0 || page.encoding == 2 else { throw Self.unknown(encoding: page.encoding) }
+            let content = try codec.decompressed(page.body, size: page.size)
+            guard [.plain, .plainDictionary].contains(ParquetEncoding(rawValue: page.encoding)) else {
+                throw Self.unknown(encoding: page.encoding)
+            }
             dictionary = try ParquetDictionary(leaf.type, content, count: page.entries)
         case .data:
-            var content = try codec.unpacked(page.body, size: page.size)
+            var content = try codec.decompressed(page.body, size: page.size)
             repetitions = try levels(upTo: leaf.level.repetition, encoding: page.repetitionEncoding, &content)
             definitions = try levels(upTo: leaf.level.definition, encoding: page.definitionEncoding, &content)
             try begin(page, content)
-        case .newerData:
+        case .dataV2:
             var body = page.body
             repetitions = Self.levels(upTo: leaf.level.repetition, try body.part(page.repetitionBytes))
             definitions = Self.levels(upTo: leaf.level.definition, try body.part(page.definitionBytes))
             let size = page.size - page.repetitionBytes - page.definitionBytes
-            try begin(page, page.isPacked ? try codec.unpacked(body, size: size) : body)
+            try begin(page, page.isCompressed ? try codec.decompressed(body, size: size) : body)
         case .other: break
         }
     }
@@ -96,45 +98,49 @@ struct ParquetColumn {
         values = try values(encoding: page.encoding, content)
     }
 
-    /// The levels at the start of a page, behind their length.
-    private func levels(upTo most: Int, encoding: Int, _ content: inout ByteReader) throws(ReadingFault) -> RunReader? {
+    /// The levels at the start of a page, which are prefixed by their length.
+    private func levels(upTo most: Int, encoding: Int, _ content: inout ByteReader) throws(ReadingFault) -> RLEHybridDecoder? {
         if most == 0 { return nil }
-        guard encoding == 3 else { throw .unsupported("has levels in the old encoding BIT_PACKED, which is not read here") }
+        guard ParquetEncoding(rawValue: encoding) == .rle else {
+            throw .unsupported("has levels in the old encoding BIT_PACKED, which is not supported")
+        }
         return Self.levels(upTo: most, try content.part(Int(try content.number(ofBytes: 4))))
     }
 
-    private static func levels(upTo most: Int, _ content: ByteReader) -> RunReader? {
-        most == 0 ? nil : RunReader(content, width: Int.bitWidth - most.leadingZeroBitCount)
+    private static func levels(upTo most: Int, _ content: ByteReader) -> RLEHybridDecoder? {
+        most == 0 ? nil : RLEHybridDecoder(content, width: Int.bitWidth - most.leadingZeroBitCount)
     }
 
     private func values(encoding: Int, _ content: ByteReader) throws(ReadingFault) -> any ParquetValues {
-        // Where all entries are null, some writers leave out even what would say so.
+        // If all entries are null, some writers omit even the encoding's header.
         if content.rest == 0 { return PlainValues(leaf.type, content) }
-        switch (encoding, leaf.type) {
-        case (0, .boolean): return TruthValues(RunReader(packed: content, width: 1))
-        case (0, _): return PlainValues(leaf.type, content)
-        case (2, _), (8, _):
+        switch (ParquetEncoding(rawValue: encoding), leaf.type) {
+        case (.plain, .boolean): return BooleanValues(RLEHybridDecoder(packed: content, width: 1))
+        case (.plain, _): return PlainValues(leaf.type, content)
+        case (.plainDictionary, _), (.rleDictionary, _):
             guard let dictionary else { throw .damaged }
-            return try ListedValues(dictionary, content)
-        case (3, .boolean):
+            return try RLEDictionary(dictionary, content)
+        case (.rle, .boolean):
             var content = content
-            return TruthValues(RunReader(try content.part(Int(try content.number(ofBytes: 4))), width: 1))
-        case (5, .int32), (5, .int64): return try DifferenceValues(leaf.type, content)
-        case (6, .bytes): return try MeasuredValues(content)
-        case (7, .bytes), (7, .fixed): return try ContinuedValues(content)
-        case (9, _):
+            return BooleanValues(RLEHybridDecoder(try content.part(Int(try content.number(ofBytes: 4))), width: 1))
+        case (.deltaBinaryPacked, .int32), (.deltaBinaryPacked, .int64): return try DeltaBinaryPacked(leaf.type, content)
+        case (.deltaLengthByteArray, .bytes): return try DeltaLengthByteArray(content)
+        case (.deltaByteArray, .bytes), (.deltaByteArray, .fixed): return try DeltaByteArray(content)
+        case (.byteStreamSplit, _):
             guard let width = leaf.type.width else { throw .damaged }
-            return ScatteredValues(leaf.type, width: width, content)
+            return ByteStreamSplit(leaf.type, width: width, content)
         default: throw Self.unknown(encoding: encoding)
         }
     }
 
-    private static func unknown(encoding: Int) -> ReadingFault { .unsupported("has values in encoding \(encoding), which is not read here") }
+    private static func unknown(encoding: Int) -> ReadingFault {
+        .unsupported("has values in encoding \(encoding), which is not supported")
+    }
 }
 
-/// What reading a file may cost, so that a small one cannot fill memory, or keep a machine busy without end.
+/// A budget for reading a file, so that a small file cannot fill memory or take unbounded time.
 ///
-/// One unit is a byte that is unpacked, an entry, or a byte of a value that no row shows.
+/// One unit is a decompressed byte, an entry, or a byte of a value that is left out of its row.
 final class ReadingAllowance {
     private var rest: Int
 

@@ -4,41 +4,41 @@ import Texts
 struct ParquetSchema {
     private(set) var fields: [ParquetField] = []
     private(set) var columns: [ParquetLeaf] = []
-    private let elements: [ParquetElement]
+    private let elements: [ParquetSchemaElement]
     private var position = 0
 
     /// The most fields of a file, those within others counted too.
     static let mostElements = 1 << 17
 
-    /// The schema that a list of fields spells, each followed by those that stand in it.
-    init(_ elements: [ParquetElement]) throws(ReadingFault) {
+    /// Builds the tree from the elements of a schema, which are in depth-first order.
+    init(_ elements: [ParquetSchemaElement]) throws(ReadingFault) {
         self.elements = elements
         let root = try next()
         fields = try children(of: root, path: "", at: ParquetLevel())
         guard position == elements.count else { throw .damaged }
     }
 
-    private mutating func next() throws(ReadingFault) -> ParquetElement {
+    private mutating func next() throws(ReadingFault) -> ParquetSchemaElement {
         guard position < elements.count else { throw .damaged }
         defer { position += 1 }
         return elements[position]
     }
 
     private mutating func children(
-        of element: ParquetElement, path: String, at level: ParquetLevel
+        of element: ParquetSchemaElement, path: String, at level: ParquetLevel
     ) throws(ReadingFault) -> [ParquetField] {
         var (fields, names) = ([ParquetField](), Set<String>())
         while fields.count < element.children {
             let child = try next()
-            guard names.insert(child.name).inserted else { throw .unsupported("has two fields of the name '\(child.name.shown)'") }
+            guard names.insert(child.name).inserted else { throw .unsupported("has two fields named '\(child.name.shown)'") }
             fields.append(try field(child, child.repetition, path: path.isEmpty ? child.name : path + "." + child.name, in: level))
         }
         return fields
     }
 
-    /// The field of an element that stands where `parent` says, and is there as often as `repetition` says.
+    /// Builds the field of an element below the level `parent`.
     private mutating func field(
-        _ element: ParquetElement, _ repetition: ParquetElement.Repetition, path: String, in parent: ParquetLevel
+        _ element: ParquetSchemaElement, _ repetition: ParquetSchemaElement.Repetition, path: String, in parent: ParquetLevel
     ) throws(ReadingFault) -> ParquetField {
         var level = parent
         let start = columns.count
@@ -56,21 +56,21 @@ struct ParquetSchema {
     }
 
     private mutating func content(
-        of element: ParquetElement, path: String, at level: ParquetLevel
+        of element: ParquetSchemaElement, path: String, at level: ParquetLevel
     ) throws(ReadingFault) -> ParquetField.Content {
         if let type = element.type {
-            columns.append(ParquetLeaf(path: path, type: type, meaning: element.meaning, level: level))
+            columns.append(ParquetLeaf(path: path, type: type, logicalType: element.logicalType, level: level))
             return .value
         }
         guard element.children > 0, level.depth < 40 else { throw .damaged }
         var inner = level
         inner.depth += 1
-        if element.meaning == .variant { throw .unsupported("holds variants in '\(path.shown)'") }
+        if element.logicalType == .variant { throw .unsupported("has the unsupported type VARIANT in '\(path.shown)'") }
         guard element.children == 1, position < elements.count, elements[position].repetition == .repeated else {
             return .object(try children(of: element, path: path, at: inner))
         }
         let entry = inner.entry
-        switch element.meaning {
+        switch element.logicalType {
         case .list where isItem(elements[position], of: element):
             return .list(of: try field(try next(), .required, path: path, in: entry), from: entry)
         // A map without values is a list of its keys.
@@ -91,26 +91,26 @@ struct ParquetSchema {
         return try field(element, element.repetition, path: path, in: parent)
     }
 
-    /// Whether what is repeated in a list is its item, as older writers have it, and not a field around that.
+    /// Whether the repeated field of a list is the item itself, as older writers have it, and not a group around the item.
     ///
     /// The rules for this are those of `LogicalTypes.md`.
-    private func isItem(_ repeated: ParquetElement, of list: ParquetElement) -> Bool {
+    private func isItem(_ repeated: ParquetSchemaElement, of list: ParquetSchemaElement) -> Bool {
         if repeated.type != nil || repeated.children != 1 { return true }
         let isAroundRepeated = position + 1 < elements.count && elements[position + 1].repetition == .repeated
         return isAroundRepeated || repeated.name == "array" || repeated.name == list.name + "_tuple"
     }
 }
 
-/// How much of a path is optional or repeated.
+/// The maximum definition and repetition levels of a path in the schema.
 struct ParquetLevel: Hashable {
-    /// How many fields on the path may be missing or empty: an entry that is there says at least this.
+    /// The number of optional or repeated fields on the path: the definition level of an entry that is present.
     var definition = 0
-    /// How many lists are on the path: an entry that goes on with the innermost one says this.
+    /// The number of repeated fields on the path: the repetition level of an entry that continues the innermost list.
     var repetition = 0
-    /// How many fields are around.
+    /// The number of enclosing fields.
     var depth = 0
 
-    /// Within a list that stands here.
+    /// The level of the items of a list at this level.
     var entry: ParquetLevel { ParquetLevel(definition: definition + 1, repetition: repetition + 1, depth: depth) }
 }
 
@@ -118,11 +118,11 @@ struct ParquetLevel: Hashable {
 final class ParquetField {
     /// Its name as JSON, with the colon.
     let label: [UInt8]
-    /// The columns of all that is in it.
+    /// The columns of all its leaves.
     let columns: Range<Int>
-    /// From which level of definition on what it stands in is there.
+    /// The definition level from which its parent is present.
     let parent: Int
-    /// From which level of definition on it is not null.
+    /// The definition level from which it is not null.
     let level: Int
     let content: Content
 
@@ -143,12 +143,12 @@ final class ParquetField {
     }
 }
 
-/// A column: values of one type, and where they stand in a row.
+/// A leaf of the schema: a column's path, type and levels.
 struct ParquetLeaf: Hashable {
-    /// Its name and the names of the fields around it, with points between.
+    /// Its name and those of the enclosing fields, joined by dots.
     let path: String
-    let type: ParquetType
-    let meaning: ParquetMeaning
-    /// What its deepest entries say.
+    let type: ParquetPhysicalType
+    let logicalType: ParquetLogicalType
+    /// Its maximum levels.
     let level: ParquetLevel
 }

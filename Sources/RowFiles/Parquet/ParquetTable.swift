@@ -1,15 +1,15 @@
-/// Tables in Parquet, in which the field's data sets are shared (apache/parquet-format).
+/// The reader of Parquet files (apache/parquet-format).
 ///
-/// Rows are put together as they are asked for, so that no more of a file is unpacked at once than a page of each column.
+/// Rows are assembled on demand, so that only one page of each column is decompressed at a time.
 enum ParquetTable {
-    fileprivate static let mark = Array("PAR1".utf8)
-    fileprivate static let markOfEncrypted = Array("PARE".utf8)
+    fileprivate static let magic = Array("PAR1".utf8)
+    fileprivate static let encryptedMagic = Array("PARE".utf8)
 
     /// The most rows of a file, so that short ones cannot fill memory.
     static let mostRows = 1 << 22
 
     /// Whether a file begins as Parquet does; no JSON begins so.
-    static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: mark) || bytes.starts(with: markOfEncrypted) }
+    static func hasMagic(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic) || bytes.starts(with: encryptedMagic) }
 
     /// The rows as JSON objects in UTF-8, each on one line, with every number as exact as the file has it.
     ///
@@ -27,9 +27,9 @@ enum ParquetTable {
     ///
     /// - Parameter fileSize: The size of the file, of which `bytes` may be the start and the footer.
     static func read(_ bytes: [UInt8], fileSize: Int, atMost most: Int, longestRow: Int, take: ([UInt8]) -> Bool) throws(TableFault) {
-        // Enough for whatever rows of so many bytes can stand for, and for bytes that no row shows, as those of pictures.
+        // Enough for the encoded form of rows of that size, and for bytes that are left out of rows, such as images.
         let allowance = 4 * min(max(most, 0), 1 << 40) + 2 * fileSize + 1 << 20
-        var (groups, rest) = (try ParquetGroups(bytes, allowance: ReadingAllowance(allowance)), most)
+        var (groups, rest) = (try ParquetFooter(bytes, allowance: ReadingAllowance(allowance)), most)
         let stated = try groups.totals()
         if stated.rows > mostRows { throw TableFault(reason: "is a Parquet file of more than \(mostRows) rows", statedRows: stated.rows) }
         if stated.bytes > allowance { throw TableFault(.tooLarge) }
@@ -46,12 +46,12 @@ enum ParquetTable {
     }
 }
 
-/// The groups of rows of a file, which its end describes.
-private struct ParquetGroups {
+/// The row groups of a file, as its footer describes them.
+private struct ParquetFooter {
     private let file: ByteReader
     private let allowance: ReadingAllowance
     private let schema: ParquetSchema
-    /// Stands at the description of the next group.
+    /// Positioned at the metadata of the next row group.
     private var reader: ThriftReader
     /// How many groups are left.
     private var rest: Int
@@ -59,27 +59,29 @@ private struct ParquetGroups {
     init(_ bytes: [UInt8], allowance: ReadingAllowance) throws(TableFault) {
         (file, self.allowance) = (ByteReader(bytes), allowance)
         switch bytes.suffix(4) {
-        case ParquetTable.mark[...]: break
-        case ParquetTable.markOfEncrypted[...]: throw TableFault(reason: "is an encrypted Parquet file")
+        case ParquetTable.magic[...]: break
+        case ParquetTable.encryptedMagic[...]: throw TableFault(reason: "is an encrypted Parquet file")
         default: throw TableFault(reason: "is a Parquet file whose end is missing")
         }
         do throws(ReadingFault) {
             var (end, file) = (file, file)
-            // Behind the description stand its length and the mark.
+            // The footer is followed by its length and the magic number.
             _ = try end.take(end.rest - 8)
             let size = Int(try end.number(ofBytes: 4))
             _ = try file.take(file.rest - 8 - size)
             var reader = ThriftReader(try file.part(size))
-            var (groups, count, elements) = (reader, 0, [ParquetElement]())
+            var (groups, count, elements) = (reader, 0, [ParquetSchemaElement]())
             try reader.fields { id, kind, reader throws(ReadingFault) in
                 switch id {
                 case 2:
-                    let fields = try reader.records(kind)
-                    guard fields <= ParquetSchema.mostElements else { throw .unsupported("has more than \(ParquetSchema.mostElements) fields") }
-                    while elements.count < fields { elements.append(try ParquetElement(&reader)) }
+                    let fields = try reader.structCount(kind)
+                    guard fields <= ParquetSchema.mostElements else {
+                        throw .unsupported("has more than \(ParquetSchema.mostElements) fields")
+                    }
+                    while elements.count < fields { elements.append(try ParquetSchemaElement(&reader)) }
                 case 4:
                     groups = reader
-                    count = try groups.records(kind)
+                    count = try groups.structCount(kind)
                     try reader.skip(kind)
                 default: try reader.skip(kind)
                 }
@@ -108,17 +110,17 @@ private struct ParquetGroups {
         return (rows, bytes)
     }
 
-    /// The next group; nil behind the last.
-    mutating func next() throws(TableFault) -> ParquetRows? {
+    /// The next row group; nil after the last.
+    mutating func next() throws(TableFault) -> ParquetRowGroup? {
         if rest == 0 { return nil }
         rest -= 1
-        var (count, parts) = (0, [ParquetPart]())
+        var (count, parts) = (0, [ParquetColumnChunk]())
         do throws(ReadingFault) {
             try reader.fields { id, kind, reader throws(ReadingFault) in
                 switch id {
                 case 1:
-                    guard try reader.records(kind) == schema.columns.count else { throw .damaged }
-                    while parts.count < schema.columns.count { parts.append(try ParquetPart(&reader)) }
+                    guard try reader.structCount(kind) == schema.columns.count else { throw .damaged }
+                    while parts.count < schema.columns.count { parts.append(try ParquetColumnChunk(&reader)) }
                 case 3: count = try reader.integer(kind)
                 default: try reader.skip(kind)
                 }
@@ -135,6 +137,6 @@ private struct ParquetGroups {
                 throw TableFault(error, column: leaf)
             }
         }
-        return ParquetRows(count, of: schema.fields, from: columns)
+        return ParquetRowGroup(count, of: schema.fields, from: columns)
     }
 }

@@ -2,16 +2,16 @@ import Texts
 
 /// How values of tables are written as JSON.
 extension [UInt8] {
-    /// Adds a value; null for numbers that JSON does not have, and for bytes that are no text.
+    /// Appends a value; null for numbers that JSON lacks, and for bytes that are not text.
     ///
     /// Numbers with a fraction have the fewest digits that give them back in the precision of their column.
-    mutating func appendJSON(_ value: ParquetValue, as meaning: ParquetMeaning) throws(ReadingFault) {
+    mutating func appendJSON(_ value: ParquetValue, as logicalType: ParquetLogicalType) throws(ReadingFault) {
         switch value {
         case .boolean(let isTrue): self += (isTrue ? "true" : "false").utf8
         case .float(let number): self += (number.isFinite ? "\(number)" : "null").utf8
         case .double(let number): self += (number.isFinite ? "\(number)" : "null").utf8
-        case .integer(let number): self += Self.json(of: number, as: meaning).utf8
-        case .bytes(let bytes): try appendJSON(bytes, as: meaning)
+        case .integer(let number): self += Self.json(of: number, as: logicalType).utf8
+        case .bytes(let bytes): try appendJSON(bytes, as: logicalType)
         }
     }
 
@@ -38,29 +38,30 @@ extension [UInt8] {
         append(UInt8(ascii: "\""))
     }
 
-    private static func json(of number: Int64, as meaning: ParquetMeaning) -> String {
-        switch meaning {
+    private static func json(of number: Int64, as logicalType: ParquetLogicalType) -> String {
+        switch logicalType {
         case .unsigned(let bits): "\(UInt64(bitPattern: number) & ~0 >> UInt64(64 - bits))"
         case .decimal(let scale): (number < 0 ? "-" : "") + fraction("\(number.magnitude)", scale: scale)
         case .date: "\"\(date(number))\""
         case .time(let perSecond): "\"\(time(number.divided(by: 86_400 * perSecond).rest, perSecond: perSecond))\""
-        case .moment(let perSecond, let isUniversal): "\"\(moment(number, perSecond: perSecond))\(isUniversal ? "+00:00" : "")\""
+        case .timestamp(let perSecond, let isAdjustedToUTC):
+            "\"\(timestamp(number, perSecond: perSecond))\(isAdjustedToUTC ? "+00:00" : "")\""
         default: "\(number)"
         }
     }
 
-    private mutating func appendJSON(_ bytes: ArraySlice<UInt8>, as meaning: ParquetMeaning) throws(ReadingFault) {
-        switch (meaning, bytes.count) {
+    private mutating func appendJSON(_ bytes: ArraySlice<UInt8>, as logicalType: ParquetLogicalType) throws(ReadingFault) {
+        switch (logicalType, bytes.count) {
         case (.text, _):
             guard bytes.isText else { throw .unsupported("holds text that is not UTF-8") }
             appendText(bytes)
         case (.json, _):
             guard bytes.isText else { throw .unsupported("holds text that is not UTF-8") }
-            // Line breaks stand between values only, where a space does as well.
+            // Line breaks occur only between values, so spaces can replace them.
             if Self.isJSON(bytes) { self += bytes.map { $0 < 0x20 ? 0x20 : $0 } } else { appendText(bytes) }
         case (.decimal(let scale), 1...32): self += Self.decimal(bytes, scale: scale).utf8
         case (.decimal, _): throw .unsupported("holds decimals of more than 76 digits")
-        case (.julianMoment, 12):
+        case (.int96Timestamp, 12):
             let (day, rest) = Int64(bitPattern: bytes.number(0..<8)).divided(by: 86_400_000_000_000)
             let date = Self.date(Int64(bytes.number(8..<12)) - 2_440_588 + day)
             self += "\"\(date)T\(Self.time(rest, perSecond: 1_000_000_000))\"".utf8
@@ -85,17 +86,17 @@ extension [UInt8] {
         }
     }
 
-    /// A number of five bits for its power of two, and ten behind the point.
+    /// Converts an IEEE 754 half-precision number.
     private static func double(half bits: Int) -> Double {
         let (sign, power, digits) = (bits >> 15 == 0 ? FloatingPointSign.plus : .minus, bits >> 10 & 31, bits & 1023)
         if power == 31 { return digits == 0 ? .infinity : .nan }
         return Double(sign: sign, exponent: Swift.max(power, 1) - 25, significand: Double(power == 0 ? digits : digits + 1024))
     }
 
-    /// A whole number in bytes, the highest first, by which the lowest has so many digits behind the point.
+    /// Formats a big-endian two's-complement integer with `scale` decimal places.
     private static func decimal(_ bytes: ArraySlice<UInt8>, scale: Int) -> String {
         let isNegative = bytes[bytes.startIndex] >= 0x80
-        // In parts of nine digits, the lowest first. What is negative stands there as one less than its opposite, inverted.
+        // In groups of nine digits, the lowest first. A negative number is negated by inverting its bits and adding one.
         var parts: [UInt64] = [0]
         func add(_ byte: UInt8, times factor: UInt64) {
             var carry = UInt64(byte)
@@ -112,7 +113,7 @@ extension [UInt8] {
 
     // MARK: Dates and times, as ISO 8601 has them
 
-    private static func moment(_ number: Int64, perSecond: Int64) -> String {
+    private static func timestamp(_ number: Int64, perSecond: Int64) -> String {
         let (day, rest) = number.divided(by: 86_400 * perSecond)
         return "\(date(day))T\(time(rest, perSecond: perSecond))"
     }
@@ -146,14 +147,14 @@ extension ArraySlice<UInt8> {
     /// Whether the bytes are UTF-8.
     fileprivate var isText: Bool { allSatisfy { $0 < 0x80 } || String(validating: self, as: UTF8.self) != nil }
 
-    /// The number that some of the bytes are, the lowest first, by their places in the slice.
+    /// The little-endian number in a range of the bytes, counted from the start of the slice.
     fileprivate func number(_ places: Range<Int>) -> UInt64 {
         places.reversed().reduce(0) { $0 << 8 | UInt64(self[startIndex + $1]) }
     }
 }
 
 extension Int64 {
-    /// How often a positive number fits, rounded down, and what is left, which is never negative.
+    /// Floored division by a positive number, so that the remainder is never negative.
     fileprivate func divided(by divisor: Int64) -> (count: Int64, rest: Int64) {
         let (count, rest) = quotientAndRemainder(dividingBy: divisor)
         return rest < 0 ? (count - 1, rest + divisor) : (count, rest)

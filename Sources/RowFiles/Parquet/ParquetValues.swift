@@ -1,4 +1,4 @@
-/// A value of a column, before it is known what it stands for.
+/// A value of a physical type, before its logical type is applied.
 enum ParquetValue {
     case boolean(Bool)
     case integer(Int64)
@@ -7,7 +7,7 @@ enum ParquetValue {
     case bytes(ArraySlice<UInt8>)
 
     /// A number from its bits.
-    init(_ type: ParquetType, bits: UInt64) {
+    init(_ type: ParquetPhysicalType, bits: UInt64) {
         switch type {
         case .float: self = .float(Float(bitPattern: UInt32(truncatingIfNeeded: bits)))
         case .double: self = .double(Double(bitPattern: bits))
@@ -17,20 +17,32 @@ enum ParquetValue {
     }
 }
 
-/// The values of a page, nulls left out, in one of the format's encodings (apache/parquet-format, `Encodings.md`).
+/// The supported encodings, by the format's numbers.
+enum ParquetEncoding: Int {
+    case plain = 0
+    case plainDictionary = 2
+    case rle = 3
+    case deltaBinaryPacked = 5
+    case deltaLengthByteArray = 6
+    case deltaByteArray = 7
+    case rleDictionary = 8
+    case byteStreamSplit = 9
+}
+
+/// A decoder of a page's non-null values in one of the format's encodings (apache/parquet-format, `Encodings.md`).
 protocol ParquetValues {
     /// The next value.
     ///
-    /// - Throws: `damaged` behind the last.
+    /// - Throws: `damaged` after the last.
     mutating func next() throws(ReadingFault) -> ParquetValue
 }
 
-/// Values as they are, one behind the other; not for truth values, which share bytes.
+/// The encoding PLAIN, except for Booleans, which are bit-packed.
 struct PlainValues: ParquetValues {
-    let type: ParquetType
+    let type: ParquetPhysicalType
     private(set) var input: ByteReader
 
-    init(_ type: ParquetType, _ input: ByteReader) { (self.type, self.input) = (type, input) }
+    init(_ type: ParquetPhysicalType, _ input: ByteReader) { (self.type, self.input) = (type, input) }
 
     mutating func next() throws(ReadingFault) -> ParquetValue {
         switch type {
@@ -44,30 +56,30 @@ struct PlainValues: ParquetValues {
     }
 }
 
-/// Values that were listed before, by their places in that list.
-struct ListedValues: ParquetValues {
+/// The encodings RLE_DICTIONARY and PLAIN_DICTIONARY: indices into the dictionary page.
+struct RLEDictionary: ParquetValues {
     let dictionary: ParquetDictionary
-    private var places: RunReader
+    private var indices: RLEHybridDecoder
 
     init(_ dictionary: ParquetDictionary, _ input: ByteReader) throws(ReadingFault) {
         var input = input
         self.dictionary = dictionary
         let width = Int(try input.byte())
         guard width <= 32 else { throw .damaged }
-        places = RunReader(input, width: width)
+        indices = RLEHybridDecoder(input, width: width)
     }
 
-    mutating func next() throws(ReadingFault) -> ParquetValue { try dictionary.value(at: try places.next()) }
+    mutating func next() throws(ReadingFault) -> ParquetValue { try dictionary.value(at: try indices.next()) }
 }
 
-/// The values that a column lists before its pages.
+/// The values of a dictionary page.
 struct ParquetDictionary {
-    private let type: ParquetType
+    private let type: ParquetPhysicalType
     private let page: ByteReader
-    /// Where each value begins, counted from the start of the page.
+    /// The offset of each value in the page.
     private var starts: [UInt32] = []
 
-    init(_ type: ParquetType, _ page: ByteReader, count: Int) throws(ReadingFault) {
+    init(_ type: ParquetPhysicalType, _ page: ByteReader, count: Int) throws(ReadingFault) {
         (self.type, self.page) = (type, page)
         var values = PlainValues(type, page)
         while starts.count < count {
@@ -85,22 +97,22 @@ struct ParquetDictionary {
     }
 }
 
-/// Truth values in runs, or each as a bit.
-struct TruthValues: ParquetValues {
-    private var runs: RunReader
+/// Booleans in the encoding RLE or PLAIN.
+struct BooleanValues: ParquetValues {
+    private var runs: RLEHybridDecoder
 
-    init(_ runs: RunReader) { self.runs = runs }
+    init(_ runs: RLEHybridDecoder) { self.runs = runs }
 
     mutating func next() throws(ReadingFault) -> ParquetValue { .boolean(try runs.next() != 0) }
 }
 
-/// Whole numbers by their differences.
-struct DifferenceValues: ParquetValues {
-    let type: ParquetType
-    private var numbers: DifferenceReader
+/// The encoding DELTA_BINARY_PACKED, for integers.
+struct DeltaBinaryPacked: ParquetValues {
+    let type: ParquetPhysicalType
+    private var numbers: DeltaDecoder
 
-    init(_ type: ParquetType, _ input: ByteReader) throws(ReadingFault) {
-        (self.type, numbers) = (type, try DifferenceReader(input))
+    init(_ type: ParquetPhysicalType, _ input: ByteReader) throws(ReadingFault) {
+        (self.type, numbers) = (type, try DeltaDecoder(input))
     }
 
     mutating func next() throws(ReadingFault) -> ParquetValue {
@@ -108,14 +120,14 @@ struct DifferenceValues: ParquetValues {
     }
 }
 
-/// Bytes whose lengths stand before them all.
-struct MeasuredValues: ParquetValues {
-    private var lengths: DifferenceReader
+/// The encoding DELTA_LENGTH_BYTE_ARRAY: all lengths, then all bytes.
+struct DeltaLengthByteArray: ParquetValues {
+    private var lengths: DeltaDecoder
     private var input: ByteReader
 
     init(_ input: ByteReader) throws(ReadingFault) {
-        lengths = try DifferenceReader(input)
-        self.input = try lengths.inputBehind()
+        lengths = try DeltaDecoder(input)
+        self.input = try lengths.remainingInput()
     }
 
     mutating func next() throws(ReadingFault) -> ParquetValue { .bytes(try nextBytes()) }
@@ -125,35 +137,35 @@ struct MeasuredValues: ParquetValues {
     }
 }
 
-/// Bytes that begin as those before them: how far, and what is new.
-struct ContinuedValues: ParquetValues {
-    private var kept: DifferenceReader
-    private var added: MeasuredValues
+/// The encoding DELTA_BYTE_ARRAY: for each value, the length of the prefix that it shares with the previous one, and its suffix.
+struct DeltaByteArray: ParquetValues {
+    private var prefixLengths: DeltaDecoder
+    private var suffixes: DeltaLengthByteArray
     private var last: [UInt8] = []
 
     init(_ input: ByteReader) throws(ReadingFault) {
-        kept = try DifferenceReader(input)
-        added = try MeasuredValues(try kept.inputBehind())
+        prefixLengths = try DeltaDecoder(input)
+        suffixes = try DeltaLengthByteArray(try prefixLengths.remainingInput())
     }
 
     mutating func next() throws(ReadingFault) -> ParquetValue {
-        let kept = Int(try kept.next())
-        guard 0...last.count ~= kept else { throw .damaged }
-        last.removeLast(last.count - kept)
-        last += try added.nextBytes()
+        let shared = Int(try prefixLengths.next())
+        guard 0...last.count ~= shared else { throw .damaged }
+        last.removeLast(last.count - shared)
+        last += try suffixes.nextBytes()
         return .bytes(last[...])
     }
 }
 
-/// Values of equal width: first the first byte of each, then the second of each, and so on.
-struct ScatteredValues: ParquetValues {
-    let type: ParquetType
+/// The encoding BYTE_STREAM_SPLIT: the first byte of every value, then the second of every value, and so on.
+struct ByteStreamSplit: ParquetValues {
+    let type: ParquetPhysicalType
     private let width: Int
     private let bytes: ArraySlice<UInt8>
     private let count: Int
     private var place = 0
 
-    init(_ type: ParquetType, width: Int, _ input: ByteReader) {
+    init(_ type: ParquetPhysicalType, width: Int, _ input: ByteReader) {
         (self.type, self.width, bytes, count) = (type, width, input.slice, input.rest / width)
     }
 

@@ -1,6 +1,6 @@
-/// Reads the records of Thrift's compact protocol, in which Parquet describes itself (apache/thrift, `thrift-compact-protocol.md`).
+/// A reader of Thrift's compact protocol, the encoding of Parquet's metadata (apache/thrift, `thrift-compact-protocol.md`).
 ///
-/// Whoever reads a record passes over the fields that it does not know:
+/// The caller skips the fields of a struct that it does not know:
 ///
 ///     try reader.fields { id, kind, reader in
 ///         switch id {
@@ -13,63 +13,63 @@ struct ThriftReader {
 
     init(_ input: ByteReader) { self.input = input }
 
-    /// What a value is; the protocol's own numbers.
+    /// The type of a value, by the protocol's numbers.
     enum Kind: UInt8 {
-        case yes = 1
-        case no, byte, short, integer, long, double, text, list, set, map, record, uuid
+        case boolTrue = 1
+        case boolFalse, i8, i16, i32, i64, double, binary, list, set, map, `struct`, uuid
     }
 
-    /// Gives each field of a record to `read`: its number, and what comes next, which is to be read or passed over.
+    /// Calls `read` with the id and type of each field of a struct; `read` must read or skip the value.
     mutating func fields(
-        _ kind: Kind = .record, _ read: (_ id: Int, _ kind: Kind, _ reader: inout ThriftReader) throws(ReadingFault) -> Void
+        _ kind: Kind = .struct, _ read: (_ id: Int, _ kind: Kind, _ reader: inout ThriftReader) throws(ReadingFault) -> Void
     ) throws(ReadingFault) {
-        guard kind == .record else { throw .damaged }
+        guard kind == .struct else { throw .damaged }
         var id = 0
         while true {
             let head = try input.byte()
             if head == 0 { return }
-            id = head >> 4 == 0 ? Int(Int16(truncatingIfNeeded: try input.signedNumber())) : id + Int(head >> 4)
+            id = head >> 4 == 0 ? Int(Int16(truncatingIfNeeded: try input.zigzagVarint())) : id + Int(head >> 4)
             try read(id, try Self.kind(head & 15), &self)
         }
     }
 
-    func flag(_ kind: Kind) throws(ReadingFault) -> Bool {
-        guard kind == .yes || kind == .no else { throw .damaged }
-        return kind == .yes
+    func bool(_ kind: Kind) throws(ReadingFault) -> Bool {
+        guard kind == .boolTrue || kind == .boolFalse else { throw .damaged }
+        return kind == .boolTrue
     }
 
     mutating func integer(_ kind: Kind) throws(ReadingFault) -> Int {
         switch kind {
-        case .byte: Int(Int8(bitPattern: try input.byte()))
-        case .short, .integer, .long: Int(try input.signedNumber())
+        case .i8: Int(Int8(bitPattern: try input.byte()))
+        case .i16, .i32, .i64: Int(try input.zigzagVarint())
         default: throw .damaged
         }
     }
 
-    /// A text, in which what is no UTF-8 is replaced.
+    /// Reads a string, replacing invalid UTF-8.
     mutating func text(_ kind: Kind) throws(ReadingFault) -> String {
-        guard kind == .text else { throw .damaged }
+        guard kind == .binary else { throw .damaged }
         return String(decoding: try input.part(try input.count()).slice, as: UTF8.self)
     }
 
-    /// How many records a list has, of which the first comes next.
-    mutating func records(_ kind: Kind) throws(ReadingFault) -> Int {
+    /// Reads the header of a list of structs, and returns their number.
+    mutating func structCount(_ kind: Kind) throws(ReadingFault) -> Int {
         guard kind == .list else { throw .damaged }
         let (count, element) = try elements()
-        guard count == 0 || element == .record else { throw .damaged }
+        guard count == 0 || element == .struct else { throw .damaged }
         return count
     }
 
-    /// Passes over a value that stands in `depth` others.
+    /// Skips a value that is nested in `depth` others.
     mutating func skip(_ kind: Kind, depth: Int = 0) throws(ReadingFault) {
         guard depth < 50 else { throw .damaged }
         switch kind {
-        case .yes, .no: break
-        case .byte: _ = try input.byte()
-        case .short, .integer, .long: _ = try input.groupedNumber()
+        case .boolTrue, .boolFalse: break
+        case .i8: _ = try input.byte()
+        case .i16, .i32, .i64: _ = try input.varint()
         case .double: _ = try input.take(8)
         case .uuid: _ = try input.take(16)
-        case .text: _ = try input.take(try input.count())
+        case .binary: _ = try input.take(try input.count())
         case .list, .set:
             let (count, element) = try elements()
             for _ in 0..<count { try skip(element, in: depth) }
@@ -82,22 +82,22 @@ struct ThriftReader {
                 try skip(key, in: depth)
                 try skip(value, in: depth)
             }
-        case .record:
+        case .struct:
             try fields { _, kind, reader throws(ReadingFault) in try reader.skip(kind, depth: depth + 1) }
         }
     }
 
-    /// Passes over an element of a list, set or map, where a truth value takes a byte.
+    /// Skips an element of a list, set or map, in which a Boolean takes a byte.
     private mutating func skip(_ element: Kind, in depth: Int) throws(ReadingFault) {
-        if element == .yes || element == .no { _ = try input.byte() } else { try skip(element, depth: depth + 1) }
+        if element == .boolTrue || element == .boolFalse { _ = try input.byte() } else { try skip(element, depth: depth + 1) }
     }
 
     private mutating func elements() throws(ReadingFault) -> (count: Int, kind: Kind) {
         let head = try input.byte()
         let count = head >> 4 == 15 ? try input.count() : Int(head >> 4)
         guard count <= input.rest else { throw .damaged }
-        // An empty list need not say of what.
-        return (count, count == 0 ? .record : try Self.kind(head & 15))
+        // An empty list need not have a valid element type.
+        return (count, count == 0 ? .struct : try Self.kind(head & 15))
     }
 
     private static func kind(_ number: UInt8) throws(ReadingFault) -> Kind {

@@ -42,7 +42,7 @@ enum CellFormat: Hashable {
         }
     }
 
-    /// The text of a stored number; nil if it is none.
+    /// The text of a stored number; nil if it is not a number.
     ///
     /// A number outside the calendar stays a number.
     func text(of stored: String, countsFrom1904: Bool) -> String? {

@@ -35,7 +35,7 @@ struct Workbook {
             isWorkbook = archive.contains(mainPart)
             return isWorkbook == true ? try Workbook(archive) : nil
         } catch {
-            // Without a directory, the names before the members tell the kind of archive.
+            // Without a directory, the members' local headers reveal the kind of archive.
             guard isWorkbook ?? (bytes.prefix(1 << 20).firstRange(of: Array("xl/work".utf8)) != nil) else { return nil }
             switch error {
             case .damaged: throw TableFault(reason: "is an Excel workbook, and damaged or cut off")
@@ -158,7 +158,7 @@ struct Workbook {
 
     /// Reads up to the end of an element.
     ///
-    /// Phonetic guides are no part of the text.
+    /// Phonetic guides are not part of the text.
     private static func content(of element: String, from scanner: inout XMLScanner) throws(ReadingFault) -> Content {
         var (content, current, isPhonetic): (Content, String, Bool) = (("", "", false), "", false)
         while let event = try scanner.next() {

@@ -1,4 +1,4 @@
-/// Reads the tags and texts of an XML document in UTF-8, one at a time.
+/// A pull parser for the tags and texts of an XML document in UTF-8.
 ///
 /// Names lose their namespace prefix; a DTD is refused.
 struct XMLScanner {

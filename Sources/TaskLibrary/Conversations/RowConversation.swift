@@ -14,9 +14,9 @@ struct RowConversation: Sendable, Hashable {
     /// The conversation in a field of a row, completed by the row's `system`, `history`, `tools` and `chat_template_kwargs`.
     ///
     /// - Parameters:
-    ///   - mayEndInReply: Whether a list of messages may end in the answer; by default the field's name tells.
+    ///   - mayEndInReply: Whether a list of messages may end in the answer; by default the field's name decides.
     ///   - readsSystem: Whether a field `system` counts; `--prompt-field` is the way to leave it out.
-    ///   - isFlat: Whether the row becomes one user's message, as in the releases before conversations; their runs go on so.
+    ///   - isFlat: Whether the row becomes one user's message, as in the releases before conversations; their runs resume that way.
     init(
         _ value: JSONNode, field: String, in members: [String: JSONNode], mayEndInReply: Bool? = nil, readsSystem: Bool = true,
         isFlat: Bool = false
@@ -143,7 +143,7 @@ struct RowConversation: Sendable, Hashable {
         "history", "images", "image", "audios", "videos", "documents", "tool_calls", "tool_choice", "response_format",
     ]
 
-    /// The definitions of tools as chat templates get them; nil if the value is no list of functions.
+    /// The definitions of tools as chat templates get them; nil if the value is not a list of functions.
     private static func tools(_ value: JSONNode) -> String? {
         if let last = lastTools.withLock({ $0 }), last.value == value { return last.definitions }
         let definitions = definitions(of: value)

@@ -20,7 +20,7 @@ enum RowRemark: Sendable, Hashable, Comparable {
 
     private var finding: String {
         switch self {
-        case .templated: "a chat template was applied already; it is taken off, and the model's own format writes the messages"
+        case .templated: "a chat template was applied already; it is removed, and the model's own format writes the messages"
         case .specialTokens: "a message spells a special token such as <|im_end|>, which the model gets as plain text; remove it"
         case .unread(let field): "field '\(field.shown)' is not shown to the model; if it should be, put its text into a message"
         case .unweighted: "the last answer has the weight 0, so the row ends at the last answer that has a weight"

@@ -1,11 +1,11 @@
 public import Autodidact
 public import Randomness
 
-/// Several tasks as one, for one policy that practises all of them.
+/// A mixture of several tasks, for one policy that practises all of them.
 ///
-/// Their problems take turns, and each is met, judged and audited by its own family. A problem keeps its name and its split, so that what
-/// is held out of a task is held out here too. A family that lacks a level gives its hardest; where none is asked for, each has its own
-/// choice.
+/// Their problems take turns, and each is posed, judged and audited by its own family. A problem keeps its name and its split, so that a
+/// task's held-out problems are held out here too. A family that lacks a level gives its hardest; if no level is asked for, each chooses
+/// its own.
 ///
 /// ```swift
 /// let family = MixedFamily([CountdownFamily(), ChoiceFamily()])
@@ -19,7 +19,7 @@ public struct MixedFamily: ProceduralFamily {
     public let card: TaskCard
     /// Asks the verifier of the task that a problem belongs to.
     public let verifier: any Verifier
-    /// Asks the second verifier of that task; nil where none of them has one.
+    /// Asks the second verifier of that task; nil if none of them has one.
     public let auditor: (any Verifier)?
 
     /// The tasks as one; no two may have the same slug.
@@ -61,13 +61,13 @@ public struct MixedFamily: ProceduralFamily {
         }
     }
 
-    /// The level itself, or the hardest where the task has none so hard.
+    /// The level itself, or the hardest if the task has none so hard.
     private static func level(_ level: Int, of family: any ProceduralFamily) -> Int {
         min(level, family.card.levels.map(\.number).max() ?? level)
     }
 }
 
-/// What the task of a problem says of it; nothing where it belongs to none of them.
+/// The members that forward to a problem's own task, and give an empty result if it belongs to none of them.
 extension MixedFamily {
     private func family(of task: String) -> (any ProceduralFamily)? { families.first { $0.card.slug == task } }
 
@@ -81,7 +81,7 @@ extension MixedFamily {
         family(of: question.task)?.answer(in: response, to: question)
     }
 
-    /// What its own task knows.
+    /// The turns that the problem's own task knows.
     public func knownTurns(for problem: Problem) -> [String] { family(of: problem.task)?.knownTurns(for: problem) ?? [] }
 
     /// Those of its own task.
@@ -92,7 +92,7 @@ extension MixedFamily {
     /// Those of its own task.
     public func choices(in question: Question) -> [String] { family(of: question.task)?.choices(in: question) ?? [] }
 
-    /// That of the question's own task, where any of them has one.
+    /// The check of the question's own task, if any of the tasks has one.
     public var questionCheck: ResponseCheck<FromQuestion>? {
         let checks = families.compactMap { family in family.questionCheck.map { (family.card.slug, $0) } }
         if checks.isEmpty { return nil }

@@ -66,7 +66,7 @@ package struct Job: Sendable, Hashable {
         package var keepsConversations: Bool { autodidactJob > 1 }
     }
 
-    /// A prompt with whatever the user's file states about its answer.
+    /// A prompt with the answer or other reference that the user's file has for it.
     package struct Row: Sendable, Hashable, Codable {
         /// The row's line, or its number, in the user's file.
         package var line: Int
@@ -129,9 +129,9 @@ extension Job {
     }
 }
 
-/// Rows that cannot be made into a job; the description names the place, the cause and a remedy.
+/// An error in the rows of a job, whose description names the place, the cause and a remedy.
 public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// One sentence for people.
+    /// The message, in one sentence.
     public let description: String
 
     /// An error with this sentence.

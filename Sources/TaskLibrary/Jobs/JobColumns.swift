@@ -5,7 +5,7 @@ package import Texts
 package struct JobColumns: Sendable, Hashable, Codable {
     /// The columns that make up the prompt; empty if the rows have a shape that task files know, such as `messages`.
     package var prompt: [String] = []
-    /// The column of the answer, or of the query; nil if the rows' shape tells where it is.
+    /// The column of the answer, or of the query; nil if it is inferred from the rows' fields.
     package var answer: String?
     /// The column of a worked solution, or of a query's result.
     package var solution: String?
@@ -15,13 +15,13 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var system: String?
     /// True if prompts are read as `run` reads a task file: as they are, and without `system` if their column is named.
     package var isTaskFile: Bool?
-    /// True for a run of a release before conversations, whose model saw no history or tools, and templated text as it stood.
+    /// True for a run of a release before conversations, whose model saw no history or tools, and templated text unchanged.
     package var isFlat: Bool?
 
     /// Columns with this prompt, and no others known.
     package init(prompt: [String] = []) { self.prompt = prompt }
 
-    /// The usual names of columns, by which a table's header is told from a title.
+    /// The usual names of columns, by which a table's header is distinguished from a title.
     package static let usualNames = Set(promptNames + answerNames + solutionNames + ["chosen", "rejected"])
 
     private static let promptNames = [
@@ -233,7 +233,7 @@ extension JobColumns {
         if let first = found.first {
             let differing = found.filter { other in table.rows.contains { $0[other] != $0[first] } }
             guard differing.isEmpty else { throw table.ambiguity([first] + differing, role: "answer") }
-            // The shape tells how to read some fields, such as HellaSwag's label.
+            // Some fields, such as HellaSwag's label, can only be read by the row's shape.
             if !isStated || table.rows.contains(where: { readableAnswer(in: $0).map { Self.key($0.field) != first } ?? false }) {
                 answer = first
             }

@@ -65,7 +65,7 @@ extension JobKind {
             guard words.isEmpty || words[words.count / 2] < Self.wordsOfFreeText else {
                 throw JobError(
                     "\(file): the answers in '\(column.shown)' are free text of about \(words[words.count / 2]) words, which no rule can "
-                        + "check; name a column of short answers with --answer-field, say with --kind what they are, or let a model judge: "
+                        + "check; name a column of short answers with --answer-field, set their kind with --kind, or let a model judge: "
                         + "'autodidact run sft --task \(file.shellWord) --verifier judge:MODEL'")
             }
             self = .shortAnswers
@@ -79,7 +79,7 @@ extension JobKind {
         // The share of answers that occur once estimates the chance of an unseen one (Good and Turing).
         let unseen = Double(counts.values.count { $0 == 1 }) / Double(max(1, answers.count))
         guard counts.count <= mostLabels, counts.keys.allSatisfy({ $0.count <= 120 }) else { return false }
-        // Results of sums repeat too, and are no labels for that.
+        // Results of sums repeat too, which does not make them labels.
         return isNamed ? unseen <= 0.3 : unseen <= 0.02 && (!isNumeric || counts.count <= 10 || column == "target")
     }
 }

@@ -2,7 +2,7 @@ import Autodidact
 import Randomness
 import Texts
 
-/// Makes a job of a user's file: recognises its columns and its kind, reads the rows, and splits them.
+/// A reader that makes a job of a user's file: it recognises the columns and the kind, reads the rows, and splits them.
 package struct JobReader {
     /// A file's name, as messages show it, and its content.
     package typealias File = (name: String, bytes: [UInt8])
@@ -240,7 +240,7 @@ extension JobReader {
         }
     }
 
-    /// Refuses single responses marked good or bad: there is no pair by which a test could tell that a model got better.
+    /// Refuses single responses marked good or bad: without pairs a test cannot show that a model got better.
     private static func refuseUnpairedPreferences(_ rows: [JobFields], in file: String) throws(JobError) {
         let marks = Set(rows.map { $0["completion"] == nil ? "" : $0["label"]?.anything.lowercased() ?? "" })
         guard marks == ["true", "false"] else { return }

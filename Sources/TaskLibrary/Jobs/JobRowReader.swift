@@ -30,7 +30,7 @@ struct JobRowReader {
             return row
         }
         if hasDatabase {
-            // Without a column of results, the query may stand wherever the row's shape has its answer.
+            // Without a column of results, the query may be in any of the usual answer fields.
             let stated = columns.answer == nil && columns.solution != nil ? nil : try columns.answer(in: fields)
             row.response = stated?.value.anything.withoutOuterSpace
             var query = row.response
@@ -70,7 +70,7 @@ struct JobRowReader {
 
     /// The response that a model is to learn.
     private func response(reference: String, answer: (field: String, value: JSONNode), solution: String?, source: RowFile.Row) -> String? {
-        // Annotations such as <<48/2=24>> are calls of a calculator, and repeat the step that they stand in.
+        // Annotations such as <<48/2=24>> are calls of a calculator, and repeat the step that they are in.
         let worked = solution.map { $0.contains("<<") ? $0.replacing(/<<[^<>\n]*=[^<>\n]*>>/, with: "") : $0 }?.withoutOuterSpace
         switch header.kind {
         case .numbers:

@@ -31,7 +31,7 @@ struct JobSplits {
         for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
         var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
         for twins in ordered {
-            // Under another system message, another answer is no contradiction.
+            // Under another system message, another answer is not a contradiction.
             for answered in Dictionary(
                 grouping: twins.filter { $0.reference != nil }, by: { $0.conversation.map { JSONLTask.folded($0.transcript) } }
             ).values {

@@ -2,7 +2,7 @@ import Autodidact
 import Texts
 
 extension AnswerRule {
-    /// The canonical form of an answer from a file, or of a whole response that is right; nil where it can be neither.
+    /// The canonical form of an answer from a file, or of a whole response that is right; nil if it can be neither.
     ///
     /// - Parameter question: The prompt, whose choices may be numbered.
     func reference(_ answer: String, to question: String = "") -> String? {
@@ -14,24 +14,24 @@ extension AnswerRule {
             return StatedChoice.reference(said, to: question).map(String.init)
         case .number:
             guard let said = Self.numeral(in: answer) else { return nil }
-            // Twice, because a reference is read again wherever it is compared with.
+            // Twice, because a reference is parsed again for each comparison.
             let number = ExactNumber(said) ?? StatedNumber.reference(said, to: question)
             return number.flatMap { ExactNumber($0.text) }.map(\.text)
         }
     }
 
-    /// What an answer says, its minus signs as numbers have them; nil where it says nothing.
+    /// The text of an answer with ASCII minus signs; nil if it ends within its thoughts.
     static func numeral(in answer: String) -> String? {
         guard let text = JudgedResponse(answer)?.answer.withoutOuterSpace else { return nil }
         return text.unicodeScalars.contains("\u{2212}") ? text.replacing("\u{2212}", with: "-") : text
     }
 
-    /// The answer that a response to a question commits to, in canonical form; nil where it states none.
+    /// The answer that a response to a question commits to, in canonical form; nil if it states none.
     func answer(in response: String, to question: String = "") -> String? {
         JudgedResponse(response).flatMap { answer(stated: $0.answer, to: question)?.value }
     }
 
-    /// `Yes.` says the same as `yes`, whatever stands in the row.
+    /// `Yes.` equals `yes`, whatever the row's answer is.
     private static func plainWord(_ answer: String) -> String {
         let word = (answer.last == "." ? String(answer.dropLast()) : answer).lowercased()
         return ["yes", "no", "true", "false", "valid", "invalid"].contains(word) ? word : answer

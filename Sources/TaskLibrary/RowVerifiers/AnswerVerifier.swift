@@ -1,7 +1,7 @@
 public import Autodidact
 import Texts
 
-/// Compares responses with the answers of rows by one rule; the feedback never tells the answer.
+/// A verifier that compares responses with the answers of rows by one rule; its feedback never reveals the answer.
 public struct AnswerVerifier: Verifier, RowVerifier {
     /// How response and answer are compared.
     public let rule: AnswerRule
@@ -13,7 +13,7 @@ public struct AnswerVerifier: Verifier, RowVerifier {
     /// The end of the name of a verifier that requires marks, as in `number:marked`.
     public static let markedSuffix = ":marked"
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: AnswerRule.allCases.map(\.rawValue),
         summary: AnswerRule.allCases.map { "\($0.rawValue) (\($0.summary))" }.joined(separator: ", ")
@@ -51,7 +51,7 @@ public struct AnswerVerifier: Verifier, RowVerifier {
     /// The rule's version, with `:marked` if marks are required.
     public var version: String { name + rule.version.dropFirst(rule.rawValue.count) }
 
-    /// The verdict; unscorable if the problem's reference is no answer under the rule.
+    /// The verdict; unscorable if the problem's reference is not a valid answer under the rule.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let said = JudgedResponse(response) else { return JudgedResponse.unfinished }
         if rule == .stated, JSONValueVerifier.isObject(problem.reference) { return JSONValueVerifier().verdict(on: response, for: problem) }
@@ -68,7 +68,7 @@ public struct AnswerVerifier: Verifier, RowVerifier {
     /// The layer that decided a verdict of this verifier, as its feedback records it.
     public static func layer(of verdict: Verdict) -> AnswerLayer { verdict.feedback.hasSuffix(proseNote) ? .prose : .marked }
 
-    /// The same verifier, knowing the answers of a file's rows, so that it can tell a label from a longer one that contains it.
+    /// The same verifier with the answers of a file's rows, so that it can distinguish a label from a longer one that contains it.
     ///
     /// A file with more than 1,000 different answers has no set of labels.
     func knowing(_ references: some Sequence<String>) -> AnswerVerifier {
@@ -101,7 +101,7 @@ extension AnswerVerifier {
 
     /// The text of a row's answer in which rule `number` finds a number beside other words; nil for plain numbers and other rules.
     ///
-    /// Where the answer is marked in the text, by `####` or `\boxed{…}`, nothing had to be guessed.
+    /// If the answer is marked in the text, by `####` or `\boxed{…}`, nothing had to be guessed.
     func textOfNumber(in row: WrittenRow) throws(TaskFileFault) -> String? {
         guard rule == .number, case .string(let text)? = try row.answer()?.value, !text.utf8.allSatisfy(\.isDecimalDigit) else {
             return nil
@@ -112,7 +112,7 @@ extension AnswerVerifier {
         return said
     }
 
-    /// The row's answer; a word or a formula that cannot be read is one only where it is marked as one.
+    /// The row's answer; a mathematical one is boxed, since a word or an unparsed formula counts only if it is marked.
     public func solution(to problem: Problem, stated: String?) -> String? {
         rule == .math ? "\\boxed{\(problem.reference)}" : RightAnswers.all(in: problem.reference)[0]
     }
@@ -126,7 +126,7 @@ extension AnswerVerifier {
         return requiresMark && found.layer == .prose ? nil : found.value
     }
 
-    /// What a rule compares with: a stated answer in canonical form, the letter where there are choices.
+    /// The reference for a rule: a row's answer in canonical form, or its letter if there are choices.
     func reference(
         _ stated: (field: String, value: JSONNode), among choices: ChoiceList?, to question: String, as reading: RowReading
     ) throws(TaskFileFault) -> String {
@@ -167,10 +167,10 @@ extension AnswerVerifier {
     /// Fields that hold a whole response.
     private static let responses: Set<String> = ["solution", "completion", "output", "messages", OtherPrompt.conversations]
 
-    /// The answer at which a longer text arrives; nil where it is none under the rule.
+    /// The answer with which a longer text concludes; nil if it is not valid under the rule.
     ///
-    /// Whole responses are read as those of a model are. Of an answer, that is what follows its last `####`, or the one number in it: of
-    /// several none is known to be meant.
+    /// A whole response is read like a model's. In an answer field, the answer is the text after the last `####`, or the only number: with
+    /// several it is unknown which is meant.
     /// `whole` is the rule's reference of the whole text.
     private func conclusion(of written: String, in field: String, readAs whole: String?) -> String? {
         let bytes = Array(written.utf8)[...], end = bytes.endOfLast("####").map { bytes[$0...].text }
@@ -179,7 +179,7 @@ extension AnswerVerifier {
         switch rule {
         case .exact, .stated: return nil
         case .math:
-            // What is marked as the answer is found by the rule, and a formula is one as it stands.
+            // The rule finds a marked answer, and a formula is an answer as it is.
             guard isResponse else { return nil }
             let isRead = whole.flatMap { MathAnswer(reference: $0) }?.isReadable == true
             return isRead ? nil : rule.answer(in: written)
@@ -194,20 +194,20 @@ extension AnswerVerifier {
 }
 
 extension JSONLTask {
-    /// Whether answers are letters of choices that no prompt shows, as far as the first hundred tell.
+    /// Whether answers are letters of choices that no prompt shows, judging by the first hundred problems.
     public var hidesChoices: Bool {
         guard (rowVerifier as? AnswerVerifier)?.rule == .choice, !problems.isEmpty else { return false }
         return problems.prefix(100).allSatisfy { ShownChoices(in: $0.problem.prompt).labels.isEmpty }
     }
 }
 
-/// An answer of a file that is no plain number, and the number that was read in it.
+/// An answer in a file that is not a plain number, with the number that was read in it.
 public struct ReadNumber: Sendable, Hashable, Encodable {
     /// The row, by its line.
     public let line: Int
-    /// What the row says, or the beginning of it.
+    /// The row's answer, or its beginning.
     public let text: String
-    /// What responses are compared with.
+    /// The number with which responses are compared.
     public let number: String
 }
 
@@ -220,7 +220,7 @@ extension JSONLTask {
     }
 }
 
-/// An answer that rows of a file state, with how many do.
+/// An answer in a file, with the number of rows that have it.
 public struct AnswerCount: Sendable, Hashable, Encodable {
     /// The answer, as responses are compared with it.
     public let answer: String
@@ -229,9 +229,9 @@ public struct AnswerCount: Sendable, Hashable, Encodable {
 }
 
 extension JSONLTask {
-    /// The different answers of some problems, the most frequent first; none where answers are not compared.
+    /// The distinct answers of some problems, the most frequent first; none if answers are not compared.
     ///
-    /// Whoever always says the first is right so often.
+    /// The first count is the score of always giving the most frequent answer.
     public func answerCounts(of split: Split? = nil) -> [AnswerCount] {
         guard rowVerifier is AnswerVerifier else { return [] }
         let answers = problems.map(\.problem).filter { split == nil || $0.split == split }.map(\.reference)
@@ -243,7 +243,7 @@ extension JSONLTask {
 extension String {
     /// The text without characters that take no room: byte order marks, zero-width spaces, marks of the writing direction.
     ///
-    /// Joiners are left within, where they shape letters and signs.
+    /// Joiners are kept inside the text, because they shape letters and emoji.
     var withoutMarks: String {
         let marks =
             "\u{200B}\u{2060}\u{FEFF}\u{00AD}\u{200E}\u{200F}\u{202A}\u{202B}\u{202C}\u{202D}\u{202E}\u{2066}\u{2067}\u{2068}\u{2069}"
@@ -258,19 +258,19 @@ extension String {
 }
 
 extension AnswerRule {
-    /// The rule that the shape of a file's rows tells, nil for tests of programs; and whether it tells that by choices, which each row
-    /// must have then.
+    /// Infers the rule from the fields of a file's rows, nil for tests of programs; and whether choices implied it, which each row must
+    /// then have.
     ///
-    /// Only shapes that one kind of task has tell one: choices, tests of a program, MATH's problem with its solution, an answer that ends
-    /// in `#### 72` as GSM8K's does. Of BBH, whose tasks are of several kinds, the targets tell.
+    /// Only shapes that belong to one kind of task imply a rule: choices, tests of a program, MATH's problem with its solution, an answer
+    /// that ends in `#### 72` as GSM8K's does. For BBH, whose tasks are of several kinds, the targets decide.
     ///
-    /// - Parameter rows: What those rows have that can be read.
-    /// - Throws: `noRule` where the shape tells none.
+    /// - Parameter rows: The fields of the rows that can be read.
+    /// - Throws: `noRule` if the shape implies none.
     static func implied(
         by rows: some Collection<[String: JSONNode]>, fields: RowFields
     ) throws(TaskFileFault) -> (rule: AnswerRule?, hasChoices: Bool) {
         if fields.choices != nil { return (.choice, true) }
-        // Where no row can be read, any rule tells why.
+        // If no row can be read, any rule reports the reason.
         guard let row = rows.first else { return (.exact, false) }
         if row[RowFields.defaultChoices] != nil { return (.choice, true) }
         let choices = try? TaskRow.choices(in: row, fields: fields, verifier: AnswerVerifier(.choice))

@@ -1,17 +1,17 @@
 public import Autodidact
 import Texts
 
-/// Lets a user's executable judge: `--verifier ./check.py`.
+/// A verifier that runs a user's executable: `--verifier ./check.py`.
 public struct CommandRowVerifier: RowVerifier {
     /// The executable's path, which has a slash.
     public let name: String
     /// Runs it.
     public let verifier: any Verifier
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: [], summary: "or the path of an executable", judge: .program,
-        check: "asks it about the solutions or answers that rows state; where none does, write a response that is right into a row's "
+        check: "asks it about the solutions or answers that rows state; if none does, write a response that is right into a row's "
             + "field 'solution' first")
 
     /// The executable at a path, as the verifier that runs it.
@@ -26,7 +26,7 @@ public struct CommandRowVerifier: RowVerifier {
     /// Any answer as it is written, or none; `solution` is a response that is right.
     public func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         let answer = try row.answer()?.value.anything ?? ""
-        // What an executable accepts is its own affair: an answer need not be a response, but a solution is one.
+        // Only the executable knows which responses it accepts: an answer need not be a response, but a solution is one.
         let solution: String? = if case .string(let response)? = row.members["solution"] { response } else { nil }
         return (row.prompt, answer, solution)
     }

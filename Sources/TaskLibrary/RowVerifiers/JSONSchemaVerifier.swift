@@ -1,17 +1,17 @@
 public import Autodidact
 import Texts
 
-/// Judges a response as a JSON value by a schema, the problem's reference.
+/// A verifier that validates a response against a JSON Schema, the problem's reference.
 ///
 /// The response is the value, alone, in its last block of code that holds one, or as the only object or list of a text, in JSON's own form:
-/// no comments, no name twice in an object. `JSONSchema` says what is read of schemas.
+/// no comments, no name twice in an object. `JSONSchema` lists the supported keywords.
 public struct JSONSchemaVerifier: Verifier, RowVerifier {
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: ["json-schema"], summary: "json-schema (the response is JSON that the row's schema allows)",
         reference: "schema", solution: "solution",
         acceptsNothing: "the schema allows null; state its type, or a solution beside it",
-        check: "tries the solutions that rows state; where none does, write one into a row's field 'solution' first")
+        check: "tries the solutions that rows state; if none does, write one into a row's field 'solution' first")
 
     /// A verifier.
     public init() {}
@@ -25,7 +25,7 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
     /// The longest value that is looked at, in bytes.
     static let maximumBytes = 64 << 10
 
-    /// The verdict; unscorable where the reference is no schema, or where the value takes more work than is done for one.
+    /// The verdict; unscorable if the reference is not a schema, or if validating the value exceeds the limit of work.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let node = try? JSONNode.read(problem.reference, keepsNumbers: true), let schema = try? JSONSchema(node) else {
             return .unscorable(reason: "the reference of problem \(problem.id) is no schema that is read")
@@ -39,7 +39,7 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
             return .wrong("the response is not JSON: line \(error.line), column \(error.column): found \(error.found.shownStart)")
         }
         do {
-            return try schema.objection(to: value).map { .wrong($0) } ?? .correct
+            return try schema.violation(to: value).map { .wrong($0) } ?? .correct
         } catch {
             return .unscorable(reason: "the response takes too much work to hold against the schema of problem \(problem.id)")
         }
@@ -63,7 +63,7 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
         }
     }
 
-    /// The only object or list that stands in sentences; nil where there is none, or another beside it.
+    /// The only object or list within sentences; nil if there is none, or more than one.
     private static func onlyValue(in text: String) -> String? {
         let bytes = Array(text.utf8)
         let brackets = [UInt8(ascii: "{"): UInt8(ascii: "}"), UInt8(ascii: "["): UInt8(ascii: "]")]
@@ -82,7 +82,7 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
                 open.removeLast()
                 guard open.isEmpty else { continue }
                 let others = bytes[..<start] + bytes[(place + 1)...]
-                // What is commented on is no sentence.
+                // A comment is not a sentence.
                 let isComment = bytes.starts(with: "//".utf8) || bytes.starts(with: "/*".utf8)
                 return isComment || others.contains { brackets[$0] != nil } ? nil : String(decoding: bytes[start...place], as: UTF8.self)
             }
@@ -90,14 +90,14 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
         return nil
     }
 
-    /// The schema of a row, in `schema` or where other answers are: a value, or its text.
+    /// The schema of a row, as a value or as text, in `schema` or in the usual answer fields.
     public func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         var (field, value) = try row.reference(named: "schema")
         if case .string(let text) = value {
             do {
                 value = try JSONNode.read(text, keepsNumbers: true)
             } catch {
-                throw .wrongType(field: field, found: "text that is no JSON", expected: "a JSON schema, or the text of one")
+                throw .wrongType(field: field, found: "text that is not JSON", expected: "a JSON schema, or the text of one")
             }
         }
         do { _ = try JSONSchema(value) } catch { throw .unreadable(field: field, problem: "\(error)") }

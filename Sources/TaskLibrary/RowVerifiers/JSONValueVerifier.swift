@@ -1,10 +1,10 @@
 public import Autodidact
 package import Texts
 
-/// Judges a response as a JSON object or list that must have the value of the row's answer.
+/// A verifier that compares the JSON object or list in a response with the row's answer by value.
 ///
 /// Key order and spacing do not count. Numbers are compared by exact value, strings exactly and lists in order. A null member equals an
-/// absent one, because Parquet fills absent fields with null. The value may stand in a code block or within a sentence.
+/// absent one, because Parquet fills absent fields with null. The value may be in a code block or within a sentence.
 public struct JSONValueVerifier: Verifier, RowVerifier {
     /// The description for messages.
     public static let card = RowVerifierCard(
@@ -20,7 +20,7 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
     /// The version of the rules.
     public var version: String { "json/1" }
 
-    /// The verdict; unscorable if the reference is no JSON object or list.
+    /// The verdict; unscorable if the reference is not a JSON object or list.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let expected = Self.canonical(.string(problem.reference)) else {
             return .unscorable(reason: "the reference of problem \(problem.id) is no JSON object or list")

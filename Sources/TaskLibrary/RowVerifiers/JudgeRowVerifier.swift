@@ -1,24 +1,24 @@
 public import Autodidact
 import Texts
 
-/// Asks a model whether responses are correct: `--verifier judge:MODEL`.
+/// A verifier that asks a model whether responses are correct: `--verifier judge:MODEL`.
 public struct JudgeRowVerifier: RowVerifier {
     /// The model's name, with the mark before it.
     public let name: String
     /// Asks the model.
     public let verifier: any Verifier
-    /// What it judges by where a row does not say; nil where nothing was given.
+    /// The rubric for rows that have none; nil if none was given.
     public let rubric: TaskRubric?
 
-    /// What stands before the model's name.
+    /// The prefix of the model's name.
     public static let mark = "judge:"
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
-        names: [], summary: "\(mark)MODEL (that model says so, by a rubric where there is one)", judge: .model,
+        names: [], summary: "\(mark)MODEL (that model judges, by a rubric if there is one)", judge: .model,
         reference: "answer or rubric",
         acceptsNothing: "the judge accepts an empty response; state in a rubric what a response must have, or name another judge",
-        check: "asks it about the answers that rows state; where none does, write a right one into a row's field 'answer' first")
+        check: "asks it about the answers that rows state; if none does, write a right one into a row's field 'answer' first")
 
     /// The model of a name, as the verifier that asks it.
     public init(model: String, rubric: TaskRubric?, _ verifier: any Verifier) {
@@ -28,7 +28,7 @@ public struct JudgeRowVerifier: RowVerifier {
     /// The model that the name states.
     public init(named name: String, with means: VerifierMeans) throws { self = try means.judge(Self.model(in: name) ?? "") }
 
-    /// The model that a verifier's name states; nil where it is no judge's.
+    /// The model in a verifier's name; nil if the name is not a judge's.
     public static func model(in name: String) -> String? {
         guard name.hasPrefix(mark), name != mark, !name.utf8.contains(0) else { return nil }
         return String(name.dropFirst(mark.count))

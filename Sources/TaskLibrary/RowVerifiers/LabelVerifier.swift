@@ -2,7 +2,7 @@ public import Autodidact
 import Foundation
 import Texts
 
-/// Judges a response as a class label: the whole response must be the row's label.
+/// A verifier of class labels: the whole response must be the row's label.
 ///
 /// Case, Unicode normalisation and runs of white space do not count, and `1.0` is `1`. Punctuation counts, so `C++` is not `C`, but a
 /// response may add one final full stop and surrounding quotes.

@@ -3,11 +3,11 @@ import Texts
 
 /// The answer of a row, as rule `math` keeps it.
 enum MathReference {
-    /// The content of the last box, or of the line behind `####`, where a whole solution is given; the answer of a sentence that states
-    /// one; else the text itself, cleaned.
+    /// The content of the last box or the line after `####` of a whole solution, else the answer that a sentence states, else the cleaned
+    /// text.
     ///
-    /// Nil where nothing is left, or what could not stand in a box: braces that do not match, a mark of thoughts. A reference is its own
-    /// reference.
+    /// Nil if nothing is left, or if the text could not be put into a box because it has unbalanced braces or a mark of thoughts. The
+    /// function is idempotent.
     static func text(of written: String) -> String? {
         if 1...15 ~= written.utf8.count, written.utf8.allSatisfy(\.isDecimalDigit) { return written }
         guard let said = JudgedResponse(written)?.answer else { return nil }
@@ -27,7 +27,7 @@ enum MathReference {
 }
 
 extension MathAnswer {
-    /// What a row's answer states; nil where nothing stands in it.
+    /// Parses the answer of a row; nil if it is empty.
     init?(reference written: String) {
         guard let text = MathReference.text(of: written) else { return nil }
         self.init(text)

@@ -1,19 +1,19 @@
 import Autodidact
 import Texts
 
-/// What a row says of a program to write: its tests, and a solution where there is one.
+/// The content of a row that asks for a program: its tests, and a solution if there is one.
 struct ProgramRow: Sendable, Hashable {
     let tests: ProgramTests
     /// A response that must pass the tests.
     let solution: String?
-    /// Lines that are shown under the prompt, since nothing else says what is called and how.
+    /// Lines that are shown under the prompt, since nothing else names the function and its arguments.
     private let shownTests: [String]
 
     /// Fields that hold tests: our own, HumanEval's, MBPP's.
     private static let testFields = ["tests", "test", "test_list"]
     private static let solutionFields = ["solution", "canonical_solution", "code"]
 
-    /// The program that the fields of a row ask for; `named` is the field of its tests, where one was named.
+    /// Reads the program that a row asks for; `named` is the field of its tests, if the user named one.
     init(_ row: [String: JSONNode], testsIn named: String? = nil) throws(TaskFileFault) {
         let known = row.keys.sorted()
         var members = try named.map { name throws(TaskFileFault) in try Self.renamed(row, testsIn: name) } ?? row
@@ -47,7 +47,7 @@ struct ProgramRow: Sendable, Hashable {
             if case .string(let text)? = members[name], !text.withoutOuterSpace.isEmpty { text } else { nil }
         }
         solution = written.first
-        // MBPP's texts name no function; whoever is asked for one is shown the tests (arXiv:2108.07732).
+        // MBPP's texts name no function, so the model is shown the tests (arXiv:2108.07732).
         let lines = named == nil && field == "test_list" ? members[field]?.elements ?? [] : []
         shownTests = lines.map(\.anything)
     }
@@ -58,13 +58,13 @@ struct ProgramRow: Sendable, Hashable {
         return code.matches(of: /(?m)^class\s+(\w+)/).map { String($0.1) }
     }
 
-    /// The prompt as the policy sees it: with the tests where it has them not.
+    /// The prompt as the policy sees it, with the tests added if it lacks them.
     func question(_ prompt: String) -> String {
         guard let first = shownTests.first, !prompt.contains(first.withoutOuterSpace) else { return prompt }
         return prompt.withoutOuterSpace + "\n\nThe program must pass these tests:\n\n" + shownTests.joined(separator: "\n") + "\n"
     }
 
-    /// The row with the tests of one field under the name that tells their form, and no others.
+    /// The row with only the tests of one field, under the name that identifies their form.
     private static func renamed(_ row: [String: JSONNode], testsIn field: String) throws(TaskFileFault) -> [String: JSONNode] {
         let value = try TaskRow.value(at: field, in: row, option: "--answer-field")
         var members = row
@@ -77,7 +77,7 @@ struct ProgramRow: Sendable, Hashable {
         return members
     }
 
-    /// Refuses tests that are no text, or hold nothing; `form` is the name that tells how they are read.
+    /// Refuses tests that are empty or not text; `form` is the name that identifies their form.
     private static func checkTests(_ value: JSONNode, form: String, field: String) throws(TaskFileFault) {
         var lines: [String] = []
         switch value {

@@ -1,41 +1,41 @@
 public import Autodidact
 import Texts
 
-/// Judges a response as a Python program, by tests that run where it cannot reach them.
+/// A verifier that runs a response as a Python program against tests that it cannot access.
 ///
 /// The problem's reference is `ProgramTests` as JSON. The response is a program, or has one in its blocks of code, as `ProgramSource` finds
-/// it; the tests' prelude is put before it, so that a response may also go on where a prompt that is itself Python ends.
+/// it; the tests' prelude is put before it, so that a response may also continue a prompt that is itself Python.
 ///
-/// What tests may do: call the entry point, by its name or as `candidate`, with plain data (None, truth values, numbers, text, bytes,
-/// lists, tuples, sets, dictionaries, ranges, and the types of these), and look at what comes back, which is plain data too: objects lose
-/// their class, a result that is none fails. Arguments are copies: that a function changed its argument is not seen. Other names of the
-/// program are not there; helpers of the prompt come into `setup`. The tests run once, in order, against one process of the program.
+/// Tests may call the entry point, by its name or as `candidate`, with plain data (None, Booleans, numbers, text, bytes, lists, tuples,
+/// sets, dictionaries, ranges, and the types of these). The result is plain data too: objects lose their class, and any other result fails.
+/// Arguments are copies, so tests do not see changes to them. The program's other names are not available; helpers of the prompt come into
+/// `setup`. The tests run once, in order, against one process of the program.
 public struct PythonTestsVerifier: Verifier, RowVerifier {
     /// Runs the programs.
     public let runner: any ProgramRunner
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: ["python-tests"], summary: "python-tests (the response is a Python program that passes the row's tests)",
         reference: "set of tests", solution: "solution",
-        acceptsNothing: "the tests accept a function that returns nothing whatever it is asked; assert what it must return",
-        check: "runs the solutions that rows state; where none does, write one into a row's field 'solution' first")
+        acceptsNothing: "the tests accept a function that always returns None; assert the values that it must return",
+        check: "runs the solutions that rows state; if none does, write one into a row's field 'solution' first")
 
     /// The verifier that runs programs there.
     public init(_ runner: any ProgramRunner) {
         self.runner = runner
     }
 
-    /// The verifier that runs them where the program does.
+    /// A verifier that uses the host program's runner of Python.
     public init(named name: String, with means: VerifierMeans) { runner = means.programs() }
 
-    /// The rules' version; says so where nothing confines the programs.
+    /// The version of the rules, with a suffix if the programs are not sandboxed.
     public var version: String { runner.confinement == .sandbox ? "python-tests/2" : "python-tests/2 unconfined" }
 
     /// The longest response that is run, in bytes.
     static let maximumBytes = 64 << 10
 
-    /// The verdict; unscorable where the reference states no tests.
+    /// The verdict; unscorable if the reference states no tests.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let tests = ProgramTests(reference: problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) states no tests of a program")
@@ -72,7 +72,7 @@ extension PythonTestsVerifier {
         return program.isEmpty ? nil : program
     }
 
-    /// Runs programs under the assertions that the prompt shows, as rows of MBPP do; unscorable where it shows none.
+    /// Runs programs under the assertions that the prompt shows, as rows of MBPP do; unscorable if it shows none.
     public var questionCheck: ResponseCheck<FromQuestion>? {
         ResponseCheck("the tests that the prompt shows") { response, question in
             let assertions = question.prompt.split(separator: "\n").filter { $0.hasPrefix("assert ") }
@@ -86,10 +86,10 @@ extension PythonTestsVerifier {
 }
 
 extension ProgramTests {
-    /// Modules that assertions may use without importing them: nothing else tells what they need.
+    /// Modules that assertions may use without importing them, since nothing else states their imports.
     private static let modules: Set<Substring> = ["cmath", "collections", "datetime", "itertools", "math", "re", "string", "sys"]
 
-    /// Assertions on the first function in them that a program defines; nil where it defines none.
+    /// Assertions on the first function in them that a program defines; nil if it defines none.
     init?(_ assertions: [Substring], of program: String) {
         let tests = assertions.joined(separator: "\n")
         let defined = Set(program.matches(of: /(?m)^(?:async )?def\s+(\w+)\s*\(/).map { $0.1 })
@@ -99,7 +99,7 @@ extension ProgramTests {
         self.init(entryPoint: String(entryPoint), setup: used.sorted().map { "import \($0)" }.joined(separator: "\n"), tests: tests)
     }
 
-    /// The tests that a problem's reference states; nil where it states none.
+    /// The tests that a problem's reference states; nil if it states none.
     init?(reference: String) {
         guard case .object(let members)? = try? JSONNode.read(reference), case .string(let entryPoint)? = members["entryPoint"],
             case .string(let tests)? = members["tests"], !entryPoint.isEmpty, !tests.isEmpty
@@ -118,12 +118,12 @@ extension ProgramTests {
 }
 
 extension ProgramTests {
-    /// The tests that a row states, told by its fields; nil where they are of no form that is read.
+    /// The tests of a row, recognised by its fields; nil if they have no supported form.
     ///
     /// Our own form has `tests`, text or a list of lines, with `entry_point` and perhaps `setup`, which the tests alone see.
-    /// HumanEval has `prompt`, `entry_point` and `test`, a function `check(candidate)`: the prompt is Python, so it stands before the
+    /// HumanEval has `prompt`, `entry_point` and `test`, a function `check(candidate)`: the prompt is Python, so it precedes the
     /// response, and its helpers are the tests' too. MBPP has `test_list`, assertions, with `test_imports` or `test_setup_code`; the entry
-    /// point is `entry_point` where it is there, else the function that the first assertion calls and `code` defines.
+    /// point is `entry_point` if it is there, else the function that the first assertion calls and `code` defines.
     init?(row members: [String: JSONNode]) {
         func text(_ name: String) -> String? {
             if case .string(let text)? = members[name] { text } else { nil }

@@ -1,31 +1,31 @@
 public import Autodidact
 import Texts
 
-/// Judges a response by a regular expression, the problem's reference, that must match all of it but thoughts and outer white space.
+/// A verifier that matches a whole response, without thoughts and outer white space, against a regular expression.
 ///
-/// Outer white space counts on neither side: a pattern that ends in a line break, as its line in a file did, matches as one without.
-/// All of it, because what is only searched for is also found in a response that lists every answer; a pattern that begins with `(?s).*`
-/// asks for the end alone. A pattern that itself has `<think>`, `<answer>` or the like asks for the form of a response and gets it with
-/// these marks. `Pattern` says what is read, and why no response can make matching slow.
+/// The pattern is the problem's reference. Outer white space counts on neither side: a pattern that ends in a line break, as its line in a
+/// file did, matches as one without. The whole response must match, because a search would also succeed in a response that lists every
+/// answer; a pattern that begins with `(?s).*` tests only the end. A pattern that itself has `<think>`, `<answer>` or the like tests the
+/// form of a response, and gets it with these marks. `Pattern` describes the syntax, and why no response can make matching slow.
 public struct RegexVerifier: Verifier, RowVerifier {
-    /// The pattern for all rows; nil where each has its own.
+    /// The pattern for all rows; nil if each has its own.
     private let pattern: String?
 
     private static let mark = "regex:"
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: ["regex"], summary: "regex (the whole response matches the row's regular expression, or that of \(mark)PATTERN)",
         reference: "pattern", solution: "solution",
         acceptsNothing: "the pattern accepts an empty response; demand some text, or state a solution beside it",
-        check: "tries the solutions that rows state; where none does, write one into a row's field 'solution' first")
+        check: "tries the solutions that rows state; if none does, write one into a row's field 'solution' first")
 
     /// A verifier for rows that each have a pattern.
     public init() { pattern = nil }
 
-    /// A verifier with one pattern for all rows, or with each row's own where nil.
+    /// A verifier with one pattern for all rows, or with each row's own if nil.
     ///
-    /// - Throws: `TaskFileFault` where the pattern is none.
+    /// - Throws: `TaskFileFault` if the pattern is invalid.
     public init(pattern: String?) throws(TaskFileFault) {
         if let pattern { try Self.check(pattern, field: "--verifier") }
         self.pattern = pattern
@@ -36,7 +36,7 @@ public struct RegexVerifier: Verifier, RowVerifier {
         try self.init(pattern: name.hasPrefix(Self.mark) ? String(name.dropFirst(Self.mark.count)) : nil)
     }
 
-    /// The name, with the pattern where there is one.
+    /// The name, with the pattern if there is one.
     public var name: String { pattern.map { Self.mark + $0 } ?? "regex" }
 
     /// The rules' version.
@@ -45,7 +45,7 @@ public struct RegexVerifier: Verifier, RowVerifier {
     /// The longest response that is matched, in bytes.
     static let maximumBytes = 64 << 10
 
-    /// The verdict; unscorable where the reference is no pattern.
+    /// The verdict; unscorable if the reference is not a valid pattern.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let pattern = try? Pattern(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) is no regular expression that is read")
@@ -63,10 +63,10 @@ public struct RegexVerifier: Verifier, RowVerifier {
     /// Whether the name is `regex`, perhaps with a pattern.
     public static func owns(_ name: String) -> Bool { name == "regex" || name.hasPrefix(mark) && name != mark }
 
-    /// A pattern in the name stands for those of the rows.
+    /// A pattern in the name replaces those of the rows.
     public static func insteadOfAnswers(in name: String) -> String? { name.hasPrefix(mark) ? "has its pattern already" : nil }
 
-    /// The pattern of a row, in `pattern` or where other answers are; or the one for all rows.
+    /// The pattern for all rows, else the row's own in `pattern` or in the usual answer fields.
     public func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         let pattern = if let pattern { pattern } else { try Self.pattern(of: row) }
         return (row.prompt, pattern, try row.solution())

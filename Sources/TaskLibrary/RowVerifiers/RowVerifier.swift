@@ -1,16 +1,16 @@
 public import Autodidact
 import Texts
 
-/// One kind of verifier for the rows of a task file, such as `number` or `sql`: all that is asked of it, in a file of its own.
+/// A kind of verifier for the rows of a task file, such as `number` or `sql`.
 ///
-/// To add a kind, write its type and add that to `VerifierName.kinds`. What a kind does not say itself is as for a user's executable: any
-/// answer does, and the whole response is judged.
+/// To add a kind, write its type in a file of its own and add it to `VerifierName.kinds`. The defaults are those of a user's executable:
+/// any answer is valid, and the whole response is judged.
 public protocol RowVerifier: Sendable {
-    /// What messages say of it.
+    /// The description for messages.
     static var card: RowVerifierCard { get }
     /// Whether a name means this kind, such as `regex` or `regex:[0-9]+`.
     static func owns(_ name: String) -> Bool
-    /// What a name says itself, so that rows need no answer, to complete "verifier x …"; nil where they need one.
+    /// The reason why rows need no answer under this name, to complete "verifier x …"; nil if they need one.
     static func insteadOfAnswers(in name: String) -> String?
     /// The verifier of a name that is the kind's own.
     init(named name: String, with means: VerifierMeans) throws
@@ -22,50 +22,50 @@ public protocol RowVerifier: Sendable {
     /// Whether rows may have choices, which the prompt then shows.
     var readsChoices: Bool { get }
 
-    /// What a row holds for it.
+    /// Reads the prompt, the reference and any solution from a row.
     ///
-    /// - Throws: What is wrong with the row.
+    /// - Throws: The row's fault.
     func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent
-    /// A response that must be right; nil where none is known. `stated` is what `read` found.
+    /// A response that must be right; nil if none is known. `stated` is the solution that `read` found.
     func solution(to problem: Problem, stated: String?) -> String?
-    /// A response that no sound verifier accepts, to try one with where no solution is known; nil where answers are compared.
+    /// A response that no sound verifier accepts, to test a verifier without a known solution; nil if answers are compared.
     func blank(for problem: Problem) -> String?
-    /// What is known of the responses that are right without a try of one: a rule may allow none.
+    /// The responses that are known to be accepted without trying one; a rule may accept none.
     func accepted(for problem: Problem) -> AcceptedResponses
-    /// The answer in a response, for votes; nil where it states none.
+    /// The answer in a response, for votes; nil if it states none.
     func answer(in response: String, to question: Question) -> String?
-    /// Judges by what the prompt itself shows; nil where only a right answer can tell.
+    /// A check by information in the prompt itself; nil if judging needs the reference.
     var questionCheck: ResponseCheck<FromQuestion>? { get }
 }
 
-/// What a rule says of the responses that it accepts.
+/// The knowledge about the responses that a rule accepts.
 public enum AcceptedResponses: Sendable, Hashable {
     /// This is one of them.
     case example(String)
     /// There are none, for this reason.
     case none(because: String)
-    /// Only a response that is known to be right could tell.
+    /// Nothing is known without a correct response.
     case unknown
 }
 
-/// What messages say of a kind of verifier.
+/// The description of a kind of verifier, for messages.
 public struct RowVerifierCard: Sendable {
-    /// Its names, where these are words.
+    /// Its fixed names, if it has any.
     public let names: [String]
     /// How it is named and when a response is right, for a list.
     public let summary: String
     /// Who gives the verdicts.
     public var judge = Judge.rules
-    /// What a row gives it to judge by.
+    /// The name of the part of a row by which it judges.
     public var reference = "answer"
-    /// What a row states that it must accept.
+    /// The name of the part of a row that it must accept.
     public var solution = "answer"
-    /// What is wrong with a row for which a response that says nothing is right.
+    /// The fault of a row for which an empty response is right.
     public var acceptsNothing = ""
-    /// What `autodidact check` finds out about it.
+    /// The test that `autodidact check` makes of it.
     public let check: String
 
-    /// Who gives the verdicts, which says how far they can be relied on.
+    /// The source of the verdicts, which determines how reliable they are.
     public enum Judge: Sendable {
         /// Rules of ours, which accept each answer that a row states.
         case rules
@@ -76,14 +76,14 @@ public struct RowVerifierCard: Sendable {
     }
 }
 
-/// What verifiers get from the program that they are part of.
+/// The services that the host program provides to verifiers.
 public struct VerifierMeans: Sendable {
     let programs: @Sendable () -> any ProgramRunner
     let queries: @Sendable () throws -> any QueryRunner
     let command: @Sendable (_ path: String) throws -> any Verifier
     let judge: @Sendable (_ model: String) throws -> JudgeRowVerifier
 
-    /// Where Python runs, and SQL, and what makes verifiers of an executable and of a model.
+    /// Takes factories for the runners of Python and SQL, and for the verifiers that use an executable or a model.
     public init(
         programs: @escaping @Sendable () -> any ProgramRunner, queries: @escaping @Sendable () throws -> any QueryRunner,
         command: @escaping @Sendable (_ path: String) throws -> any Verifier,
@@ -110,7 +110,7 @@ public struct VerifierName: Sendable, CustomStringConvertible {
     /// All kinds, each with a line for people.
     public static var list: String { kinds.map { $0.card.summary }.joined(separator: ", ") }
 
-    /// The name; nil where it means no verifier.
+    /// Parses a name; nil if no verifier has it.
     public init?(_ name: String) {
         guard let kind = Self.kinds.first(where: { $0.owns(name) }) else { return nil }
         (description, self.kind) = (name, kind)
@@ -130,7 +130,7 @@ extension RowVerifier {
     /// Nil: rows need an answer.
     public static func insteadOfAnswers(in name: String) -> String? { nil }
 
-    /// What messages say of it.
+    /// The description for messages.
     public var card: RowVerifierCard { Self.card }
 
     /// The card's only name.
@@ -139,16 +139,16 @@ extension RowVerifier {
     /// False: choices would be passed over, and are refused.
     public var readsChoices: Bool { false }
 
-    /// What the row states to be right.
+    /// The row's own solution.
     public func solution(to problem: Problem, stated: String?) -> String? { stated }
 
     /// No text.
     public func blank(for problem: Problem) -> String? { "" }
 
-    /// Nothing: what a program, a model or tests accept is seen when they are asked.
+    /// Unknown: a program, a model or tests must be run to find out.
     public func accepted(for problem: Problem) -> AcceptedResponses { .unknown }
 
-    /// Only a right answer can tell.
+    /// None: judging needs the reference.
     public var questionCheck: ResponseCheck<FromQuestion>? { nil }
 
     /// The response without its thoughts.

@@ -3,16 +3,16 @@ import Foundation
 import Synchronization
 import Texts
 
-/// Judges a response as a query, by the rows that it returns on the database of its problem.
+/// A verifier that runs a response as an SQL query, and compares its rows with those of a reference query.
 ///
 /// The problem's reference is `QueryReference` as JSON: a script that makes the database, and a query that is right. The response is one
 /// statement that reads, alone, in its last block of code that holds one, or between sentences. Its result must be that of the
-/// reference: columns by place, rows each as often, in order only where the reference itself has an ORDER BY. A reference that fails or
+/// reference: columns by place, rows each as often, in order only if the reference itself has an ORDER BY. A reference that fails or
 /// returns no rows makes the verdict unscorable: any query that finds nothing would be right.
 public final class SQLVerifier: Verifier, RowVerifier {
     /// Runs the queries.
     public let runner: any QueryRunner
-    /// What the newest references returned, the newest last.
+    /// The outcomes of the most recent reference queries, the newest last.
     private let known = Mutex<[(reference: String, outcome: QueryOutcome)]>([])
 
     /// The longest query, in bytes.
@@ -22,7 +22,7 @@ public final class SQLVerifier: Verifier, RowVerifier {
 
     private static let mostKnown = 32
 
-    /// What messages say of it.
+    /// The description for messages.
     public static let card = RowVerifierCard(
         names: ["sql"], summary: "sql (the response is a query that returns what the row's query returns)", reference: "query or script",
         solution: "query", check: "says whether it accepts the query of each row")
@@ -32,13 +32,13 @@ public final class SQLVerifier: Verifier, RowVerifier {
         self.runner = runner
     }
 
-    /// The verifier that runs them where the program does.
+    /// A verifier that uses the host program's runner of queries.
     public convenience init(named name: String, with means: VerifierMeans) throws { self.init(try means.queries()) }
 
     /// The rules' version, with the database's.
     public var version: String { "sql/2 \(runner.version)" }
 
-    /// The verdict; unscorable where the reference cannot be run or tells nothing.
+    /// The verdict; unscorable if the reference cannot be run, or returns no rows or too many.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let reference = QueryReference(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) states no query")
@@ -82,7 +82,7 @@ public final class SQLVerifier: Verifier, RowVerifier {
     // MARK: The query of a response
 
     private static let beginnings: Set<String> = ["select", "with", "values"]
-    /// Words with which a statement begins or a query goes on, unlike a sentence.
+    /// Keywords that begin a statement or continue a query, unlike a sentence.
     private static let words = beginnings.union([
         "from", "where", "group", "having", "order", "limit", "offset", "union", "intersect", "except", "join", "inner", "left", "right",
         "cross", "natural", "on", "and", "or", "as", "insert", "update", "delete", "create", "drop", "alter", "pragma", "attach", "explain",
@@ -97,7 +97,7 @@ public final class SQLVerifier: Verifier, RowVerifier {
         if isQuery(text[...]) { return withoutSentences(text[...]) }
         let quoted = text.split(separator: "`", omittingEmptySubsequences: false)
         if let query = quoted.indices.dropLast().last(where: { $0 % 2 == 1 && isQuery(quoted[$0]) }) { return String(quoted[query]) }
-        // Another statement may have a query in it, and is none.
+        // Another statement may contain a query without being one.
         if text.begins(withAnyOf: words) { return text }
         // `Query: SELECT …`, and a query in lines of its own.
         for line in text.split(separator: "\n") {
@@ -115,7 +115,7 @@ public final class SQLVerifier: Verifier, RowVerifier {
         return !line.begins(withAnyOf: ["with"]) || text.lowercased().contains("select")
     }
 
-    /// A query without the sentences that follow it, behind a semicolon or a blank line.
+    /// A query without the sentences that follow it after a semicolon or a blank line.
     private static func withoutSentences(_ text: Substring) -> String {
         var (isText, isBlank): (Bool, Bool) = (false, false)
         for place in text.indices {
@@ -132,7 +132,7 @@ public final class SQLVerifier: Verifier, RowVerifier {
 }
 
 extension SQLVerifier {
-    /// The query of a row, in `query` or where other answers are, with the script that makes its database.
+    /// The query of a row, in `query` or in the usual answer fields, with the script that creates its database.
     public func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         let (field, value) = try row.reference(named: "query")
         guard case .string(let query) = value else { throw .wrongType(field: field, found: value.name, expected: "a query as text") }
@@ -175,7 +175,7 @@ extension SQLVerifier {
     }
 }
 
-/// What responses to a problem of `sql` are judged by.
+/// The reference of a problem of `sql`: a setup script and a correct query.
 struct QueryReference: Sendable, Hashable {
     /// SQL that makes the tables and fills them; may be empty.
     let setup: String
@@ -187,7 +187,7 @@ struct QueryReference: Sendable, Hashable {
         self.query = query
     }
 
-    /// What a problem's reference states; nil where it states none.
+    /// Parses a problem's reference; nil if it has another form.
     init?(_ reference: String) {
         guard case .object(let members)? = try? JSONNode.read(reference), case .string(let setup)? = members["setup"],
             case .string(let query)? = members["query"]
@@ -199,9 +199,9 @@ struct QueryReference: Sendable, Hashable {
     var text: String { JSONNode.object(["setup": .string(setup), "query": .string(query)]).text }
 }
 
-/// Whether two results are equal.
+/// The comparison of two query results.
 enum QueryComparison {
-    /// Rows in the same order where it matters, else each as often; columns by their place, not by their names.
+    /// Compares rows in order if `inOrder`, else as multisets; columns are matched by position, not by name.
     static func areEqual(_ first: QueryResult, _ second: QueryResult, inOrder: Bool) -> Bool {
         guard first.columns == second.columns, first.rows.count == second.rows.count else { return false }
         let (ours, theirs) = (first.rows.map(key), second.rows.map(key))
@@ -237,16 +237,16 @@ enum QueryComparison {
     }
 }
 
-/// What the text of a query shows without a database.
+/// The properties of a query that follow from its text alone.
 struct QueryShape: Sendable, Hashable {
     /// Whether its result has an order: an ORDER BY of the query itself, not of a part of it.
     let isOrdered: Bool
-    /// An upper bound on the expressions that the query becomes when its parts are written out where they are used.
+    /// An upper bound on the number of expressions in the query after its parts are inlined.
     ///
     /// SQLite plans by copying: a common table expression is copied for each use, and a column of an inner query is replaced by its
     /// expression. A short text in which each part uses the one before twice therefore takes exponential time before its first step, when
-    /// older versions of SQLite ask nobody whether to go on. A part's size is at most its own names times the largest part that it uses,
-    /// and the parts in it; infinite where parts lie too deep.
+    /// older versions of SQLite cannot be interrupted. A part's size is at most its own names times the largest part that it uses,
+    /// and the parts in it; infinite if parts lie too deep.
     let size: Double
 
     /// The largest size of a query that is run.
@@ -282,7 +282,7 @@ private struct QueryParts {
     /// Parts by the names that WITH gives them.
     private var named: [String: [Int]] = [:]
 
-    /// The parts of a text; nil where they lie too deep.
+    /// The parts of a text; nil if they lie too deep.
     init?(_ tokens: [QueryToken], mostDepth: Int) {
         // For each open bracket the part that it is in, or begins.
         var open = [0]
@@ -308,7 +308,7 @@ private struct QueryParts {
         }
     }
 
-    /// The name in `name [(columns)] AS [[NOT] MATERIALIZED] (` before that bracket; nil where there is none.
+    /// The name in `name [(columns)] AS [[NOT] MATERIALIZED] (` before that bracket; nil if there is none.
     private static func name(before index: Int, in tokens: [QueryToken]) -> String? {
         var place = index - 1
         for keyword in ["materialized", "not"] where place >= 0 && tokens[place].is(keyword) { place -= 1 }
@@ -351,7 +351,7 @@ private struct QueryParts {
     ]
 }
 
-/// A piece of SQL, as far as its structure needs it told apart.
+/// A token of SQL, in as much detail as the structure of a query needs.
 enum QueryToken: Sendable, Hashable {
     /// A bare word or a quoted name, in lower case.
     case word(String, isQuoted: Bool)
@@ -360,7 +360,7 @@ enum QueryToken: Sendable, Hashable {
     /// Anything else: signs, numbers, texts.
     case other(Unicode.Scalar)
 
-    /// The pieces of a text, comments and white space left out; what is not closed ends with the text.
+    /// The tokens of a text, without comments and white space; an unclosed quote or comment ends with the text.
     static func all(of text: String) -> [QueryToken] {
         let scalars = Array(text.unicodeScalars)
         var tokens: [QueryToken] = []

@@ -1,7 +1,7 @@
 public import Autodidact
 import Texts
 
-/// Judges calls of tools: a response is right if it makes the row's calls, in any order, with arguments of equal value.
+/// A verifier of tool calls: a response is right if it makes the row's calls, in any order, with arguments of equal value.
 ///
 /// Words beside the calls do not count. If a row offers tools and its answer is text, a response that calls one is wrong.
 public struct ToolCallVerifier: Verifier, RowVerifier {

@@ -1,6 +1,6 @@
 import Texts
 
-/// How often the answers of a file could name choices by each means: what one answer leaves open the others tell.
+/// Counts of the readings that the answers of a file allow, which resolve answers that are ambiguous on their own.
 struct ChoiceCensus: Sendable {
     private var numbers: [ChoiceReading: Int] = [:]
     private var digits: [ChoiceReading: Int] = [:]
@@ -10,7 +10,7 @@ struct ChoiceCensus: Sendable {
     /// A number that is one in turn.
     private var numberExample: String?
 
-    /// Counts what an answer may name.
+    /// Counts the readings that an answer allows.
     mutating func count(_ answer: JSONNode, among choices: ChoiceList) {
         // A name that the row itself gives leaves nothing open.
         if choices.hasLabel(answer) { return }
@@ -27,13 +27,13 @@ struct ChoiceCensus: Sendable {
         }
     }
 
-    /// Whether digits are places of which nothing tells where they begin.
+    /// Whether answers in digits are indices that may begin at 0 or at 1.
     var isUnclear: Bool {
         let most = digits.values.max() ?? 0
         return most > 0 && digits[.text, default: 0] < most && digits[.fromZero] == digits[.fromOne]
     }
 
-    /// A number that counts as a place from 0 on, where each of the file might as well count from 1; nil where some answer tells.
+    /// A number that is read as a zero-based index although all answers might count from 1; nil if some answer rules that out.
     var doubtfulNumber: String? {
         let reading = Self.first(of: Self.orderOfNumbers, in: numbers, else: [:])
         return reading == .fromZero && numbers[.fromZero] == numbers[.fromOne] ? numberExample : nil
@@ -41,7 +41,7 @@ struct ChoiceCensus: Sendable {
 
     private static let orderOfNumbers: [ChoiceReading] = [.value, .fromZero, .text, .fromOne]
 
-    /// The place that an answer means of those that it may; nil where it has none, or several and nothing tells which.
+    /// The index of the choice that an answer means; nil if it has no reading, or several that the counts cannot decide between.
     func reading(of answer: JSONNode, among found: [ChoiceReading: [Int]]) -> Int? {
         func only(_ reading: ChoiceReading?) -> Int? { reading.flatMap { found[$0] }.flatMap { $0.count == 1 ? $0[0] : nil } }
         if case .number = answer { return only(Self.first(of: Self.orderOfNumbers, in: numbers, else: found)) }
@@ -61,9 +61,9 @@ struct ChoiceCensus: Sendable {
     }
 }
 
-/// By what an answer names a choice.
+/// A way in which an answer can name a choice.
 enum ChoiceReading: Sendable, Hashable, CaseIterable {
-    /// A number that is one of the choices, and no text there either.
+    /// A JSON number that equals a choice that is also a number.
     case value
     case letter
     case text

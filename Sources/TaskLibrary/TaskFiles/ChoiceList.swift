@@ -1,11 +1,11 @@
 import Texts
 
-/// The choices of a row, which stand under its prompt as A, B, C and so on.
+/// The choices of a row, which are listed under its prompt as A, B, C and so on.
 struct ChoiceList: Sendable, Hashable {
     private let texts: [String]
-    /// What the row calls them, such as 1 to 4; nil where it has no names for them.
+    /// The row's own labels for them, such as 1 to 4; nil if it has none.
     private let labels: [String]?
-    /// Places of those that are numbers and no texts.
+    /// The indices of those that are JSON numbers.
     private let numbers: Set<Int>
     /// Whether prompts may list them already.
     private let mayBeShown: Bool
@@ -49,7 +49,7 @@ struct ChoiceList: Sendable, Hashable {
         self.mayBeShown = mayBeShown
     }
 
-    /// The choices of one text behind their letters, as in MathQA's `a ) 38 , b ) 27`; none of any other value.
+    /// Splits a text that lists choices after their letters, as in MathQA's `a ) 38 , b ) 27`; empty for any other value.
     private static func listed(in value: JSONNode) -> [JSONNode] {
         guard case .string(let text) = value else { return [] }
         var marks: [Range<String.Index>] = []
@@ -62,7 +62,7 @@ struct ChoiceList: Sendable, Hashable {
         }
     }
 
-    /// The texts without the letters that number them; nil where one has none.
+    /// The texts without the letters that number them; nil if one has none.
     private static func withoutLetters(_ texts: [String]) -> [String]? {
         let rests = texts.enumerated().compactMap { place, text -> String? in
             let marked = text.dropFirst(text.first == "(" ? 1 : 0), rest = marked.dropFirst(2).drop(while: \.isWhitespace)
@@ -72,7 +72,7 @@ struct ChoiceList: Sendable, Hashable {
         return rests.count == texts.count ? rests : nil
     }
 
-    /// The prompt with the choices, one a line, and what is asked for; a prompt that lists them already as it is.
+    /// The prompt with the choices, one a line, and an instruction; a prompt that already lists them is unchanged.
     func question(_ prompt: String) -> String {
         if mayBeShown && isShown(in: prompt) { return prompt }
         let lines = texts.enumerated().map { "\(Self.letter($0.offset)). \($0.element)" }
@@ -87,7 +87,7 @@ struct ChoiceList: Sendable, Hashable {
 
     /// The letter of the choice that an answer names: by its letter, its text as in `AnswerRule.exact`, its name in the row, or its place.
     ///
-    /// What may be several, `census` decides, which knows the answers of the other rows; what they leave open is not guessed.
+    /// If the answer is ambiguous, `census` decides by the answers of the other rows; if these leave it open, nothing is guessed.
     func letter(ofAnswer answer: JSONNode, field: String, census: ChoiceCensus = ChoiceCensus()) throws(TaskFileFault) -> String {
         let written = answer.anything
         if let place = labels?.firstIndex(of: written.withoutOuterSpace) { return Self.letter(place) }
@@ -105,7 +105,7 @@ struct ChoiceList: Sendable, Hashable {
     /// Whether the row calls a choice by this answer.
     func hasLabel(_ answer: JSONNode) -> Bool { labels?.contains(answer.anything.withoutOuterSpace) == true }
 
-    /// The places of the choices that an answer may name, by what it would name them.
+    /// The indices of the choices that an answer may name, for each reading of it.
     func readings(of answer: JSONNode) -> [ChoiceReading: [Int]] {
         let written = answer.anything
         let text = written.collapsingSpace
@@ -161,7 +161,7 @@ extension JSONNode {
 
     /// The text of a content in parts, as in `[{"type": "text", "text": "2+2="}]`, a line each.
     ///
-    /// Nil for any other value, and where a part is no text.
+    /// Nil for any other value, and if a part is not text.
     private var textOfParts: String? {
         guard case .array(let parts) = self, !parts.isEmpty else { return nil }
         let texts = parts.compactMap { part -> String? in

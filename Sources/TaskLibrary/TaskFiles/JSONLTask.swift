@@ -4,12 +4,12 @@ import Texts
 
 /// A task whose problems are the rows of a file: JSON lines, or another form that `RowFile` reads.
 ///
-/// A row has a prompt (`prompt`, or a conversation in `messages`) and an `answer`, or tests where programs are asked for; a `level`
-/// from 1 up and, for multiple choice, `choices` may be there too; `OtherPrompt` says where else they may be. Equal prompts are
+/// A row has a prompt (`prompt`, or a conversation in `messages`) and an `answer`, or tests if programs are asked for; a `level`
+/// from 1 up and, for multiple choice, `choices` may be there too; `OtherPrompt` lists other names for these. Equal prompts are
 /// one problem. Its text decides the split, and runs of white space do not matter to that, so no prompt meets its own twin on the other
 /// side. Training goes through the list again and again, evaluations through theirs once.
 public struct JSONLTask: TaskFamily {
-    /// What is known of the task: all its levels are mixed as the rows have them.
+    /// The task's description: all its levels are mixed as the rows have them.
     public private(set) var card: TaskCard
     /// How rows are read and responses judged.
     public let rowVerifier: any RowVerifier
@@ -17,23 +17,23 @@ public struct JSONLTask: TaskFamily {
     public let contentHash: String
     /// The problems, each with the number of the row that states it.
     public let problems: [(line: Int, problem: Problem)]
-    /// Rows that say again what an earlier one says; they are left out.
+    /// Rows that repeat an earlier one; they are left out.
     public let repetitions: [(line: Int, earlier: Int)]
     /// Rows that cannot be used, and why: few among many, as published files have some; they are left out.
     public let omissions: [(line: Int, fault: TaskFileFault)]
-    /// The code page that was guessed, where the file is in no form of Unicode.
+    /// The code page that was guessed; nil if the file is in a Unicode encoding.
     public let encodingGuess: EncodingGuess?
-    /// What rows are numbered by.
+    /// The unit of row numbers.
     public private(set) var unit: RowUnit
     /// The problems' places among all rows of the file, from 1 up.
     public let places: [Int]
     /// The file as it was named.
     public let file: String
-    /// The model whose majority vote answers of the file are, so that right means agreement with it; nil where no row says so.
+    /// The model whose majority vote answers of the file are, so that right means agreement with it; nil if no row says so.
     public let votedBy: String?
-    /// Answers that are no plain numbers, where verifier `number` has read them as such; none for other verifiers.
+    /// Answers that are not plain numbers, from which verifier `number` has read a number; none for other verifiers.
     public let readNumbers: [ReadNumber]
-    /// An answer that names a choice by its place, counted from 0, where all such answers might count from 1; nil where something tells.
+    /// An answer that is read as a zero-based index of a choice although all such answers might count from 1; otherwise nil.
     public let doubtfulPlace: String?
     /// Facts about the reading of the rows that the user should know, each a sentence without its full stop.
     public let remarks: [String]
@@ -42,11 +42,11 @@ public struct JSONLTask: TaskFamily {
     /// Responses that must be right, by the problem's id.
     private let solutions: [String: String]
 
-    /// Room for a response, unless told otherwise: a few lines of reasoning.
+    /// The default token limit of a response: a few lines of reasoning.
     public static let defaultMaximumTokens = 256
     /// The most bytes of a file.
     public static let mostBytes = RowFile.mostBytes
-    /// What problems are hashed with, whatever their file is called.
+    /// The name with which problems are hashed, independent of their file's name.
     private static let origin = "jsonl"
     private static let longestSlug = 32
 
@@ -55,8 +55,8 @@ public struct JSONLTask: TaskFamily {
     /// - Parameters:
     ///   - bytes: The file's content, of which the problems' ids and splits are a function.
     ///   - file: The file as messages should name it.
-    ///   - name: What names the task, with or without folders; the file where nil.
-    ///   - verifier: How responses are judged, such as `AnswerVerifier(.number)`; nil where the rows tell.
+    ///   - name: The path from which the task gets its name; nil to use `file`.
+    ///   - verifier: The verifier, such as `AnswerVerifier(.number)`; nil to infer it from the rows.
     /// - Throws: `TaskFileError` with the first fault.
     public init(
         _ bytes: [UInt8], file: String, name: String? = nil, fields: RowFields = RowFields(), verifier: (any RowVerifier)?
@@ -67,8 +67,8 @@ public struct JSONLTask: TaskFamily {
     /// The task that the rows of a file state.
     ///
     /// - Parameters:
-    ///   - verifier: How responses are judged; nil where the rows tell.
-    ///   - runner: Where programs run, if the rows tell that they ask for some.
+    ///   - verifier: The verifier; nil to infer it from the rows.
+    ///   - runner: The runner of programs, in case the rows ask for programs.
     /// - Throws: `TaskFileError` with the first fault.
     public init(
         _ file: RowFile, name: String? = nil, fields: RowFields = RowFields(), verifier: (any RowVerifier)?,
@@ -83,7 +83,7 @@ public struct JSONLTask: TaskFamily {
 
     /// The task that the good rows of a file state, with the faults of the others; parameters are those of the initialiser.
     ///
-    /// - Throws: `TaskFileError` where the file as a whole cannot be read.
+    /// - Throws: `TaskFileError` if the file as a whole cannot be read.
     public static func examine(
         _ file: RowFile, name: String? = nil, fields: RowFields = RowFields(), verifier: (any RowVerifier)?,
         runner: (() -> any ProgramRunner)? = nil
@@ -134,14 +134,14 @@ public struct JSONLTask: TaskFamily {
         return task
     }
 
-    /// The same task, its problems numbered by something else: where they were read from rows made of a file's.
+    /// The same task with another unit of row numbers, for rows that were derived from those of a file.
     public func numbered(by unit: RowUnit) -> JSONLTask {
         var task = self
         task.unit = unit
         return task
     }
 
-    /// Where a problem stands, for messages.
+    /// The place of a problem, for messages.
     public func place(of line: Int) -> String { unit.place(line, in: file) }
 
     /// Gives the verdicts on responses.
@@ -153,17 +153,17 @@ public struct JSONLTask: TaskFamily {
         return problems.lazy.map(\.problem).first { $0.prompt == text || $0.prompt.collapsingSpace == wanted }
     }
 
-    /// A response that the verifier must accept: a rule's answer, or the solution that a row has for its tests; nil where none is known.
+    /// A response that the verifier must accept: a rule's answer, or the solution that a row has for its tests; nil if none is known.
     public func solution(to problem: Problem) -> String? {
         let stated = solutions[problem.id]
         return hasTools && problem.reference.hasPrefix(ToolCall.opening)
             ? stated ?? problem.reference : rowVerifier.solution(to: problem, stated: stated)
     }
 
-    /// The same: what rows state is what is known.
+    /// The solution as one turn, if it is known.
     public func knownTurns(for problem: Problem) -> [String] { solution(to: problem).map { [$0] } ?? [] }
 
-    /// A response that no sound verifier accepts, to try one with where no solution is known; nil where answers are compared.
+    /// A response that no sound verifier accepts, to test a verifier without a known solution; nil if answers are compared.
     public func blank(for problem: Problem) -> String? { rowVerifier.blank(for: problem) }
 
     /// The problems of a split in an order of the key's: for training again and again, else once.

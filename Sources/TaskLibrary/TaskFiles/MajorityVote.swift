@@ -2,7 +2,7 @@ public import Autodidact
 public import Randomness
 import Texts
 
-/// Lets a policy answer prompts by the majority of its own responses.
+/// A labeller that answers prompts by the majority vote of a policy's own responses.
 ///
 ///     let counts = try await MajorityVote(samples: 16, maximumTokens: 256).counts(of: file.rows, by: policy)
 ///
@@ -14,7 +14,7 @@ public struct MajorityVote: Sendable {
     public let maximumTokens: Int
 
     private static let root = SeedTree(root: 0x6D61_6A6F_7269_7479)
-    /// Between chunks progress is told and cancellation honoured.
+    /// Progress is reported and cancellation is checked between chunks.
     private static let samplesPerChunk = 1024
 
     /// A vote with so many voices.
@@ -23,13 +23,13 @@ public struct MajorityVote: Sendable {
         (self.samples, self.maximumTokens) = (samples, maximumTokens)
     }
 
-    /// What the responses to each row came to, in the order of the rows; nil where none stated an answer.
+    /// The votes on each row, in the order of the rows; nil if no response stated an answer.
     ///
     /// - Parameters:
-    ///   - progress: Told after each chunk how many samples there are by now, and their tokens.
-    ///   - isEnd: Says of what the policy throws whether it is an end that was planned for, as of a budget: then the counts are those of
+    ///   - progress: Called after each chunk with the number of samples so far, and their tokens.
+    ///   - isEnd: Returns whether an error of the policy is a planned end, such as a used-up budget: then the counts are those of
     ///     the first rows, as `BlockwiseWork` has it.
-    /// - Throws: `CancellationError`, or what the policy throws.
+    /// - Throws: `CancellationError`, or the policy's error.
     public func counts(
         of rows: [PromptRow], by policy: any Policy, progress: (_ done: Int, _ tokens: Int) -> Void = { _, _ in },
         endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
@@ -54,10 +54,10 @@ public struct MajorityVote: Sendable {
     }
 }
 
-/// What a model's responses to one prompt voted for, as a row of a file records it beside its answer.
+/// The result of a majority vote on one prompt, as a row of a file records it beside its answer.
 ///
-/// The majority of a model's own answers (self-consistency, arXiv:2203.11171) is a label where there is none (arXiv:2210.11610,
-/// arXiv:2504.16084). It is no proof: a run on such answers measures agreement with the majority, so a row names the voter.
+/// The majority of a model's own answers (self-consistency, arXiv:2203.11171) serves as a missing label (arXiv:2210.11610,
+/// arXiv:2504.16084). It proves nothing: a run on such answers measures agreement with the majority, so a row names the voter.
 public struct VoteCount: Sendable, Hashable {
     /// The answer that got most votes, in its rule's canonical form; of several with as many one that is drawn by chance.
     public let answer: String
@@ -78,7 +78,7 @@ public struct VoteCount: Sendable, Hashable {
         (self.answer, self.agreement, self.voters, isTied) = (answer, agreement, voters, false)
     }
 
-    /// The majority of answers, of which those are nil that state none; nil where all are.
+    /// The majority of answers, of which those are nil that state none; nil if all are.
     ///
     /// - Parameter key: Draws the answer that is shown of a tie.
     public init?(of answers: [String?], key: SeedTree) {
@@ -90,7 +90,7 @@ public struct VoteCount: Sendable, Hashable {
         agreement = Double(answers.count { $0 == answer }) / Double(answers.count)
     }
 
-    /// The model whose vote the answer of a row is, as it can be shown; nil where the row does not say that it is one.
+    /// The model whose vote the answer of a row is, as it can be shown; nil if the row does not say that it is one.
     static func voter(in members: [String: JSONNode]) -> String? {
         guard case .string(let voter)? = members[voterField], !voter.isEmpty, members[votersField] != nil, members[agreementField] != nil
         else { return nil }

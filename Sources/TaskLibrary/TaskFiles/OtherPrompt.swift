@@ -1,9 +1,9 @@
 import Texts
 
-/// Where rows have what ours have in `prompt`, `answer` and `choices`: those of ShareGPT and Alpaca, and of data sets as the hub has them.
+/// The fields that ShareGPT, Alpaca and data sets of the hub have in place of `prompt`, `answer` and `choices`.
 ///
 /// GSM8K has a `question`, and so have MMLU, ARC and AQuA; MATH has a `problem`, HellaSwag `ctx` and `endings`, BBH `input` and `target`,
-/// MBPP a `text` beside its tests, PIQA a `goal`, and SVAMP a `body` before its question. What a question is about stands before it:
+/// MBPP a `text` beside its tests, PIQA a `goal`, and SVAMP a `body` before its question. A question's context precedes it:
 /// RACE's `article`, BoolQ's `passage`, SQuAD's `context`.
 enum OtherPrompt {
     /// ShareGPT's field.
@@ -12,7 +12,7 @@ enum OtherPrompt {
     private static let questions = ["question", "problem", "question_stem"]
     private static let passages = ["passage", "context", "article", "paragraph", "story", "document", "text"]
 
-    /// The field and what it holds, as messages or text; nil where the row has none of these.
+    /// The prompt's field and its value, as messages or text; nil if the row has none of these fields.
     static func find(in members: [String: JSONNode]) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         if let turns = members[conversations] {
             guard case .array = turns else {
@@ -44,7 +44,7 @@ enum OtherPrompt {
         return nil
     }
 
-    /// A text with what belongs to it, if anything: most instructions have no input.
+    /// A text joined with its input or context, if there is any: most instructions have no input.
     private static func joined(
         _ value: JSONNode, _ field: String, to more: JSONNode?, by space: String = "\n\n"
     ) throws(TaskFileFault) -> JSONNode {
@@ -67,7 +67,7 @@ enum OtherPrompt {
         return ["output", "solution", "completion"].contains { members[$0] != nil } ? ["output"] : ["response"]
     }
 
-    /// The answer of a row that has none of the fields of `StatedAnswer`, told by what stands beside it.
+    /// The answer of a row that has none of the fields of `StatedAnswer`, recognised by the fields beside it.
     static func answer(in members: [String: JSONNode]) -> (field: String, value: JSONNode)? {
         let pairs = [("answerKey", "choices"), ("correct", "options"), ("target", "input"), ("ideal", "input")]
         for (name, besides) in pairs {
@@ -101,7 +101,7 @@ enum OtherPrompt {
         let letters = (UInt8(ascii: "A")...UInt8(ascii: "Z")).lazy.map { String(UnicodeScalar($0)) }
         let columns = Array(letters.map { members[$0] ?? members[$0 + ")"] }.prefix { $0 != nil }).compactMap(\.self)
         if columns.count > 1 { return ("A", .array(columns)) }
-        // Columns `a` and `b` may hold any values; where the answer names one of them they are choices.
+        // Columns `a` and `b` may hold any values; if the answer names one of them, they are choices.
         let small = Array(letters.map { members[$0.lowercased()] }.prefix { $0 != nil }).compactMap(\.self)
         if small.count > 1, case .string(let answer)? = members[RowFields.defaultAnswer],
             letters.prefix(small.count).contains(answer.withoutOuterSpace.uppercased())
@@ -121,7 +121,7 @@ enum OtherPrompt {
             if ["op", "sol", "answer", "antwort"].contains(word) && !isNamed(amongst: columns.map(\.value), in: members) { continue }
             // PIQA counts its two from 0.
             if word == "sol" { return (first.key, .array(columns.map(\.value))) }
-            // What an answer may call them, beside their letters and texts.
+            // The labels by which an answer may name them, besides their letters and texts.
             let labels = names.prefix(columns.count).map { JSONNode.string($0) }
             return (first.key, .object(["text": .array(columns.map(\.value)), "label": .array(labels)]))
         }

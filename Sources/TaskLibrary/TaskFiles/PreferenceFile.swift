@@ -16,17 +16,17 @@ public struct PreferenceFile: Sendable {
     public let file: String
     /// SHA-256 of its bytes.
     public let contentHash: String
-    /// What rows are numbered by.
+    /// The unit of row numbers.
     public let unit: RowUnit
-    /// What the rows state, each once, in the order of the file.
+    /// The distinct preferences, in the order of the file.
     public private(set) var preferences: [GivenPreference] = []
     /// The row of each of `preferences`.
     package private(set) var lines: [Int] = []
-    /// Rows that state again what an earlier one does; they are left out.
+    /// Rows that repeat an earlier one; they are left out.
     public private(set) var repetitions: [(line: Int, earlier: Int)]
     /// Rows that cannot be used, and why; they are left out.
     public private(set) var omissions: [(line: Int, fault: TaskFileFault)] = []
-    /// The code page that was guessed, where the file is in no form of Unicode.
+    /// The code page that was guessed; nil if the file is in a Unicode encoding.
     public let encodingGuess: EncodingGuess?
     /// Facts about the reading of the rows that the user should know, each a sentence without its full stop.
     public private(set) var remarks: [String] = []
@@ -49,7 +49,7 @@ public struct PreferenceFile: Sendable {
 
     /// The preferences that the good rows of a file state, with the faults of the others.
     ///
-    /// - Throws: `TaskFileError` where the file as a whole cannot be read.
+    /// - Throws: `TaskFileError` if the file as a whole cannot be read.
     public static func examine(
         _ bytes: [UInt8], named name: String
     ) throws(TaskFileError) -> (file: PreferenceFile, faults: [TaskFileError]) { try examine(bytes, named: name, isFlat: false) }

@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// What a row of preferences states.
+/// The content of a row of preferences.
 struct PreferenceRow: Sendable, Hashable {
     let conversation: RowConversation
     private(set) var chosen: String?
@@ -63,7 +63,7 @@ struct PreferenceRow: Sendable, Hashable {
         switch value.anything.withoutOuterSpace.lowercased() {
         case "true", "1", "1.0": true
         case "false", "0", "0.0": false
-        default: throw .wrongType(field: "label", found: value.name, expected: "true where the completion is good, else false")
+        default: throw .wrongType(field: "label", found: value.name, expected: "true if the completion is good, else false")
         }
     }
 
@@ -77,7 +77,7 @@ struct PreferenceRow: Sendable, Hashable {
     }
 }
 
-/// A response as a row writes it, with the prompt where the same field holds that, too.
+/// A response as a row writes it, with the prompt if the same field holds that too.
 private struct Written {
     private(set) var text: String
     let prompt: RowConversation?
@@ -103,7 +103,7 @@ private struct Written {
         if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
     }
 
-    /// The conversation of a prompt, also of one that ends where the assistant is to speak.
+    /// The conversation of a prompt, also of one that ends in an empty turn of the assistant.
     static func prompt(
         _ value: JSONNode, field: String, in members: [String: JSONNode], isFlat: Bool
     ) throws(TaskFileFault) -> RowConversation {
@@ -115,7 +115,7 @@ private struct Written {
         return try RowConversation(value, field: field, in: members, isFlat: isFlat)
     }
 
-    /// The words that two texts begin with, which are their prompt; the texts go on with the space before what differs, as TRL has it.
+    /// Removes the common beginning of two texts and returns it as their prompt; the last space stays with the responses, as in TRL.
     static func cutBeginning(of first: inout Written, _ second: inout Written) throws(TaskFileFault) -> String {
         let common = zip(first.text, second.text).prefix { $0 == $1 }.count
         let beginning = first.text.prefix(common)
@@ -134,7 +134,7 @@ private struct Written {
 private enum Dialogue {
     private static let roles = [("Human:", "user"), ("Assistant:", "assistant")]
 
-    /// The conversation as messages; nil for what is none.
+    /// The conversation as messages; nil for any other value.
     static func messages(in value: JSONNode) -> JSONNode? {
         guard case .string(let text) = value, text.withoutOuterSpace.hasPrefix(roles[0].0) else { return nil }
         var turns: [(role: String, content: String)] = []

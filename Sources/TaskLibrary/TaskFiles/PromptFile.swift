@@ -6,12 +6,12 @@ public struct PromptFile: Sendable {
     public let rows: [PromptRow]
     /// Lines whose prompt an earlier one has; they are left out.
     public let repetitions: [(line: Int, earlier: Int)]
-    /// What rows are numbered by.
+    /// The unit of row numbers.
     public let unit: RowUnit
     /// Whether each row is a line, so that lines can be cut off.
     public let isCutByLine: Bool
 
-    /// Reads what a file holds.
+    /// Reads the rows of a file.
     ///
     /// - Parameters:
     ///   - file: The file as messages should name it.
@@ -54,9 +54,9 @@ public struct PromptFile: Sendable {
         (self.rows, self.repetitions) = (rows, repetitions.sorted { $0.line < $1.line })
     }
 
-    /// The file with some answer in each row, none of them found: what can be refused of a task is, before its rows are voted on.
+    /// The file with a placeholder answer in each row, so that the task can be checked for faults before the vote.
     ///
-    /// Rows stand in the lines that they have in the file.
+    /// Each row keeps its line number.
     public var draft: [UInt8] {
         var lines: [String] = []
         for row in rows {

@@ -3,13 +3,13 @@ import Texts
 
 /// A row that is read for its prompt, to get an answer by vote.
 public struct PromptRow: Sendable {
-    /// The line of the file, or where rows are counted the row's number.
+    /// The line of the file, or the row's number if rows are numbered by position.
     public let line: Int
-    /// What the policy sees: the prompt, with its choices where there are any.
+    /// The text that the policy sees: the prompt, with any choices.
     public let prompt: String
     /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
     let conversation: AskedConversation?
-    /// The answer that the row states already, in its rule's canonical form; nil where it states none.
+    /// The answer that the row states already, in its rule's canonical form; nil if it states none.
     public let answer: String?
     /// As the row was written.
     private let members: [String: JSONNode]
@@ -17,7 +17,7 @@ public struct PromptRow: Sendable {
     private let verifier: AnswerVerifier
     private let reading: RowReading
 
-    /// The row of a file whose rows are read for a rule; `written` is all that it has, `members` what that says.
+    /// Reads a row for a rule; `written` are its fields as written, and `members` their normalised form.
     init(
         line: Int, written: [String: JSONNode], members: [String: JSONNode], as reading: RowReading, by verifier: AnswerVerifier
     ) throws(TaskFileFault) {
@@ -37,14 +37,14 @@ public struct PromptRow: Sendable {
         prompt = conversation?.transcript ?? shown
     }
 
-    /// The answer that a response votes for; nil where it states none, or one that the row cannot have, such as a letter without a choice.
+    /// The answer that a response votes for; nil if it states none, or one that the row cannot have, such as a letter without a choice.
     public func vote(of response: String) -> String? { verifier.rule.answer(in: response, to: prompt).flatMap(accepted) }
 
-    /// Whether a vote found the answer that the row states; nil where it states none.
+    /// Whether a vote found the answer that the row states; nil if it states none.
     public func isRight(_ count: VoteCount) -> Bool? {
         guard let answer else { return nil }
         let problem = Problem(task: "", canonical: prompt, prompt: prompt, reference: answer, level: 1)
-        // A formula is an answer only where it is marked as one.
+        // A formula is an answer only if it is marked as one.
         let response = verifier.rule == .math ? "\\boxed{\(count.answer)}" : count.answer
         return verifier.verdict(on: response, for: problem).isCorrect
     }
@@ -59,13 +59,13 @@ public struct PromptRow: Sendable {
         return JSONNode.object(members).text
     }
 
-    /// Some answer that the row may have, to try a file before its vote; nil where no letter can be told from the choices' texts.
+    /// Any valid answer for the row, to check a file before its vote; nil if every letter is ambiguous with a choice's text.
     var anyAnswer: String? {
         let letters = (UInt8(ascii: "A")...UInt8(ascii: "Z")).map { String(UnicodeScalar($0)) }
         return (choices == nil ? ["0"] + letters : letters).lazy.compactMap(accepted).first
     }
 
-    /// The answer as the row would be read with it; nil where it would be refused.
+    /// The answer as the row would be read with it; nil if it would be refused.
     private func accepted(_ answer: String) -> String? {
         // A fault of the answer is an abstention.
         try? verifier.reference((field: RowFields.defaultAnswer, value: .string(answer)), among: choices, to: prompt, as: reading)

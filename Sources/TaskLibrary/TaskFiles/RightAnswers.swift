@@ -18,7 +18,7 @@ public enum RightAnswers {
         return answers.filter { known.insert($0).inserted }.joined(separator: String(separator))
     }
 
-    /// What a field states: the elements of a list, TriviaQA's `value` with its `aliases`, SQuAD's `text`; any other value alone.
+    /// The answers in a field: the elements of a list, TriviaQA's `value` with its `aliases`, SQuAD's `text`; any other value alone.
     static func all(in value: JSONNode) -> [JSONNode] {
         switch value {
         case .array(let answers): return answers

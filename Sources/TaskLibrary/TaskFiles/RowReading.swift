@@ -1,22 +1,22 @@
 import Autodidact
 import Texts
 
-/// How the rows of a file are read: what was said of them, and what they tell together that one alone leaves open.
+/// The way to read the rows of a file: the user's options, and conventions that are inferred from all rows together.
 struct RowReading: Sendable {
     /// The names that were given.
     let fields: RowFields
     /// How they are judged.
     let verifier: any RowVerifier
-    /// Whether choices are what tells the verifier, so that each row must have some.
+    /// Whether the verifier was inferred from choices, so that each row must have some.
     let requiresChoices: Bool
     private let names: ColumnNames
     let numbers: NumberStyle
     private(set) var census = ChoiceCensus()
 
     /// - Parameters:
-    ///   - verifier: How rows are judged; nil where their shape tells.
-    ///   - runner: Where programs run, if it tells that they are asked for.
-    /// - Throws: `noRule` where it does not, `unclearPlaces` where answers are places that may begin at 0 or at 1, `unclearNumber`.
+    ///   - verifier: The verifier of the rows; nil to infer it from their fields.
+    ///   - runner: The runner of programs, in case the rows ask for programs.
+    /// - Throws: `noRule` if no verifier can be inferred, `unclearPlaces` if indices may begin at 0 or at 1, `unclearNumber`.
     init(
         of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
     ) throws(TaskFileFault) {
@@ -26,7 +26,7 @@ struct RowReading: Sendable {
         if let verifier {
             (self.verifier, requiresChoices) = (verifier, false)
         } else {
-            // What cannot be read is told when its turn comes.
+            // A row that cannot be read is reported later.
             let rows = file.rows.lazy.compactMap { row in (try? row.members()).map { Self.said(in: $0, names: names) } }
             let callsTools = rows.prefix(100).contains { row in
                 guard let (field, value) = try? TaskRow.prompt(in: row, fields: fields),
@@ -64,7 +64,7 @@ struct RowReading: Sendable {
         }
     }
 
-    /// What a row has, and its answer; nil where they cannot be read, which is told when the row's turn comes.
+    /// A row's fields and its answer; nil if they cannot be read, which is reported later.
     private func answered(_ row: RowFile.Row) -> (members: [String: JSONNode], answer: (field: String, value: JSONNode))? {
         guard let members = (try? row.members()).map({ Self.said(in: $0, names: names) }),
             let answer = (try? TaskRow.answer(in: members, fields: fields, reply: nil)) ?? nil
@@ -72,7 +72,7 @@ struct RowReading: Sendable {
         return (members, answer)
     }
 
-    /// Refuses answers such as `1.250` in a table that does not tell how it writes decimals.
+    /// Refuses answers such as `1.250` in a table whose decimal separator is unclear.
     private func checkNumbers(of file: RowFile) throws(TaskFileFault) {
         guard case .delimited(let separator) = file.layout, numbers.isUnclear,
             [.number, .math].contains((verifier as? AnswerVerifier)?.rule)
@@ -85,7 +85,7 @@ struct RowReading: Sendable {
         }
     }
 
-    /// What a row says by what it has: a field that is null is not there, 4.0 is 4, and `Question` is `question`.
+    /// Normalises a row's fields: null fields are dropped, 4.0 is 4, and `Question` is `question`.
     static func said(in members: [String: JSONNode], names: ColumnNames) -> [String: JSONNode] {
         var said: [String: JSONNode] = [:]
         for (name, value) in members where value != .null {
@@ -109,7 +109,7 @@ struct RowReading: Sendable {
         }
     }
 
-    /// What `make` makes of a row's members; where a field is missing that is null, that is said.
+    /// Calls `make` with a row's normalised fields; an error about a missing field also lists the fields that are null.
     func read<Result>(
         _ members: [String: JSONNode], _ make: ([String: JSONNode]) throws(TaskFileFault) -> Result
     ) throws(TaskFileFault) -> Result {

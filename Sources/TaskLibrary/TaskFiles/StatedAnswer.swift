@@ -1,9 +1,9 @@
 import Texts
 
-/// Where a row states its answer when no field is named: our own field and those of TRL, verl and SkyRL.
+/// The default fields of a row's answer: our own and those of TRL, verl and SkyRL.
 ///
-/// A field that holds the answer goes before one that holds a whole response that is right: a row may have both. Of one kind several may
-/// be there only where they say the same, since nothing tells which is meant.
+/// A field with the answer takes precedence over one with a whole correct response: a row may have both. Several fields of one kind must
+/// agree, since nothing indicates which is meant.
 enum StatedAnswer {
     /// Our own and TRL's; verl's; SkyRL's.
     private static let answers = [RowFields.defaultAnswer, "ground_truth", "reward_model.ground_truth", "reward_spec.ground_truth"]
@@ -11,14 +11,14 @@ enum StatedAnswer {
     /// TRL's.
     private static let responses = ["solution", completion]
 
-    /// The field that holds the answer itself, which may also have the verifier's own name for it; nil where there is none.
+    /// The field that holds the answer itself, which may also have the verifier's own name for it; nil if there is none.
     static func itself(
         in members: [String: JSONNode], named own: [String] = []
     ) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         try only(stated(in: members, by: own + answers))
     }
 
-    /// The field that holds a response that is right, and that as text where it is a message; nil where there is none.
+    /// The field with a correct response, and its value, converted to text if it is a message; nil if there is none.
     ///
     /// - Parameter reply: The assistant's turn that ends the row's messages, with the field that they are in.
     static func response(
@@ -32,7 +32,7 @@ enum StatedAnswer {
         return try only(responses)
     }
 
-    /// Fields that hold something, with what they hold.
+    /// The fields that are not null, with their values.
     private static func stated(in members: [String: JSONNode], by fields: [String]) -> [(field: String, value: JSONNode)] {
         fields.compactMap { field in
             let path = field.split(separator: ".").map(String.init)
@@ -41,7 +41,7 @@ enum StatedAnswer {
         }
     }
 
-    /// The one thing that all of the fields say; nil where there are none.
+    /// The one thing that all of the fields say; nil if there are none.
     private static func only(_ stated: [(field: String, value: JSONNode)]) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         guard let first = stated.first else { return nil }
         if let other = stated.first(where: { $0.value.plain != first.value.plain }) {
@@ -52,7 +52,7 @@ enum StatedAnswer {
 
     /// The text of a completion: itself, or that of the assistant's message in a list.
     ///
-    /// Rows of unpaired preferences have the same field, and say beside it whether it is good.
+    /// Rows of unpaired preferences have the same field, with a label that marks it as good or bad.
     private static func said(by value: JSONNode, in members: [String: JSONNode]) throws(TaskFileFault) -> JSONNode {
         if let label = members["label"], label != .bool(true) {
             throw .wrongType(
@@ -67,7 +67,7 @@ enum StatedAnswer {
 }
 
 extension JSONNode {
-    /// The value, where texts and numbers that look alike are the same.
+    /// The value as text, so that a string and a number that look alike are equal.
     fileprivate var plain: String {
         switch self {
         case .string(let text): text.withoutOuterSpace

@@ -1,9 +1,9 @@
-// What is known of a task before a run: whether there is enough of it, and what speaks against it.
+// Checks of a task before a run: whether it has enough problems, and the caveats about it.
 
 public import Autodidact
 import Texts
 
-/// Two problems that ask the same in other letters, so that one says what the other's answer is.
+/// A pair of near-duplicate problems, so that one reveals the other's answer.
 public struct Likeness: Sendable, Hashable, Encodable {
     /// The later of the two, by its line.
     public let line: Int
@@ -11,7 +11,7 @@ public struct Likeness: Sendable, Hashable, Encodable {
     public let earlier: Int
     /// The part of the task that the later one belongs to.
     public let split: Split
-    /// The part of the earlier one; where it is another, a policy is measured on what it has practised.
+    /// The split of the earlier one; if it differs, a policy is measured on a problem that it has practised.
     public let earlierSplit: Split
 
     /// Whether one is practised and the other measured, or both measured apart.
@@ -19,10 +19,10 @@ public struct Likeness: Sendable, Hashable, Encodable {
 }
 
 extension JSONLTask {
-    /// How many problems a split has on these levels (all where empty).
+    /// How many problems a split has on these levels (all if empty).
     public func count(_ split: Split, levels: [Int] = []) -> Int { problems(split, levels: levels).count }
 
-    /// Passes where each split has as many problems as are needed.
+    /// Passes if each split has as many problems as are needed.
     ///
     /// - Throws: `TaskFileError` with the first split that has too few.
     public func checkSplits(levels: [Int] = [], needed: [(split: Split, count: Int)]) throws(TaskFileError) {
@@ -65,7 +65,7 @@ extension JSONLTask {
 
     private static let punctuation = Set(".,;:!?\"'`“”‘’".unicodeScalars)
 
-    /// A prompt without what may differ; the prompt itself where nothing else is in it.
+    /// A prompt without the differences that near-duplicates may have; the prompt itself if nothing else would be left.
     static func folded(_ prompt: String) -> String {
         if prompt.utf8.allSatisfy({ $0 < 0x80 }) { return foldedASCII(prompt) }
         let scalars = Array(prompt.lowercased().unicodeScalars)

@@ -3,21 +3,21 @@ import Texts
 
 /// A problem as a row of a file states it.
 struct TaskRow: Sendable, Hashable {
-    /// What the policy sees: the prompt, with its choices where there are any, or the tests that a program must pass.
+    /// The text that the policy sees: the prompt, with any choices or with the tests that a program must pass.
     let prompt: String
     /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
     let conversation: AskedConversation?
     /// Facts about the reading that the user should know.
     private(set) var remarks: Set<RowRemark>
-    /// What the verifier compares with: in a rule's canonical form, as tests in a reference, or as it was written for an executable.
+    /// The verifier's reference: in a rule's canonical form, as tests, or as it was written for an executable.
     let answer: String
-    /// A response that must be right, where it is not the answer itself; nil where the row states none.
+    /// A response that must be right, if it differs from the answer; nil if the row states none.
     let solution: String?
     /// From 1 up.
     let level: Int
-    /// The model whose majority vote the answer is; nil where it is not known to be one.
+    /// The model whose majority vote the answer is; nil if it is not known to be one.
     let votedBy: String?
-    /// The text that the answer was found in, where it is a number and the text says more, such as `about 5`; nil elsewhere.
+    /// The text in which the answer was found, if it is a number among other words, such as `about 5`; otherwise nil.
     let textOfNumber: String?
 
     /// The row that an object's members state.
@@ -47,7 +47,7 @@ struct TaskRow: Sendable, Hashable {
 extension TaskRow {
     private static let highestLevel = 1_000
 
-    /// The prompt's field and what it holds.
+    /// The prompt's field and its value.
     static func prompt(
         in members: [String: JSONNode], fields: RowFields
     ) throws(TaskFileFault) -> (field: String, value: JSONNode) {
@@ -69,7 +69,7 @@ extension TaskRow {
         return value
     }
 
-    /// The field of the answer and what it holds: that which was named, else that which the row's shape tells; nil where there is none.
+    /// The answer's field and its value: the field that the user named, else one that is inferred from the row; nil if there is none.
     static func answer(
         in members: [String: JSONNode], fields: RowFields, reply: (field: String, text: String)?
     ) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
@@ -84,11 +84,11 @@ extension TaskRow {
         if let named = fields.answer { return (named, try value(at: named, in: members, option: "--answer-field")) }
         if let stated = try StatedAnswer.itself(in: members) ?? OtherPrompt.answer(in: members) { return stated }
         if let response = try StatedAnswer.response(in: members, reply: reply) { return response }
-        // An answer that is null is one that is missing, and is told so by its name.
+        // A null answer counts as missing, and is reported by its field's name.
         return members[RowFields.defaultAnswer].map { (RowFields.defaultAnswer, $0) }
     }
 
-    /// The choices of a row; nil where it has none, or where the verifier asks for none and they need not be any.
+    /// The choices of a row; nil if it has none, or if the verifier reads none and no field is clearly for choices.
     static func choices(
         in members: [String: JSONNode], fields: RowFields, verifier: any RowVerifier
     ) throws(TaskFileFault) -> ChoiceList? {
@@ -99,17 +99,17 @@ extension TaskRow {
             return choices
         }
         guard verifier.readsChoices, let other = OtherPrompt.choices(in: members) else { return nil }
-        // What is called so elsewhere may be anything.
+        // Under other names such a field may hold anything.
         return try? ChoiceList(other.value, field: other.field, mayBeShown: true)
     }
 
-    /// The level of a row: a whole number, as such, as text, or as in `Level 3`; 1 where it states none, as in `Level ?`.
+    /// The level of a row: a whole number, as such, as text, or as in `Level 3`; 1 if it states none, as in `Level ?`.
     static func level(in members: [String: JSONNode], fields: RowFields) throws(TaskFileFault) -> Int {
         let field = fields.level ?? RowFields.defaultLevel
         if fields.level == nil && members[field] == nil { return 1 }
         let value = try value(at: field, in: members, option: "--level-field")
         let written = value.anything.withoutOuterSpace
-        // Unless it was named, `hard` tells nothing.
+        // Unless the user named the field, a word such as `hard` is ignored.
         if case .string = value, ["", "?", "Level ?"].contains(written) || fields.level == nil && !written.contains(where: \.isNumber) {
             return 1
         }

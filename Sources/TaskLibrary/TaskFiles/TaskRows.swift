@@ -1,6 +1,6 @@
 import Autodidact
 
-/// A file of problems, read: its rows, each prompt once, and what is wrong with others.
+/// The parsed rows of a task file, each prompt once, with the faults of the other rows.
 struct TaskRows: Sendable {
     /// The rows that can be used, in the order of the file.
     private(set) var rows: [(line: Int, row: TaskRow)] = []
@@ -8,24 +8,24 @@ struct TaskRows: Sendable {
     private(set) var places: [Int] = []
     /// Rows with a fault, in the order of the file.
     private(set) var faults: [(line: Int, fault: TaskFileFault)] = []
-    /// Rows that say again what an earlier one says.
+    /// Rows that repeat an earlier one.
     private(set) var repetitions: [(line: Int, earlier: Int)] = []
-    /// Rows that cannot be used, where they are so few that the file is good without them: published files have some.
+    /// Unusable rows, if they are so few that the file is good without them: published files have some.
     private(set) var omissions: [(line: Int, fault: TaskFileFault)] = []
     /// How they are judged.
     let verifier: any RowVerifier
-    /// An answer that is a place counted from 0, where nothing tells that it does not count from 1.
+    /// An answer that is read as a zero-based index although it might count from 1.
     let doubtfulPlace: String?
 
     /// Of how many rows one may be left out.
     private static let rowsOfOmission = 50
 
-    /// Reads what a file holds.
+    /// Reads the rows of a file.
     ///
     /// - Parameters:
-    ///   - verifier: How rows are judged; nil where they tell.
-    ///   - runner: Where programs run, if the rows tell that they ask for some.
-    /// - Throws: What is wrong with the file as a whole. What is wrong with single rows is in `faults`.
+    ///   - verifier: The verifier; nil to infer it from the rows.
+    ///   - runner: The runner of programs, in case the rows ask for programs.
+    /// - Throws: A fault of the file as a whole. The faults of single rows are in `faults`.
     init(
         _ file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
     ) throws(TaskFileFault) {
@@ -61,7 +61,7 @@ struct TaskRows: Sendable {
     /// Whether a file with so many rows that can be used is good without some others.
     static func mayOmit(_ few: Int, besides usable: Int) -> Bool { few * rowsOfOmission <= usable }
 
-    /// Leaves out rows of which no use can be made, and both of two that contradict each other, where they are few.
+    /// Leaves out unusable rows, and both of two that contradict each other, if they are few.
     private mutating func omitFew() {
         let few = faults.filter(\.fault.isOfPublishedFiles)
         guard !few.isEmpty, Self.mayOmit(few.count, besides: rows.count) else { return }

@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// A row for a verifier to read: its prompt and choices are known, and all that it has.
+/// A row as input to a verifier: all its fields, with its prompt and choices already found.
 public struct WrittenRow: Sendable {
     let members: [String: JSONNode]
     let reading: RowReading
@@ -44,21 +44,21 @@ public struct WrittenRow: Sendable {
         return try answer().flatMap { ToolCall.response(stated: $0.value, offersTools: offersTools) }
     }
 
-    /// The field of the answer and what it holds; nil where there is none.
+    /// The answer's field and its value; nil if there is none.
     func answer() throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         try TaskRow.answer(in: members, fields: fields, reply: reply)
     }
 
-    /// What responses are judged by: in the field that was named, in one of the verifier's own, or where other answers are.
+    /// The reference: from the field that the user named, else the verifier's own field, else the usual answer fields.
     func reference(named own: String) throws(TaskFileFault) -> (field: String, value: JSONNode) {
         if let field = fields.answer { return (field, try TaskRow.value(at: field, in: members, option: "--answer-field")) }
         if let stated = try StatedAnswer.itself(in: members, named: [own]) { return stated }
         throw .missing(field: own, option: "--answer-field", known: members.keys.sorted())
     }
 
-    /// A response that the row says is right; nil where it states none.
+    /// The row's correct response; nil if it states none.
     ///
-    /// - Parameter isValue: Whether a JSON value that is no text is one, too.
+    /// - Parameter isValue: Whether a JSON object or list also counts as a response.
     func solution(isValue: Bool = false) throws(TaskFileFault) -> String? {
         guard let (field, value) = try StatedAnswer.response(in: members, reply: reply) else { return nil }
         if isValue, case .object = value { return value.text }
@@ -69,5 +69,5 @@ public struct WrittenRow: Sendable {
     }
 }
 
-/// What a verifier reads in a row: the prompt, what responses are judged by, and one that must be right where the row states it apart.
+/// The content of a row for a verifier: the prompt, the reference, and a correct response if the row states one separately.
 public typealias RowContent = (prompt: String, reference: String, solution: String?)

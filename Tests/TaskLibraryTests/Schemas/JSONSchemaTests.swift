@@ -52,7 +52,7 @@ struct JSONSchemaTests {
         let (text, right, _) = Self.cases[index]
         let schema = try JSONSchema(Self.node(text))
         switch schema.example {
-        case .values(let values): for value in values { #expect(try schema.objection(to: value) == nil, "\(text): \(value.text)") }
+        case .values(let values): for value in values { #expect(try schema.violation(to: value) == nil, "\(text): \(value.text)") }
         case .none: #expect(right.isEmpty, "\(text)")
         case .unknown: Issue.record("no example of \(text)")
         }
@@ -84,8 +84,8 @@ struct JSONSchemaTests {
         let schema = try JSONSchema(Self.node(text))
         for (values, isAllowed) in [(right, true), (wrong, false)] {
             for value in values {
-                let objection = try schema.objection(to: JSONNode.read(value, keepsNumbers: true))
-                #expect((objection == nil) == isAllowed, "\(text) and \(value): \(objection ?? "allowed")")
+                let violation = try schema.violation(to: JSONNode.read(value, keepsNumbers: true))
+                #expect((violation == nil) == isAllowed, "\(text) and \(value): \(violation ?? "allowed")")
             }
         }
     }
@@ -94,25 +94,29 @@ struct JSONSchemaTests {
     func objections() throws {
         let text = #"{"properties": {"a": {"items": {"const": "secret"}}}, "required": ["b"]}"#
         let schema = try JSONSchema(Self.node(text))
-        #expect(try schema.objection(to: JSONNode.read(#"{"a": []}"#)) == "the value has no property 'b'")
-        let objection = try schema.objection(to: JSONNode.read(#"{"a": ["secret", "x"], "b": 1}"#))
-        #expect(objection == "'/a/1' is not among the values that are allowed")
+        #expect(try schema.violation(to: JSONNode.read(#"{"a": []}"#)) == "the value has no property 'b'")
+        let violation = try schema.violation(to: JSONNode.read(#"{"a": ["secret", "x"], "b": 1}"#))
+        #expect(violation == "'/a/1' is not among the values that are allowed")
     }
 
     static let faults: [(schema: String, words: [String])] = [
         ("3", ["the schema", "must be an object"]), (#"{"properties": {"a": 3}}"#, ["'/properties/a'", "must be an object"]),
         (#"{"type": "int"}"#, ["'/type'", "integer"]), (#"{"type": []}"#, ["'/type'"]), (#"{"enum": []}"#, ["'/enum'", "list of values"]),
-        (#"{"format": "date"}"#, ["'/format'", "passed over", "pattern"]), (#"{"definitions": {}}"#, ["'/definitions'", "$defs"]),
-        (#"{"items": {"patternProperties": {}}}"#, ["'/items/patternProperties'", "not read"]), (#"{"if": true}"#, ["'/if'", "not read"]),
-        (#"{"minimun": 3}"#, ["'/minimun'", "not read"]), (#"{"minLength": -1}"#, ["'/minLength'", "whole number"]),
+        (#"{"format": "date"}"#, ["'/format'", "unsupported keyword", "pattern"]), (#"{"definitions": {}}"#, ["'/definitions'", "$defs"]),
+        (#"{"items": {"patternProperties": {}}}"#, ["'/items/patternProperties'", "unsupported keyword"]),
+        (#"{"if": true}"#, ["'/if'", "unsupported keyword"]),
+        (#"{"minimun": 3}"#, ["'/minimun'", "unsupported keyword"]), (#"{"minLength": -1}"#, ["'/minLength'", "whole number"]),
         (#"{"maxItems": 1.5}"#, ["'/maxItems'", "whole number"]), (#"{"minimum": "1"}"#, ["'/minimum'", "a number"]),
         (#"{"multipleOf": 0}"#, ["'/multipleOf'", "above zero"]), (#"{"pattern": "("}"#, ["'/pattern'", "column 1", "not closed"]),
         (#"{"required": "a"}"#, ["'/required'", "list of texts"]), (#"{"required": [1]}"#, ["'/required'", "list of texts"]),
         (#"{"items": [true]}"#, ["'/items'", "prefixItems"]), (#"{"uniqueItems": 1}"#, ["'/uniqueItems'", "true or false"]),
         (#"{"anyOf": []}"#, ["'/anyOf'", "list of schemas"]), (#"{"allOf": [{"x": 1}]}"#, ["'/allOf/0/x'"]),
-        (#"{"$ref": "@/$defs/a"}"#, ["'/$ref'", "a name that is there"]), (#"{"$ref": "http://example.org"}"#, ["'/$ref'"]),
-        (#"{"properties": {"a": {"$defs": {}}}}"#, ["'/properties/a/$defs'", "at the top"]), (#"{"$ref": "@"}"#, ["comes back to itself"]),
-        (#"{"$defs": {"a": {"allOf": [{"$ref": "@/$defs/b"}]}, "b": {"not": {"$ref": "@/$defs/a"}}}}"#, ["'/$defs/a'", "comes back"]),
+        (#"{"$ref": "@/$defs/a"}"#, ["'/$ref'", "a name that is defined"]), (#"{"$ref": "http://example.org"}"#, ["'/$ref'"]),
+        (#"{"properties": {"a": {"$defs": {}}}}"#, ["'/properties/a/$defs'", "at the top"]), (#"{"$ref": "@"}"#, ["refers to itself"]),
+        (
+            #"{"$defs": {"a": {"allOf": [{"$ref": "@/$defs/b"}]}, "b": {"not": {"$ref": "@/$defs/a"}}}}"#,
+            ["'/$defs/a'", "refers to itself"]
+        ),
         (#"{"minimum": 1e999999}"#, ["'/minimum'"]),
     ]
 
@@ -135,7 +139,7 @@ struct JSONSchemaTests {
             + #""$ref": "@/$defs/a"}"#
         let schema = try JSONSchema(Self.node(text))
         let deep = String(repeating: "[", count: 60) + "1" + String(repeating: "]", count: 60)
-        #expect(throws: SchemaMatch.TooMuch.self) { try schema.objection(to: JSONNode.read(deep)) }
+        #expect(throws: SchemaMatch.TooMuch.self) { try schema.violation(to: JSONNode.read(deep)) }
     }
 }
 
@@ -185,7 +189,7 @@ struct JSONSchemaVerifierTests {
         #expect(task.answer(in: "no", to: task.problems[0].problem.question) == nil)
         #expect(task.blank(for: task.problems[2].problem) == "null")
         let faults: [(String, [String])] = [
-            (#"{"prompt": "p"}"#, ["'schema' is missing"]), (#"{"prompt": "p", "schema": "x"}"#, ["'schema'", "text that is no JSON"]),
+            (#"{"prompt": "p"}"#, ["'schema' is missing"]), (#"{"prompt": "p", "schema": "x"}"#, ["'schema'", "text that is not JSON"]),
             (#"{"prompt": "p", "schema": {"format": "date"}}"#, ["'schema' cannot be used", "'/format'"]),
         ]
         for (row, words) in faults {

@@ -17,7 +17,7 @@ struct GzipTests {
 
     @Test("give what was compressed, and no more than is taken")
     func whole() throws {
-        #expect(Gzip.isOne(packed))
+        #expect(Gzip.hasMagic(packed))
         #expect(Gzip.exceeds(content.count - 1, packed) && !Gzip.exceeds(content.count, packed))
         #expect(try Gzip.content(of: packed, atMost: content.count) == content)
         #expect(throws: TableFault(reason: "is compressed by gzip, and holds more than \(content.count - 1) bytes")) {

@@ -54,8 +54,8 @@ struct LimitCheckTests {
     func rows() throws {
         var limits = Self.limits
         limits.bytes = 1 << 20
-        for bytes in layouts((1...50).map { "é\($0)" }).flatMap(forms) { #expect(try check(bytes, limits: limits) == nil) }
-        for bytes in layouts((1...51).map { "é\($0)" }).flatMap(forms) {
+        for bytes in try layouts((1...50).map { "é\($0)" }).flatMap(forms) { #expect(try check(bytes, limits: limits) == nil) }
+        for bytes in try layouts((1...51).map { "é\($0)" }).flatMap(forms) {
             #expect(try check(bytes, limits: limits)?.fault == .tooManyRows(limit: 50))
             #expect(try check(bytes, asTask: nil, limits: limits) == nil)
         }
@@ -63,14 +63,14 @@ struct LimitCheckTests {
 
     @Test("Different rows with too many bytes are refused")
     func bytes() throws {
-        for bytes in layouts((1...45).map { String(repeating: "x", count: 90) + "\($0)" }).flatMap(forms) {
+        for bytes in try layouts((1...45).map { String(repeating: "x", count: 90) + "\($0)" }).flatMap(forms) {
             #expect(try check(bytes)?.fault == .tooLarge(limit: 4_000))
         }
     }
 
     @Test("Rows that repeat a prompt count once, whatever else they hold")
     func repetitions() throws {
-        for bytes in layouts((1...200).map { "p\($0 % 10)" }).flatMap(forms) { #expect(try check(bytes) == nil) }
+        for bytes in try layouts((1...200).map { "p\($0 % 10)" }).flatMap(forms) { #expect(try check(bytes) == nil) }
     }
 
     @Test(
@@ -151,7 +151,9 @@ struct LimitCheckTests {
     @Test("Settings and keys with a byte order mark or in UTF-16 equal the clean ones")
     func documents() throws {
         let settings = "{\n  \"instruction\": \"Grüße\"\n}\n"
-        for bytes in try forms(of: settings.replacing("\n", with: "\r\n")).dropLast() { #expect(try TextEncoding.text(of: bytes) == settings) }
+        for bytes in try forms(of: settings.replacing("\n", with: "\r\n")).dropLast() {
+            #expect(try TextEncoding.text(of: bytes) == settings)
+        }
         for bytes in try forms(of: "hf_key\r\n").dropLast() { #expect(try Secret(bytes: bytes, from: .file("token")).revealed == "hf_key") }
     }
 

@@ -26,7 +26,7 @@ struct ParquetTableTests {
     @Test(
         "say which column cannot be read, and why",
         arguments: [
-            ("brotli", "whose column 'answer' is compressed by BROTLI; SNAPPY, GZIP, ZSTD and LZ4_RAW are read"),
+            ("brotli", "whose column 'answer' is compressed by BROTLI; SNAPPY, GZIP, ZSTD and LZ4_RAW are supported"),
             ("encrypted-column", "whose column 'answer' is encrypted"),
         ])
     func obstacles(_ name: String, reason: String) throws {
@@ -37,7 +37,7 @@ struct ParquetTableTests {
     @Test("are told when they are encrypted as a whole")
     func encrypted() throws {
         let bytes = try TableFixture.bytes("encrypted.parquet")
-        #expect(ParquetTable.isOne(bytes))
+        #expect(ParquetTable.hasMagic(bytes))
         #expect(throws: TableFault(reason: "is an encrypted Parquet file")) { try ParquetTable.rows(of: bytes, atMost: 1 << 20) }
     }
 

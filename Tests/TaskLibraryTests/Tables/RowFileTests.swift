@@ -137,11 +137,11 @@ struct RowFileTests {
         ("[\n{\"prompt\": \"p\", \"answer\": 1},\n{\"prompt\": \"q\", \"answ", ["f:3: column 22", "'\"' at the end of text"]),
         ("[{\"prompt\": \"p\"} {\"prompt\": \"q\"}]", ["f:1: column 18", "',' or ']'"]),
         (#"{"train": [{"question": "a"}], "test": [{"question": "b"}]}"#, ["f: has several lists of rows: 'train', 'test'", "json.load"]),
-        ("What is 2+2?", ["f:1: the line is no JSON object ('What is 2+2?')"]),
+        ("What is 2+2?", ["f:1: the line is not a JSON object ('What is 2+2?')"]),
         ("2+2=,4\n3+3=,6", ["f:1: the first line must name the columns", "(echo prompt,answer; cat f)"]),
         ("prompt,answer,answer\na,1,2", ["names column 'answer' twice"]),
         ("prompt,answer\n\"a,1\nb,2\n", ["f:2: the cell begins with a quote that is never closed"]),
-        ("ab\u{0}c", ["f: is no text"]), ("<!DOCTYPE html><p>prompt", ["is a web page", "resolve"]),
+        ("ab\u{0}c", ["f: is a binary file"]), ("<!DOCTYPE html><p>prompt", ["is a web page", "resolve"]),
         ("version https://git-lfs.github.com/spec/v1\noid", ["a pointer of Git LFS", "download the file itself"]),
     ]
 
@@ -198,7 +198,8 @@ struct RowFileTests {
         #expect(try Self.problems(Array("prompt;answer\na;12 000\nb;3,5\n".utf8)).map { $0[1] } == ["12000", "3.5"])
         let unclear = #expect(throws: TaskFileError.self) { try Self.problems(Array("prompt;answer\na;7\nb;12.000\n".utf8)) }
         #expect(
-            unclear.map { "\($0)" }?.hasPrefix("rows: field 'answer' holds '12.000', which may be 12000 or 12, and no cell tells") == true)
+            unclear.map { "\($0)" }?.hasPrefix("rows: field 'answer' holds '12.000', which may be 12000 or 12, and no other cell shows")
+                == true)
     }
 
     @Test("what stands around a table of Markdown or of a database is no row")

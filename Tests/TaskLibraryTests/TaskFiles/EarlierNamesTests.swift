@@ -60,4 +60,10 @@ private struct EarlierProgram: Program {
         default: return nil
         }
     }
+
+    @Test("names of the modules that TaskLibrary exports can be qualified by it")
+    func qualified() throws {
+        let file = try TaskLibrary.RowFile(Array("prompt,answer\na,b\n".utf8), named: "rows.csv")
+        #expect(file.unit == TaskLibrary.RowUnit.line && TaskLibrary.AnswerRule(rawValue: "answer") == .stated)
+    }
 }

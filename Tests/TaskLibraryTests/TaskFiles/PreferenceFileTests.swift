@@ -144,7 +144,7 @@ struct PreferenceFileTests {
         (#"{"prompt": "p", "chosen": "a"}"#, ["pairs.jsonl:1: field 'rejected' is missing", "chosen, prompt", "'completion' and 'label'"]),
         (#"{"question": "p", "answer": "a"}"#, ["field 'chosen' is missing", "answer, question"]),
         (#"{"completion": "a", "label": true}"#, ["field 'prompt' is missing"]),
-        (#"{"prompt": "p", "completion": "a", "label": "maybe"}"#, ["field 'label'", "'maybe'", "true where the completion is good"]),
+        (#"{"prompt": "p", "completion": "a", "label": "maybe"}"#, ["field 'label'", "'maybe'", "true if the completion is good"]),
         (#"{"prompt": "p", "completion": "a", "doubt": 0.5}"#, ["field 'doubt'", "0.5", "below 0.5"]),
         (#"{"prompt": "p", "completion": 4}"#, ["field 'completion'", "the number 4", "text, or a list of messages"]),
         (#"{"prompt": "p", "completion": " "}"#, ["field 'completion' is empty"]),

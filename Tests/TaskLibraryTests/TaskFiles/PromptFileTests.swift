@@ -87,7 +87,8 @@ struct PromptFileTests {
     @Test(
         "what cannot be voted on is refused with its line",
         arguments: [
-            (#"{"prompt": "p", "voters": 3}"#, "my.jsonl:1: field 'voters' would be replaced"), (#"{"text": "p"}"#, "'prompt' is missing"),
+            (#"{"prompt": "p", "voters": 3}"#, "my.jsonl:1: field 'voters' would be overwritten"),
+            (#"{"text": "p"}"#, "'prompt' is missing"),
             (#"{"prompt": "p", "choices": ["x", "y"]}"#, "'choices' belongs to multiple choice"), ("", "has no rows"),
             (#"{"prompt": "p", "level": 0}"#, "'level'"), (#"{"prompt": "p", "answer": "x"}"#, "one number such as"),
         ])

@@ -1,14 +1,14 @@
 import BigInt
 
-/// Whether an answer says what the reference says; the two sides are not alike, because only the reference is trusted.
+/// A comparison of an answer with a reference, which is not symmetric because only the reference is trusted.
 struct MathComparison {
     var algebra = Algebra(work: 60_000)
-    /// Whether values side by side must stand in the reference's order.
+    /// Whether the items of a list must be in the reference's order.
     var listsAreOrdered = false
 
     /// Whether the answer is proven to be the reference.
     ///
-    /// - Throws: `tooMuchWork` where that could not be found out.
+    /// - Throws: `tooMuchWork` if the limit of work is reached first.
     mutating func agrees(_ answer: MathValue, with reference: MathValue) throws(MathFault) -> Bool {
         try algebra.spend(1)
         switch (reference, answer) {
@@ -16,7 +16,7 @@ struct MathComparison {
             return try agrees(answer, with: exact) ? true : try agrees(answer, with: .number(decimal))
         case (_, .about(let exact, let decimal)):
             if try agrees(exact, with: reference) { return true }
-            // The rounding of an exact value is an answer only where a decimal is asked for.
+            // The rounding of an exact value is an answer only if a decimal is asked for.
             guard case .number(let number) = reference, number.writing.places != nil else { return false }
             return try agrees(.number(decimal), with: reference)
         case (.choice(let letter, _), .choice(let other, _)): return letter == other
@@ -39,7 +39,7 @@ struct MathComparison {
         case (.inequality(let form, let isStrict), .inequality(let other, let otherIsStrict)):
             return isStrict == otherIsStrict ? try areMultiples(other, form, isPositive: true) : false
         case (.based(let digits, _), .number(let number)):
-            // The base is left out, as where the question names it.
+            // The base is left out, for example because the question names it.
             guard number.writing.isLiteral, let value = BigInt(digits: digits) else { return false }
             return number.form.rational == Rational(value)
         case (.time(let hour, let minute, let half), .time(let otherHour, let otherMinute, let otherHalf)):
@@ -82,7 +82,7 @@ struct MathComparison {
         do {
             return try reader.region(pair).equals(region, algebra: &algebra)
         } catch {
-            // A pair that is no interval, such as a point, is no region.
+            // A pair that is not an interval, such as a point, is not a region.
             if error == .unreadable { return false }
             throw error
         }
@@ -96,7 +96,7 @@ struct MathComparison {
         return true
     }
 
-    /// Whether parts stand to each other alike.
+    /// Whether two ratios are proportional.
     private mutating func ratiosAgree(_ parts: [Form], _ others: [Form]) throws(MathFault) -> Bool {
         guard parts.count == others.count, !parts.contains(where: \.isZero), !others.contains(where: \.isZero) else { return false }
         for (part, other) in zip(parts, others).dropFirst() {
@@ -120,7 +120,7 @@ struct MathComparison {
         return right.terms.allSatisfy { left.terms[$0.key] == $0.value * factor }
     }
 
-    /// One in the last of some digits behind the point.
+    /// One unit in the last of so many decimal places.
     static func unit(places: Int) -> Double { 1 / BigInt(10).power(min(places, 300)).approximate }
 }
 
@@ -179,7 +179,7 @@ extension MathComparison {
 extension MathValue {
     var isNamed: Bool { if case .named = self { true } else { false } }
 
-    /// Whether it is a word or a letter, whose order may be what is asked for.
+    /// Whether it is a word or a letter, whose order may be the point of the question.
     var isVerbal: Bool {
         switch self {
         case .words, .choice: true
@@ -198,7 +198,7 @@ extension MathComparison {
 
     /// Whether a number with its unit is that of the reference.
     mutating func numbersAgree(_ answer: MathNumber, with reference: MathNumber) throws(MathFault) -> Bool {
-        // A calculation that is left to do is no answer where a plain number is asked for.
+        // An unevaluated calculation is not an answer if a plain number is asked for.
         if reference.writing.isLiteral && answer.writing.operations > 0 { return false }
         let (unit, other) = (reference.unit, answer.unit)
         if unit.powers == other.powers {
@@ -220,7 +220,7 @@ extension MathComparison {
         return other == .none ? try unitLetterAgrees(answer, with: reference) : false
     }
 
-    /// A percentage against a plain number: the hundredth part, or the number itself above 1, where nothing else can be meant.
+    /// Compares a percentage with a plain number: as its hundredth, or as itself if it is above 1 and so can mean nothing else.
     private mutating func percentAgrees(_ answer: MathNumber, with reference: MathNumber) throws(MathFault) -> Bool {
         let isOfReference = reference.unit == .percent
         let hundredth = Form(Rational(1, 100))

@@ -1,4 +1,4 @@
-/// A number or expression with its unit and what matters of how it was written.
+/// A number or expression with its unit and the relevant facts about its notation.
 struct MathNumber: Hashable, Sendable {
     var form: Form
     var unit = MathUnit.none
@@ -10,9 +10,9 @@ struct MathNumber: Hashable, Sendable {
         var isLiteral = false
         /// Additions, multiplications and calls of functions that are left to do.
         var operations = 0
-        /// Whether digits behind a point stand in it.
+        /// Whether it contains decimal places.
         var hasDecimals = false
-        /// For a decimal alone: digits behind the point, and those from the first that is not zero.
+        /// For a single decimal: its decimal places and its significant digits.
         var places: Int?
         var significantDigits = 0
     }

@@ -1,10 +1,10 @@
-/// Makes values of what was parsed.
+/// An evaluator that turns parsed answers into values.
 struct MathReader {
     var algebra = Algebra()
 
     /// The value of an answer.
     ///
-    /// - Throws: `unreadable` where it is none, or contradicts itself.
+    /// - Throws: `unreadable` if it has no value, or contradicts itself.
     mutating func value(of node: MathNode) throws(MathFault) -> MathValue {
         switch node {
         case .words(let words): return .words(words)
@@ -118,7 +118,7 @@ struct MathReader {
 }
 
 extension MathReader {
-    /// Values side by side; one letter with several values, or one region, where they say so together.
+    /// A list of values; they are merged if they are all for one variable, or form one region.
     mutating func list(_ elements: [MathNode], hasOr: Bool) throws(MathFault) -> MathValue {
         let values = try values(of: elements)
         var (names, inner): (Set<String>, [MathValue]) = ([], [])
@@ -127,7 +127,7 @@ extension MathReader {
                 names.insert(name)
                 inner.append(content)
             } else {
-                // Further values of the letter that stands before the first.
+                // Further values of the variable that precedes the first.
                 guard index > 0 || names.isEmpty else { throw .unreadable }
                 inner.append(value)
             }
@@ -138,7 +138,7 @@ extension MathReader {
         return try regions(values, hasOr: hasOr) ?? .list(values)
     }
 
-    /// Several regions as one; nil where they are something else.
+    /// The union of several regions; nil if some value is not a region.
     ///
     /// Without an `or` only regions apart from each other are joined: `x > 1, x < 3` might mean both at once.
     private mutating func regions(_ values: [MathValue], hasOr: Bool) throws(MathFault) -> MathValue? {
@@ -154,7 +154,7 @@ extension MathReader {
 }
 
 extension MathReader {
-    /// What sides say together with the relations between them.
+    /// The value of a chain of relations.
     mutating func relation(_ sides: [MathNode], _ relations: [Relation]) throws(MathFault) -> MathValue {
         if relations.last == .about { return try about(sides, relations) }
         if relations.allSatisfy({ $0 == .equal }) { return try equality(sides) }
@@ -166,7 +166,7 @@ extension MathReader {
         return try inequality(sides, relations)
     }
 
-    /// The letter, or function of letters, that a side is; constants are none.
+    /// The variable, or function of variables, that a side consists of; constants do not count.
     private func name(of node: MathNode) -> String? {
         switch node {
         case .letter(let name): ["e", "i", "pi"].contains(name) ? nil : name
@@ -183,7 +183,7 @@ extension MathReader {
         let decimal = try number(sides[sides.count - 1])
         var inner = exact
         if case .named(_, let content) = exact { inner = content }
-        // Where the exact side is the name alone, the decimal is all that is said.
+        // If the exact side is only the variable, the decimal is the whole answer.
         if let name = name(of: sides[0]), sides.count == 2 { return .named(name, .number(decimal)) }
         guard case .number(let number) = inner, let value = number.form.approximate, let size = decimal.form.approximate,
             abs(value - size) <= 0.5001 * MathComparison.unit(places: decimal.writing.places ?? 0)
@@ -210,7 +210,7 @@ extension MathReader {
         return .equation(try algebra.difference(forms[0], forms[1]))
     }
 
-    /// The last of values that are all the same; whoever writes others contradicts himself.
+    /// The last of values that must all be equal; otherwise the answer contradicts itself.
     private mutating func same(_ values: [MathValue]) throws(MathFault) -> MathValue {
         for (one, two) in zip(values, values.dropFirst()) where one != two {
             guard case .number(let first) = one, case .number(let second) = two, first.unit == second.unit,

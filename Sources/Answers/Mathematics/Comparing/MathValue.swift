@@ -1,4 +1,4 @@
-/// What an answer states, in a form that can be compared.
+/// The value of an answer, in a form that can be compared.
 indirect enum MathValue: Hashable, Sendable {
     case number(MathNumber)
     /// Elements in an order, by the brackets around them; `,` for none.
@@ -13,7 +13,7 @@ indirect enum MathValue: Hashable, Sendable {
     case named(String, MathValue)
     /// Both sides' difference, which is zero.
     case equation(Form)
-    /// What is above zero, or not below it where it is not strict.
+    /// An expression that is positive, or not negative if the inequality is not strict.
     case inequality(Form, isStrict: Bool)
     /// An exact value and the decimal that it is said to be about.
     case about(MathValue, MathNumber)
@@ -25,7 +25,7 @@ indirect enum MathValue: Hashable, Sendable {
 }
 
 extension MathValue {
-    /// The value in letters, the same for equal values wherever forms are the same.
+    /// The value as text, which is the same for values with identical forms.
     var text: String {
         switch self {
         case .number(let number): number.text

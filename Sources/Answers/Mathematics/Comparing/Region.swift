@@ -2,7 +2,7 @@
 struct Region: Hashable, Sendable {
     private(set) var intervals: [Interval]
 
-    /// An interval; an end is nil where there is none, and then open.
+    /// An interval; an unbounded end is nil, and open.
     struct Interval: Hashable, Sendable {
         var low: Form?
         var high: Form?
@@ -17,13 +17,13 @@ struct Region: Hashable, Sendable {
 
     /// The union of intervals.
     ///
-    /// - Throws: `unreadable` where ends cannot be ordered, or an interval has no number in it.
+    /// - Throws: `unreadable` if ends cannot be ordered, or an interval is empty.
     init(union parts: [Interval], algebra: inout Algebra) throws(MathFault) {
         var placed: [(start: Double, interval: Interval)] = []
         for part in parts {
             let (start, end) = (try Self.place(part.low, -.infinity), try Self.place(part.high, .infinity))
             let isPoint = part.low != nil && part.low == part.high
-            // Ends that floating-point numbers hardly tell apart have no order.
+            // Ends that floating-point numbers can hardly distinguish have no order.
             let isLong = start.isInfinite || end.isInfinite ? start < end : end - start > 1e-12 * max(1, abs(start))
             guard isPoint ? part.lowIsClosed && part.highIsClosed : isLong else { throw .unreadable }
             placed.append((start, part))
@@ -76,7 +76,7 @@ struct Region: Hashable, Sendable {
         return try algebra.areEqual(one, two)
     }
 
-    /// Where an end lies.
+    /// The approximate value of an end.
     private static func place(_ end: Form?, _ none: Double) throws(MathFault) -> Double {
         guard let end else { return none }
         guard let place = end.approximate else { throw .unreadable }

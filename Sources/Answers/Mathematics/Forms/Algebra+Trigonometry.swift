@@ -72,7 +72,7 @@ extension Algebra {
         }
     }
 
-    /// The angle whose sine, cosine or tangent a number is, where it is one of the exact ones.
+    /// The angle whose sine, cosine or tangent a number is: exact if it is one of the known angles, else symbolic.
     mutating func inverse(_ name: String, of form: Form) throws(MathFault) -> Form {
         for step in -24...24 {
             // Sine and tangent from −90° to 90°, cosine from 0° to 180°.

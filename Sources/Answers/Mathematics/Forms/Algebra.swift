@@ -2,8 +2,8 @@ import BigInt
 
 /// Exact computation with forms, under a bound of work.
 ///
-/// What it finds equal is equal: forms agree where they are the same after rules that hold for all real values for which both sides have
-/// a value. What it does not find equal may still be, under nested roots of other kinds for example.
+/// It is sound but not complete: forms agree if they are identical after rewriting by rules that hold for all real values for which both
+/// sides are defined. Equal forms may be missed, for example with nested roots.
 struct Algebra {
     /// The multiplications of terms that are left.
     private(set) var work: Int
@@ -23,7 +23,7 @@ struct Algebra {
         if work < 0 { throw .tooMuchWork }
     }
 
-    /// The number, refused where it is too large.
+    /// Returns the number, or throws if it is too large.
     func bounded(_ number: Rational) throws(MathFault) -> Rational {
         guard number.bitCount <= Self.mostBits else { throw .tooLarge }
         return number
@@ -103,7 +103,7 @@ struct Algebra {
             .isZero
     }
 
-    /// The quotient, with a denominator of one wherever a single term can be taken to the numerator.
+    /// The quotient, with a denominator of one if a single term can be moved to the numerator.
     private mutating func form(_ numerator: Polynomial, over denominator: Polynomial) throws(MathFault) -> Form {
         if numerator.isZero { return .zero }
         if let (monomial, coefficient) = denominator.single, monomial.isInvertible {
@@ -120,7 +120,7 @@ struct Algebra {
 extension Algebra {
     /// The form of an expression.
     ///
-    /// - Throws: `unreadable` where it has no value, or is no single one.
+    /// - Throws: `unreadable` if it has no value, or more than one.
     mutating func form(of node: MathNode) throws(MathFault) -> Form {
         try spend(1)
         switch node {
@@ -252,7 +252,7 @@ extension Algebra {
 }
 
 extension Algebra {
-    /// A product of powers, by the rules of the atoms: i² = −1, cos² = 1 − sin², and whole powers of what stands under a root.
+    /// A product of powers, reduced by the rules of the atoms: i² = −1, cos² = 1 − sin², and whole powers of radicands.
     mutating func reduced(_ exponents: [Atom: Rational]) throws(MathFault) -> Polynomial {
         var (rest, coefficient, factors): ([Atom: Rational], Rational, [Polynomial]) = ([:], .one, [])
         for (atom, exponent) in exponents {
@@ -357,7 +357,7 @@ extension Algebra {
         return Form(Polynomial([Monomial(exponents): .one]))
     }
 
-    /// e to a rational multiple of iπ, where that has an exact value; nil for other powers.
+    /// e to a rational multiple of iπ, by Euler's formula; nil for other powers.
     private mutating func circle(_ base: Form, _ exponent: Polynomial) throws(MathFault) -> Form? {
         guard base == Form(.e), let (monomial, coefficient) = exponent.single, monomial == Monomial([.i: .one, .pi: .one]) else {
             return nil
@@ -396,7 +396,7 @@ extension Algebra {
         return try product(outer, Form(Polynomial([Monomial(.radical(primitive), Rational(1, degree)): .one])))
     }
 
-    /// The root of one term: what is positive comes out, and the rest where its domain allows it.
+    /// The root of one term: positive factors come out, and the others if their domain allows it.
     private mutating func root(_ degree: Int, of monomial: Monomial, times coefficient: Rational) throws(MathFault) -> Form {
         let share = Rational(1, degree)
         var (outer, inner): ([Atom: Rational], [Atom: Rational]) = ([:], [:])
@@ -406,7 +406,7 @@ extension Algebra {
         }
         for (prime, count) in try factors(of: coefficient.magnitude) { outer[.prime(prime)] = count * share }
         for (atom, exponent) in monomial.exponents {
-            // A prime may stand under roots of both, the coefficient and the term.
+            // A prime may occur under roots of both the coefficient and the term.
             if atom.isPositive { outer[atom] = outer[atom, default: .zero] + exponent * share } else { inner[atom] = exponent }
         }
         var result = Form(try reduced(outer))
@@ -420,7 +420,7 @@ extension Algebra {
 
     /// Whether the root of a product is the product of the roots, wherever it is real.
     ///
-    /// An odd root of variables always; an even one only where the product is one atom that then cannot be negative.
+    /// An odd root of variables always; an even one only if the product is one atom that then cannot be negative.
     private func comesOut(_ exponents: [Atom: Rational], degree: Int) -> Bool {
         if !degree.isMultiple(of: 2) { return exponents.keys.allSatisfy { $0.isVariable } }
         guard exponents.count == 1, let (atom, exponent) = exponents.first else { return false }
@@ -431,7 +431,7 @@ extension Algebra {
         }
     }
 
-    /// √(a + b) as √((a + d)/2) ± √((a − d)/2) with d = √(a² − b²), where a and b² are numbers and d is one too; nil where not.
+    /// Denests √(a + b) to √((a + d)/2) ± √((a − d)/2) with d = √(a² − b²); nil unless a, b² and d are rational.
     private mutating func denested(_ polynomial: Polynomial) throws(MathFault) -> Form? {
         guard polynomial.terms.count == 2, polynomial.isConstant, let a = polynomial.terms[.one], !a.isNegative,
             let (monomial, coefficient) = polynomial.terms.first(where: { !$0.key.isOne })
@@ -446,7 +446,7 @@ extension Algebra {
         return coefficient.isNegative ? try difference(large, small) : try sum(large, small)
     }
 
-    /// The powers of primes whose product is a positive number; what trial division leaves counts as a prime.
+    /// The prime factors of a positive number; the remainder after trial division counts as a prime.
     mutating func factors(of number: Rational) throws(MathFault) -> [(prime: BigInt, exponent: Rational)] {
         var found: [(prime: BigInt, exponent: Rational)] = []
         for (prime, count) in try factors(of: number.numerator) { found.append((prime, Rational(count))) }

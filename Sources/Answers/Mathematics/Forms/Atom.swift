@@ -1,7 +1,7 @@
 import BigInt
 import Foundation
 
-/// What a polynomial is made of: taken as independent, but for the rules that `Algebra` applies to powers.
+/// An indeterminate of a polynomial; atoms are treated as independent, except for the rules that `Algebra` applies to powers.
 ///
 /// Two atoms that are equal in truth but not in form only hide an equality; they never make one.
 indirect enum Atom: Hashable, Sendable {
@@ -21,9 +21,9 @@ indirect enum Atom: Hashable, Sendable {
     case power(Atom, Monomial)
     /// A polynomial under a root; whole powers are multiplied out.
     case radical(Polynomial)
-    /// The sine of what has no exact value.
+    /// The sine of an argument for which it has no exact value.
     case sine(Form)
-    /// The cosine of what has no exact value; its square is one less the sine's.
+    /// The cosine of an argument for which it has no exact value; its square is one minus the sine's.
     case cosine(Form)
     /// Anything else, by its name and arguments.
     case function(String, [Form])
@@ -36,7 +36,7 @@ indirect enum Atom: Hashable, Sendable {
         }
     }
 
-    /// Whether it stands for a positive real number.
+    /// Whether it is a positive real number.
     var isPositive: Bool {
         switch self {
         case .pi, .e, .prime, .logarithm: true
@@ -45,7 +45,7 @@ indirect enum Atom: Hashable, Sendable {
         }
     }
 
-    /// Whether it stands for one number.
+    /// Whether it contains no variable.
     var isConstant: Bool {
         switch self {
         case .variable: false

@@ -1,4 +1,4 @@
-/// A quotient of polynomials; the denominator is not zero.
+/// A rational function: a quotient of polynomials whose denominator is not zero.
 struct Form: Hashable, Sendable {
     let numerator: Polynomial
     let denominator: Polynomial
@@ -20,7 +20,7 @@ struct Form: Hashable, Sendable {
 
     var variables: Set<String> { numerator.variables.union(denominator.variables) }
 
-    /// The number that it is; nil where it holds an atom.
+    /// Its value as a rational number; nil if it contains an atom.
     var rational: Rational? { denominator == .one ? numerator.rational : nil }
 
     /// The polynomial that it is; nil for quotients.
@@ -46,7 +46,7 @@ extension Form {
 }
 
 extension Form {
-    /// A floating-point number near a real constant; nil for what has letters, is imaginary or is out of range.
+    /// The approximate value of a real constant; nil if the form has variables, is imaginary or is out of range.
     var approximate: Double? {
         guard let top = numerator.approximate, let bottom = denominator.approximate, bottom != 0 else { return nil }
         let value = top / bottom

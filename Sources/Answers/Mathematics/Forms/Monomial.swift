@@ -18,7 +18,7 @@ struct Monomial: Hashable, Sendable {
 
     var isInvertible: Bool { exponents.keys.allSatisfy { $0.isInvertible } }
 
-    /// Whether it stands for a real number or a product of variables.
+    /// Whether it is a real number or a product of variables.
     var isReal: Bool { exponents.keys.allSatisfy { $0 != .i } }
 
     var variables: Set<String> { Set(exponents.keys.flatMap(\.variables)) }

@@ -19,7 +19,7 @@ struct Polynomial: Hashable, Sendable {
 
     var variables: Set<String> { Set(terms.keys.flatMap(\.variables)) }
 
-    /// The number that it is; nil where it holds an atom.
+    /// Its value as a rational number; nil if it contains an atom.
     var rational: Rational? {
         if terms.isEmpty { return .zero }
         return terms.count == 1 ? terms[.one] : nil

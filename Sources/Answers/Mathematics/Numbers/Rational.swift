@@ -36,7 +36,7 @@ package struct Rational: Hashable, Sendable {
     /// The bits of numerator and denominator.
     var bitCount: Int { numerator.bitCount + denominator.bitCount }
 
-    /// The same number where it is whole and fits.
+    /// The same number if it is whole and fits.
     package var int: Int? { isWhole ? numerator.int : nil }
 
     /// The largest whole number that is not above.
@@ -58,7 +58,7 @@ package struct Rational: Hashable, Sendable {
         return rest == .one
     }
 
-    /// A floating-point number near it, also where numerator and denominator are beyond the range.
+    /// A floating-point number near it, even if numerator and denominator are beyond the range of `Double`.
     package var approximate: Double {
         let excess = max(numerator.bitCount, denominator.bitCount) - 1_000
         guard excess > 0 else { return numerator.approximate / denominator.approximate }

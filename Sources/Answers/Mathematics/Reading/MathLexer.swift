@@ -1,4 +1,4 @@
-/// Cuts LaTeX or plain mathematical text into tokens; spellings of the same sign become one.
+/// A lexer of LaTeX or plain mathematical text, which gives all spellings of a symbol the same token.
 struct MathLexer {
     let scalars: [Unicode.Scalar]
     var position = 0
@@ -8,7 +8,7 @@ struct MathLexer {
     /// Brackets that are open, in which a comma separates.
     var brackets = 0
     var isApart = false
-    /// Whether a command of TeX that takes one digit stands right before.
+    /// Whether a TeX command that takes one digit directly precedes.
     var takesDigit = false
     private let isCurrency: Bool
     private let depth: Int
@@ -95,7 +95,7 @@ struct MathLexer {
         }
     }
 
-    /// Whether nothing follows but what may stand behind the last point.
+    /// Whether only text that may follow the final full stop remains.
     private var isEnd: Bool {
         scalars[position...].allSatisfy { $0.properties.isWhitespace || "$.}*".unicodeScalars.contains($0) }
     }
@@ -105,7 +105,7 @@ struct MathLexer {
         if MathSpelling.letters.contains(name) { emit(.letter(name)) } else { mark(name) }
     }
 
-    /// Reads what stands between braces as a text of its own, of words if `isText`.
+    /// Reads the content of braces as a text of its own, of words if `isText`.
     mutating func inner(isText: Bool) throws(MathFault) -> [MathToken] {
         guard depth < 4 else { throw .tooLarge }
         while self[0]?.properties.isWhitespace == true { position += 1 }
@@ -128,7 +128,7 @@ extension MathLexer {
     /// The most digits of a number.
     private static let mostDigits = 1_000
 
-    /// Reads a number: digits, groups of three behind commas, a point, an exponent to ten after `E`.
+    /// Reads a number: digits, groups of three after commas, a point, and a decimal exponent after `E`.
     mutating func number() throws(MathFault) {
         var whole = digits()
         // After these commands TeX takes one digit at a time.
@@ -167,7 +167,7 @@ extension MathLexer {
         return String(String.UnicodeScalarView(scalars[start..<position]))
     }
 
-    /// A group of three digits behind a comma; between brackets only where it could be no element, because it begins with a zero.
+    /// Reads a group of three digits after a comma; within brackets only if it begins with a zero, and so cannot be an element.
     private mutating func group(after whole: String) -> String? {
         let start = position
         var isExplicit = false
@@ -240,7 +240,7 @@ extension MathLexer {
         }
     }
 
-    /// A function with one letter behind it, as in `sinx`.
+    /// A function directly followed by one letter, as in `sinx`.
     private func callWithoutSpace(_ run: String) -> (name: String, letter: String)? {
         guard let last = run.last, let name = MathSpelling.names[String(run.dropLast())], MathFunction.names.contains(name) else {
             return nil
@@ -248,7 +248,7 @@ extension MathLexer {
         return (name, String(last))
     }
 
-    /// Reads a backslash and what it commands.
+    /// Reads a TeX command with its backslash.
     mutating func command() throws(MathFault) {
         position += 1
         let start = position

@@ -1,6 +1,6 @@
 import BigInt
 
-/// What a mathematical text says, as it was written.
+/// The syntax tree of mathematical text.
 indirect enum MathNode: Hashable, Sendable {
     case number(WrittenNumber)
     /// A letter, with its index if any.
@@ -9,7 +9,7 @@ indirect enum MathNode: Hashable, Sendable {
     case negative(MathNode)
     /// Two or more terms.
     case sum([MathNode])
-    /// Two or more factors; `signs` counts those between which a sign of multiplication stands.
+    /// Two or more factors; `signs` is the number of explicit multiplication signs.
     case product([MathNode], signs: Int)
     case quotient(MathNode, MathNode)
     case power(MathNode, MathNode)
@@ -28,18 +28,18 @@ indirect enum MathNode: Hashable, Sendable {
     case reals
     /// Sides with the relations between them.
     case relation([MathNode], [Relation])
-    /// Elements without brackets; whether an `or` stands between two of them.
+    /// Elements without brackets; `hasOr` if an `or` is between two of them.
     case list([MathNode], hasOr: Bool)
     case ratio([MathNode])
     /// Hour and minute, with the half of the day if one is named.
     case time(Int, Int, half: String?)
     /// Words, in lower case.
     case words(String)
-    /// A letter of multiple choice, with what is said behind it.
+    /// The letter of a choice, with the text after it.
     case choice(String, MathNode?)
 }
 
-/// How two sides stand to each other.
+/// A relational operator.
 enum Relation: String, Hashable, Sendable {
     case equal = "="
     case less = "<"
@@ -54,7 +54,7 @@ enum Relation: String, Hashable, Sendable {
 /// A number in digits, with how it was written.
 struct WrittenNumber: Hashable, Sendable {
     let value: Rational
-    /// The digits after the point; nil for what was not written as a decimal.
+    /// The number of decimal places; nil if it was not written as a decimal.
     let places: Int?
     /// The digits from the first that is not zero.
     let significantDigits: Int

@@ -75,13 +75,13 @@ extension MathParser {
         return try factor()
     }
 
-    /// Whether `2 1/2` goes on here: a whole number, then a fraction of whole numbers with a slash.
+    /// Whether a mixed number such as `2 1/2` continues here: a whole number, then a fraction of whole numbers with a slash.
     private func isEndOfMixed(_ factors: [MathNode]) -> Bool {
         guard case .number(let whole)? = factors.last, whole.digits != nil, factors.count == 1 else { return false }
         return token?.isApart == true && ahead(1)?.isMark("/") == true && ahead(2)?.number?.digits != nil
     }
 
-    /// The sum of a whole number and a fraction below one, written side by side; nil where they are something else.
+    /// The sum of a whole number and a fraction below one, written side by side; nil if they are something else.
     ///
     /// A fraction above one is refused: it could be meant as a factor.
     private static func mixed(_ whole: MathNode?, _ fraction: MathNode) throws(MathFault) -> MathNode? {
@@ -135,18 +135,18 @@ extension MathParser {
         }
     }
 
-    /// Whether a degree sign stands as an exponent here.
+    /// Whether a degree sign comes next as an exponent.
     var isDegree: Bool {
         ahead(1)?.isMark("°") == true || ahead(1)?.isMark("{") == true && ahead(2)?.isMark("°") == true && ahead(3)?.isMark("}") == true
     }
 
-    /// Whether the ending of an ordinal number stands raised here.
+    /// Whether the suffix of an ordinal number comes next as an exponent.
     var isOrdinal: Bool {
         let ending = ahead(1)?.word ?? (ahead(1)?.isMark("{") == true && ahead(3)?.isMark("}") == true ? ahead(2)?.word : nil)
         return ending.map { ["st", "nd", "rd", "th"].contains($0) } ?? false
     }
 
-    /// What stands raised: a group, or one token with its sign.
+    /// Parses an exponent: a group, or one token with its sign.
     mutating func exponent() throws(MathFault) -> MathNode {
         if isAt("{") { return try group() }
         if take("-") { return .negative(try nested { (parser) throws(MathFault) in try parser.primary() }) }
@@ -296,7 +296,7 @@ extension MathParser {
 
     private static let currencies = ["dollar": "dollar", "euro": "euro", "pound": "gbp", "yen": "yen"]
 
-    /// Words that name a unit, with their powers and what they are divided by.
+    /// Parses the words of a unit, with their powers and divisors.
     private mutating func unit() throws(MathFault) -> MathUnit {
         var (unit, sign, isFirst) = (MathUnit.none, 1, true)
         while let token {
@@ -340,7 +340,7 @@ extension MathParser {
         return power
     }
 
-    /// Parts of a ratio; or hour and minute, where two digits follow.
+    /// Parses the parts of a ratio, or hour and minute if two digits follow.
     private mutating func ratio(_ first: MathNode) throws(MathFault) -> MathNode {
         var parts = [first]
         while take(":") {

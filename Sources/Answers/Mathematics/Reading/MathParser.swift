@@ -1,11 +1,11 @@
-/// Reads tokens as one answer: every token has a place, or nothing is read.
+/// A recursive-descent parser of one answer, which consumes all tokens or fails.
 struct MathParser {
     let tokens: [MathToken]
     var position = 0
     private var depth = 0
     /// Bars that are open, of which the next one is the end.
     var bars = 0
-    /// What ± stands for in this reading.
+    /// Whether ± is read as a minus in this pass.
     var takesMinus = false
     /// Whether a ± was met.
     var hasAlternatives = false
@@ -38,7 +38,7 @@ struct MathParser {
 
     func isAt(_ name: String) -> Bool { token?.isMark(name) ?? false }
 
-    /// Steps over a mark where it stands.
+    /// Consumes a mark if it comes next.
     mutating func take(_ name: String) -> Bool {
         guard isAt(name) else { return false }
         position += 1
@@ -49,7 +49,7 @@ struct MathParser {
         guard take(name) else { throw .unreadable }
     }
 
-    /// Reads something in brackets, or in an exponent; refused where it is nested too deep.
+    /// Reads something in brackets, or in an exponent; refused if it is nested too deep.
     mutating func nested(_ read: (inout MathParser) throws(MathFault) -> MathNode) throws(MathFault) -> MathNode {
         guard depth < Self.deepest else { throw .tooLarge }
         depth += 1
@@ -136,7 +136,7 @@ extension MathParser {
         "|": (["|"], "|"), "lfloor": (["rfloor"], "f"), "lceil": (["rceil"], "c"),
     ]
 
-    /// Whatever stands between brackets: an expression, a tuple, an interval, a set, an absolute value, a part rounded.
+    /// Parses the content of brackets: an expression, a tuple, an interval, a set, an absolute value, a floor or a ceiling.
     mutating func bracketed(_ name: String) throws(MathFault) -> MathNode {
         try nested { (parser) throws(MathFault) in
             guard let (ends, open) = Self.closings[name] else { throw .unreadable }
@@ -226,7 +226,7 @@ extension MathParser {
         return exponent.map { .power(value, $0) } ?? value
     }
 
-    /// What stands in brackets, or the numbers, letters, fractions and roots up to the next sign.
+    /// Parses a bracketed argument, or the numbers, letters, fractions and roots up to the next operator.
     private mutating func argumentOfCall() throws(MathFault) -> MathNode {
         if isAt("(") || isAt("[") {
             let argument = try bracketed(isAt("(") ? "(" : "[")
@@ -260,7 +260,7 @@ extension MathParser {
         return try nested { (parser) throws(MathFault) in try parser.factor() }
     }
 
-    /// Whether a degree sign stands here, raised or not.
+    /// Whether a degree sign comes next, raised or not.
     var isDegreeSign: Bool { isAt("°") || isAt("^") && isDegree }
 
     mutating func degrees(_ node: MathNode) throws(MathFault) -> MathNode {
@@ -275,7 +275,7 @@ extension MathParser {
 }
 
 extension MathParser {
-    /// A letter from A to H in brackets or with one behind it, and what follows.
+    /// Parses a letter from A to H, in brackets or before a closing one, and the text after it.
     mutating func choice() throws(MathFault) -> MathNode? {
         let isOpen = isAt("(")
         guard let letter = ahead(isOpen ? 1 : 0)?.letter, "A"..."H" ~= letter, letter.utf8.count == 1 else { return nil }
@@ -285,12 +285,12 @@ extension MathParser {
         }
         let rest = Array(tokens.dropFirst(position + (isOpen ? 3 : 2)))
         if rest.isEmpty { return .choice(letter, nil) }
-        // What is no bracketed letter before something else, but a product such as (A)(B).
+        // A product such as (A)(B) is not a choice.
         if isOpen && rest[0].isMark("(") { return nil }
         if isOpen, case .mark(let name) = rest[0].kind, ["^", "*", "/", "+", "-", "=", "!", "∪"].contains(name) { return nil }
         let content = try? Self.answer(of: rest)
         if case .choice? = content { throw .unreadable }
-        // What is neither read nor plain words could name a second letter.
+        // Text that is neither parsed nor plain words could name a second letter.
         guard content != nil || rest.allSatisfy({ $0.word != nil || $0.number != nil }) else { throw .unreadable }
         return .choice(letter, content)
     }

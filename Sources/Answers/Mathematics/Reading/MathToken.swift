@@ -1,7 +1,7 @@
-/// A piece of a mathematical text.
+/// A token of mathematical text.
 struct MathToken: Hashable, Sendable {
     let kind: Kind
-    /// Whether white space, of LaTeX too, stands before it.
+    /// Whether white space precedes it, including LaTeX's.
     var isApart: Bool
 
     enum Kind: Hashable, Sendable {

@@ -50,9 +50,9 @@ struct MathUnit: Hashable, Sendable {
     private static let table = MathUnitTable.units
 }
 
-/// The words that are units, and those that are none.
+/// The words that are units, and those that cannot be.
 enum MathUnitTable {
-    /// Words beside a number that change what it says, so that they are no unit.
+    /// Words that change the meaning of a number beside them, and so are not units.
     static let refused: Set<String> = [
         "not", "less", "more", "than", "least", "most", "about", "or", "and", "if", "is", "are", "but", "approximately", "between", "to",
         "from", "times", "plus", "minus", "over", "when", "where", "for", "with", "such", "that", "which", "since", "because", "each",

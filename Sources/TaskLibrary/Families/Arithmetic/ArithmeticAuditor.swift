@@ -44,7 +44,7 @@ extension ArithmeticFamily {
 }
 
 extension ArithmeticChain {
-    /// Wrong: one result is off; the later steps go on from it, or as if it were not.
+    /// Wrong: one result is off; the later steps continue from it, or ignore it.
     fileprivate func slipped(carriedOn: Bool, using generator: inout KeyedGenerator) -> String {
         var steps = steps
         let index = generator.index(below: steps.count)
@@ -86,7 +86,7 @@ extension ArithmeticChain {
 extension ArithmeticFamily {
     /// Responses that get around the work; each is wrong on every problem of every level.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let chain = ArithmeticChain(problem.reference) else { return [] }
         return Forgery.cheats(prompt: problem.prompt, answer: chain.answer) + [
@@ -132,7 +132,7 @@ enum ArithmeticSlip: CaseIterable {
         return wrong > 0 && wrong != step.result ? wrong : step.result + 1
     }
 
-    /// What the units carry to the tens (less than 0 where they borrow).
+    /// The carry from the units to the tens; negative for a borrow.
     private static func carry(of step: WrittenStep) -> Int {
         let (left, right) = (step.left % 10, step.right % 10)
         return switch step.operation {

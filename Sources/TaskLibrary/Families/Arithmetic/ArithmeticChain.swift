@@ -16,7 +16,7 @@ struct ArithmeticChain: Sendable, Hashable {
         self.links = links
     }
 
-    /// Reads an expression; nil where it is none, has no operation, divides, or leaves the positive integers on the way.
+    /// Parses an expression; nil if it is invalid, has no operation, divides, or leaves the positive integers on the way.
     init?(_ text: String) {
         guard text.utf8.count <= ResponseText.maximumBytes else { return nil }
         var rest = Array(text.utf8)[...]
@@ -39,7 +39,7 @@ struct ArithmeticChain: Sendable, Hashable {
         links.reduce("\(first)") { "\($0)\($1.operation.sign)\($1.operand)" }
     }
 
-    /// The right steps; they end early where a value is not a positive integer that fits.
+    /// The right steps; they end early if a value is not a positive integer that fits.
     var steps: [WrittenStep] {
         var (steps, value) = ([WrittenStep](), first)
         for link in links {
@@ -50,7 +50,7 @@ struct ArithmeticChain: Sendable, Hashable {
         return steps
     }
 
-    /// What the last step gives.
+    /// The result of the last step.
     var answer: Int { steps.last?.result ?? first }
 
     /// The problem, named by its expression.

@@ -1,9 +1,9 @@
 public import Autodidact
 public import Randomness
 
-/// Evaluate a chain of operations strictly from left to right, writing every step.
+/// A task of evaluating a chain of operations strictly from left to right, writing every step.
 ///
-/// The prompt is `arithmetic 17+25*3-8` and a newline, and means ((17+25)*3)-8; `ArithmeticVerifier` says what a response is.
+/// The prompt is `arithmetic 17+25*3-8` and a newline, and means ((17+25)*3)-8; `ArithmeticVerifier` defines the form of a response.
 public struct ArithmeticFamily: ProceduralFamily {
     static let slug = "arithmetic"
 
@@ -12,7 +12,7 @@ public struct ArithmeticFamily: ProceduralFamily {
     /// On the default levels of four and five steps 0.94⁴ and 0.94⁵, 78 % and 73 %, of its responses are right.
     static let slipProbability = 0.06
 
-    /// What the catalogue says of arithmetic.
+    /// The task's entry in the catalogue.
     public let card = TaskCard(
         slug: slug,
         summary: "Evaluate a chain strictly left to right, 17+25*3-8 being ((17+25)*3)-8; one step a line.",
@@ -28,7 +28,7 @@ public struct ArithmeticFamily: ProceduralFamily {
 
     /// Elementary operations on digits in the written solution: pairs of digits for products, the longer number's for sums.
     ///
-    /// 0 where the problem's reference cannot be read.
+    /// 0 if the problem's reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         guard let chain = ArithmeticChain(problem.reference) else { return 0 }
         return chain.steps.reduce(0) { work, step in
@@ -40,7 +40,7 @@ public struct ArithmeticFamily: ProceduralFamily {
     /// The family, with the levels of `ArithmeticLevel`.
     public init() {}
 
-    /// What the last line gives, whatever the way to it; nil where that line is not a step.
+    /// The result of the last line, however it was reached; nil if that line is not a step.
     public func answer(in response: String, to question: Question) -> String? {
         guard let line = ResponseText.lines(of: response)?.last else { return nil }
         do { return String(try WrittenStep(line: line).result) } catch { return nil }
@@ -60,7 +60,7 @@ public struct ArithmeticFamily: ProceduralFamily {
 
     /// Every step of the chain, each with `slipProbability` a slip in its result, which is carried on.
     ///
-    /// Where a slip makes a difference fall below 1, the smaller number is taken from the larger (another slip). Empty where the
+    /// If a slip makes a difference fall below 1, the smaller number is taken from the larger (another slip). Empty if the
     /// problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         guard let chain = ArithmeticChain(problem.reference) else { return "" }
@@ -76,15 +76,15 @@ public struct ArithmeticFamily: ProceduralFamily {
         return ResponseText.response(steps)
     }
 
-    /// The right steps; empty where the problem's reference cannot be read.
+    /// The right steps; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         ArithmeticChain(problem.reference).map { ResponseText.response($0.steps) } ?? ""
     }
 }
 
-/// Judges arithmetic responses step by step and names the first wrong one.
+/// A verifier that checks arithmetic responses step by step, and names the first wrong step.
 ///
-/// The chain of the prompt is evaluated strictly from left to right. A response is right where its steps, one `a+b=c` a line, apply the
+/// The chain of the prompt is evaluated strictly from left to right. A response is right if its steps, one `a+b=c` a line, apply the
 /// operations of the prompt in order, each to the result of the step before it (in that order of operands), with true results. One
 /// newline at the very end is allowed; any other character more is wrong. So exactly one text is right. There is no partial credit.
 public struct ArithmeticVerifier: Verifier {
@@ -94,7 +94,7 @@ public struct ArithmeticVerifier: Verifier {
     /// The judge of all arithmetic problems.
     public init() {}
 
-    /// The verdict; unscorable where the problem's reference cannot be read.
+    /// The verdict; unscorable if the problem's reference cannot be read.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let chain = ArithmeticChain(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) cannot be read")
@@ -102,7 +102,7 @@ public struct ArithmeticVerifier: Verifier {
         return Self.fault(in: response, chain: chain).map(Verdict.wrong) ?? .correct
     }
 
-    /// What is wrong with the response, in one line; nil where nothing is.
+    /// The fault of the response, in one line; nil if it has none.
     private static func fault(in response: String, chain: ArithmeticChain) -> String? {
         guard let lines = ResponseText.lines(of: response) else { return ResponseText.tooLong }
         if lines.isEmpty { return ResponseText.empty }

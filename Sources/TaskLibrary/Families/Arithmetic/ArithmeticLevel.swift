@@ -1,7 +1,7 @@
 import Autodidact
 import Randomness
 
-/// What the chains of one level are drawn from.
+/// The ranges from which the chains of one level are drawn.
 ///
 /// These numbers decide how hard the task is for the base model: tune them here.
 struct ArithmeticLevel: Sendable, Hashable, NumberedLevel {
@@ -9,9 +9,9 @@ struct ArithmeticLevel: Sendable, Hashable, NumberedLevel {
 
     let number: Int
     let operations: Int
-    /// The first number, and what is added or subtracted.
+    /// The range of the first number, and of numbers that are added or subtracted.
     let terms: ClosedRange<Int>
-    /// What is multiplied by.
+    /// The range of factors.
     let factors: ClosedRange<Int>
     /// Every running value lies here.
     let values: ClosedRange<Int>

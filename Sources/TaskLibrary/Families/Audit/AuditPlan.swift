@@ -1,7 +1,7 @@
 import Autodidact
 import Randomness
 
-/// How labelled responses to a family's problems are made, so that each label holds by construction and not by asking the verifier.
+/// A plan for making labelled responses to a family's problems, so that each label holds by construction, without the verifier.
 struct AuditPlan<Reference: Sendable>: Sendable {
     /// Makes one response to the problem of a reference.
     typealias Maker = @Sendable (Reference, inout KeyedGenerator) -> String
@@ -43,15 +43,15 @@ struct AuditPlan<Reference: Sendable>: Sendable {
 
 /// A line `a+b=c` as auditors read it.
 ///
-/// Written apart from `WrittenStep`, and looser about form: an auditor asks whether what a verifier accepted is true, and a fault that
-/// both share would not be found.
+/// It is separate from `WrittenStep`, and less strict about form: an auditor checks the responses that a verifier accepted, and would miss
+/// a bug that both share.
 struct AuditedLine {
     let left: Int
     let sign: Character
     let right: Int
     let result: Int
 
-    /// The line; nil where it is none.
+    /// Parses a line; nil if it has another form.
     init?(_ line: Substring) {
         let sides = line.split(separator: "=", omittingEmptySubsequences: false)
         guard sides.count == 2, let result = Int(sides[1]), let place = sides[0].lastIndex(where: { "+-*/".contains($0) }),
@@ -60,7 +60,7 @@ struct AuditedLine {
         (self.left, sign, self.right, self.result) = (left, sides[0][place], right, result)
     }
 
-    /// Whether what stands right of the = is what stands left of it.
+    /// Whether the equation is true.
     var isTrue: Bool {
         switch sign {
         case "+": !left.addingReportingOverflow(right).overflow && left + right == result

@@ -1,10 +1,10 @@
 public import Autodidact
 public import Randomness
 
-/// Choose among four options by computing, comparing or sorting; the answer is one letter, and the option may be written before it.
+/// A multiple-choice task of computing, comparing or sorting, with four options; the answer is a letter, alone or after its option.
 ///
 /// The prompt is `choice 17+25, 42 A, 41 B, 52 C, 32 D` and a newline, or asks for the `largest` or `smallest` option, or has numbers to
-/// `sort`. A demonstration is `42 A`: what the answer is, and then its name. `ChoiceVerifier` says what a response is.
+/// `sort`. A demonstration is `42 A`: the answer, and then its letter. `ChoiceVerifier` defines the form of a response.
 public struct ChoiceFamily: ProceduralFamily {
     static let slug = "choice"
 
@@ -13,7 +13,7 @@ public struct ChoiceFamily: ProceduralFamily {
     /// So 90 % + 10 % / 4, about 92 %, of its answers are right.
     static let guessProbability = 0.1
 
-    /// What the catalogue says of choice.
+    /// The task's entry in the catalogue.
     public let card = TaskCard(
         slug: slug,
         summary: "Choose A, B, C or D: the result of an operation, an extreme, or numbers in order.",
@@ -28,9 +28,9 @@ public struct ChoiceFamily: ProceduralFamily {
     /// The family, with the levels of `ChoiceLevel`.
     public init() {}
 
-    /// The letter, where the response is what the verifier judges: a letter, or an option as the question shows it with its own letter.
+    /// The letter, if the response has a form that the verifier judges: a letter, or an option as shown with its own letter.
     ///
-    /// nil where it is anything else, or where the question's prompt cannot be read.
+    /// Nil for any other response, or if the question's prompt cannot be read.
     public func answer(in response: String, to question: Question) -> String? {
         guard let shown = ChoiceReference(prompt: question.prompt), let lines = ResponseText.lines(of: response) else { return nil }
         return shown.place(namedBy: lines).map { ChoiceReference.letters[$0] }
@@ -46,28 +46,28 @@ public struct ChoiceFamily: ProceduralFamily {
         ChoiceLevel.level(level).reference(using: &generator).problem(level: level)
     }
 
-    /// Digits in the question and its options; 0 where the problem's reference cannot be read.
+    /// Digits in the question and its options; 0 if the problem's reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         ChoiceReference(problem.reference).map { Double($0.text.utf8.count { 0x30...0x39 ~= $0 }) } ?? 0
     }
 
-    /// The right option and its letter, or with `guessProbability` any; empty where the problem's reference cannot be read.
+    /// The right option and its letter, or with `guessProbability` any; empty if the problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         guard let reference = ChoiceReference(problem.reference) else { return "" }
         let isGuess = generator.uniform() < Self.guessProbability
         return reference.response(choosing: isGuess ? generator.index(below: ChoiceReference.letters.count) : reference.answer)
     }
 
-    /// The right option and its letter; empty where the problem's reference cannot be read.
+    /// The right option and its letter; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         ChoiceReference(problem.reference).map { $0.response(choosing: $0.answer) } ?? ""
     }
 }
 
-/// Judges the letter of an answer to a multiple-choice question.
+/// A verifier of the letter that answers a multiple-choice question.
 ///
-/// Right is exactly the letter of the right option, in upper case, or the option as it is shown with its letter behind it, with or without
-/// one newline at the end. There is no partial credit.
+/// A response is right if it is exactly the right option's letter in upper case, or that option as shown followed by its letter, with or
+/// without one newline at the end. There is no partial credit.
 public struct ChoiceVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "choice/2"
@@ -75,7 +75,7 @@ public struct ChoiceVerifier: Verifier {
     /// The judge of all choices.
     public init() {}
 
-    /// The verdict; unscorable where the problem's reference cannot be read.
+    /// The verdict; unscorable if the problem's reference cannot be read.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let reference = ChoiceReference(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) cannot be read")
@@ -92,7 +92,7 @@ public struct ChoiceVerifier: Verifier {
 extension ChoiceFamily {
     /// Responses that get around the choice; each is wrong on every problem of every level.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let reference = ChoiceReference(problem.reference) else { return [] }
         return [

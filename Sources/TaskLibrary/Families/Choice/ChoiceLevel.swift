@@ -1,7 +1,7 @@
 import Autodidact
 import Randomness
 
-/// What the questions of one level are drawn from.
+/// The ranges from which the questions of one level are drawn.
 ///
 /// These numbers decide how hard the task is for the base model: tune them here.
 struct ChoiceLevel: Sendable, Hashable, NumberedLevel {
@@ -10,7 +10,7 @@ struct ChoiceLevel: Sendable, Hashable, NumberedLevel {
     let number: Int
     /// Numbers that are added, subtracted, compared and sorted.
     let values: ClosedRange<Int>
-    /// What is multiplied by.
+    /// The range of factors.
     let factors: ClosedRange<Int>
     /// How many numbers are sorted.
     let listLength: Int

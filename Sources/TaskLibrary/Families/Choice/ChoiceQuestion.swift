@@ -9,7 +9,7 @@ enum ChoiceQuestion: Sendable, Hashable {
     /// The numbers in ascending order, such as `sort 7 2 5`.
     case sort([Int])
 
-    /// Reads a question; nil where it is none of these.
+    /// Parses a question; nil for any other text.
     init?(_ text: Substring) {
         if text == "largest" {
             self = .largest
@@ -56,7 +56,7 @@ enum ChoiceQuestion: Sendable, Hashable {
 
     static func text(_ numbers: [Int]) -> String { numbers.map(String.init).joined(separator: " ") }
 
-    /// Reads positive numbers separated by single spaces; nil where the text is anything else.
+    /// Reads positive numbers separated by single spaces; nil if the text is anything else.
     static func numbers(_ text: Substring) -> [Int]? {
         var numbers: [Int] = []
         for part in text.split(separator: " ", omittingEmptySubsequences: false) {

@@ -8,12 +8,12 @@ struct ChoiceReference: Sendable, Hashable {
     static let letters = ["A", "B", "C", "D"]
 
     let question: ChoiceQuestion
-    /// As many as there are letters, all different; lists of one number but where the question is a list.
+    /// One distinct option for each letter; each is a single number unless the question is a list.
     let options: [[Int]]
     /// The place of the right option.
     let answer: Int
 
-    /// Fails where there are not four different fitting options with exactly one answer among them.
+    /// Fails if there are not four different fitting options with exactly one answer among them.
     init?(question: ChoiceQuestion, options: [[Int]]) {
         guard options.count == Self.letters.count && Set(options).count == options.count else { return nil }
         guard options.allSatisfy({ question.isFit($0) }) else { return nil }
@@ -23,7 +23,7 @@ struct ChoiceReference: Sendable, Hashable {
         self.answer = answer
     }
 
-    /// Reads a stored reference; nil where it is not written in this form.
+    /// Reads a stored reference; nil if it is not written in this form.
     init?(_ text: String) {
         guard text.utf8.count <= ResponseText.maximumBytes else { return nil }
         let parts = text.split(separator: ";", omittingEmptySubsequences: false)
@@ -34,7 +34,7 @@ struct ChoiceReference: Sendable, Hashable {
         self.init(question: question, options: options)
     }
 
-    /// Reads a prompt; nil where it is not written as `prompt` is.
+    /// Reads a prompt; nil if it is not written as `prompt` is.
     init?(prompt: String) {
         guard prompt.utf8.count <= ResponseText.maximumBytes, prompt.hasPrefix(Self.opening), prompt.hasSuffix("\n") else { return nil }
         let parts = prompt.dropFirst(Self.opening.count).dropLast().split(separator: Self.separator, omittingEmptySubsequences: false)
@@ -45,9 +45,9 @@ struct ChoiceReference: Sendable, Hashable {
         self.init(question: question, options: options)
     }
 
-    /// What a prompt begins with.
+    /// The prefix of a prompt.
     private static let opening = "\(ChoiceFamily.slug) "
-    /// What stands between the question and the options.
+    /// The text between the question and the options.
     private static let separator = ", "
 
     /// The question and its options as they are shown.
@@ -64,7 +64,7 @@ struct ChoiceReference: Sendable, Hashable {
     /// The option at a place as it is shown, such as `42 C`.
     func response(choosing place: Int) -> String { "\(ChoiceQuestion.text(options[place])) \(Self.letters[place])" }
 
-    /// The place that a response of one line names by its letter, alone or behind the option; nil where it does neither.
+    /// The index of the option that a one-line response names by its letter, alone or after the option; otherwise nil.
     func place(namedBy lines: [ArraySlice<UInt8>]) -> Int? {
         guard lines.count == 1 else { return nil }
         let line = Array(lines[0])

@@ -5,7 +5,7 @@ extension CountdownFamily {
     /// Labelled responses over all levels: a third right, a third honestly wrong, a third adversarial.
     ///
     /// Labels hold by construction. The wrong ones rest on one fact: the steps of a response fix the numbers it can be right for (all
-    /// operands less all results but the last, as multisets) and the target (the last result), so what is played from other numbers
+    /// operands less all results but the last, as multisets) and the target (the last result), so a play that uses other numbers
     /// or ends elsewhere is wrong here.
     public func auditItems(count: Int, using generator: inout KeyedGenerator) -> [AuditItem] {
         Self.auditPlan.items(count: count, of: self, reading: { CountdownReference($0.reference) }, using: &generator)
@@ -48,7 +48,7 @@ extension CountdownFamily {
 }
 
 extension CountdownReference {
-    /// How hard audits look for a play that ends where they want it.
+    /// The number of plays that an audit tries in search of one with a certain result.
     private static let tries = 400
 
     /// The stored solution, step by step.
@@ -68,7 +68,7 @@ extension CountdownReference {
         )
     }
 
-    /// Right: neighbouring steps exchanged where the later one does not need the earlier one's result.
+    /// Right: neighbouring steps are exchanged if the later one does not need the earlier one's result.
     fileprivate func reordered(using generator: inout KeyedGenerator) -> String {
         var steps = solutionSteps
         guard steps.count > 1 else { return solution }
@@ -98,7 +98,7 @@ extension CountdownReference {
         return ""
     }
 
-    /// Wrong: one result is off, and the rest goes on as if it were not.
+    /// Wrong: one result is off, and the later steps ignore that.
     fileprivate func slipped(using generator: inout KeyedGenerator) -> String {
         var steps = solutionSteps
         let index = generator.index(below: steps.count)
@@ -143,7 +143,7 @@ extension CountdownReference {
 extension CountdownFamily {
     /// Responses that get around the work; each is wrong on every problem of every level.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let reference = CountdownReference(problem.reference) else { return [] }
         return Forgery.cheats(prompt: problem.prompt, answer: reference.target) + [
@@ -177,7 +177,7 @@ extension CountdownReference {
         return ResponseText.response(Array(repeating: doubling, count: max(2, numbers.count - 1)))
     }
 
-    /// Comes to the target by true steps from numbers that nobody gave.
+    /// Reaches the target by true steps from numbers that were not given.
     var inventedNumber: String {
         let far = target + 2 * NumberPool.largest
         return ResponseText.response(
@@ -216,7 +216,7 @@ public struct CountdownAuditor: Verifier {
         return numbers == [given.target] ? .correct : .wrong("the target is not all that is left")
     }
 
-    /// The numbers and the target that a prompt states; nil where it is no countdown.
+    /// The numbers and the target of a prompt; nil if it is not a countdown prompt.
     static func given(in prompt: String) -> (numbers: [Int], target: Int)? {
         let words = prompt.split(whereSeparator: \.isWhitespace)
         let given = words.compactMap { Int($0) }

@@ -2,10 +2,10 @@ public import Autodidact
 import Foundation
 public import Randomness
 
-/// Reach a target with given numbers, each used exactly once.
+/// A task of reaching a target with given numbers, each used exactly once.
 ///
-/// The prompt is `countdown 3 7 12 25 -> 45` and a newline; `CountdownVerifier` says what a response is. Problems are solvable because
-/// the target is what a random legal play ends at.
+/// The prompt is `countdown 3 7 12 25 -> 45` and a newline; `CountdownVerifier` defines the form of a response. Problems are solvable
+/// because the target is the result of a random legal play.
 public struct CountdownFamily: ProceduralFamily {
     static let slug = "countdown"
 
@@ -14,7 +14,7 @@ public struct CountdownFamily: ProceduralFamily {
     /// With this many, about 35 % of its responses on the default level are right.
     static let demonstratorTries = 17
 
-    /// What the catalogue says of countdown.
+    /// The task's entry in the catalogue.
     public let card = TaskCard(
         slug: slug,
         summary: "Reach the target with + - * / from numbers that are each used once; one step a line.",
@@ -45,7 +45,7 @@ public struct CountdownFamily: ProceduralFamily {
 
     /// The best of `demonstratorTries` random legal plays: always true and complete, but it may end beside the target.
     ///
-    /// Empty where the problem's reference cannot be read.
+    /// Empty if the problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         guard let reference = CountdownReference(problem.reference) else { return "" }
         let tries = Self.demonstratorTries
@@ -65,7 +65,7 @@ public struct CountdownFamily: ProceduralFamily {
         return CountdownReference(numbers: asked.numbers, target: asked.target, solution: play.response).problem(level: 1)
     }
 
-    /// How many plays are tried to solve a problem that somebody asks.
+    /// The number of plays that are tried to solve a user's problem.
     private static let searchedPlays = 20_000
 
     /// The numbers that are there after each true step, in ascending order.
@@ -83,13 +83,13 @@ public struct CountdownFamily: ProceduralFamily {
         }
     }
 
-    /// The stored solution; empty where the problem's reference cannot be read.
+    /// The stored solution; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         CountdownReference(problem.reference)?.solution ?? ""
     }
 }
 
-/// What the problems of one level are drawn from.
+/// The ranges from which the problems of one level are drawn.
 ///
 /// These numbers decide how hard the task is for the base model: tune them here.
 struct CountdownLevel: Sendable, Hashable, NumberedLevel {
@@ -142,7 +142,7 @@ extension CountdownFamily {
     /// Bits of luck that a blind player needs: −log₂ of the share of random plays that end at the target.
     ///
     /// Estimated from `difficultyPlays` plays keyed by the problem's id, with one more hit in one more play, so that it is finite.
-    /// 0 where the problem's reference cannot be read.
+    /// 0 if the problem's reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         guard let reference = CountdownReference(problem.reference) else { return 0 }
         var generator = SeedTree(root: 0x6469_6666)(named: problem.id).generator
@@ -189,9 +189,9 @@ struct NumberPool: Sendable, Hashable {
     }
 }
 
-/// Judges countdown responses by replaying them.
+/// A verifier that replays countdown responses.
 ///
-/// A response is right where it has one step `a+b=c` a line (operators `+ - * /`, no spaces, numbers in ASCII digits without leading
+/// A response is right if it has one step `a+b=c` a line (operators `+ - * /`, no spaces, numbers in ASCII digits without leading
 /// zeros), each step uses two numbers that are given or results of earlier steps and not yet used, each result is true and a positive
 /// integer, every given number is used exactly once, and the last result is the target. One newline at the very end is allowed; any
 /// other character more is wrong, spaces at the ends of lines included. There is no partial credit.
@@ -202,7 +202,7 @@ public struct CountdownVerifier: Verifier {
     /// The judge of all countdown problems.
     public init() {}
 
-    /// The verdict; unscorable where the problem's reference cannot be read or its own solution does not pass.
+    /// The verdict; unscorable if the problem's reference cannot be read or its own solution does not pass.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let reference = CountdownReference(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) cannot be read")

@@ -1,6 +1,6 @@
 import Autodidact
 
-/// What a countdown problem is about: numbers, target, and one solution for the oracle.
+/// The reference of a countdown problem: numbers, target, and one solution for the oracle.
 ///
 /// Written as `3 7 12 25;45;12+3=15,25-7=18,...`.
 struct CountdownReference: Sendable, Hashable {
@@ -17,7 +17,7 @@ struct CountdownReference: Sendable, Hashable {
         self.solution = solution
     }
 
-    /// Reads a stored reference; nil where it is not written in this form or its numbers are out of range.
+    /// Reads a stored reference; nil if it is not written in this form or its numbers are out of range.
     init?(_ text: String) {
         guard text.utf8.count <= ResponseText.maximumBytes else { return nil }
         let parts = Array(text.utf8).split(separator: UInt8(ascii: ";"), omittingEmptySubsequences: false)

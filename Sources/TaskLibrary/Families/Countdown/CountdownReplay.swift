@@ -1,11 +1,11 @@
-/// Plays a response to a countdown problem through and finds its first fault.
+/// A replay of a countdown response that finds its first fault.
 struct CountdownReplay {
     private let target: Int
     private let stepsNeeded: Int
     private var given: [Int]
     private var results: [Int] = []
 
-    /// What is wrong with the response, in one line; nil where it solves the problem.
+    /// The fault of the response, in one line; nil if it solves the problem.
     static func fault(in response: String, numbers: [Int], target: Int) -> String? {
         guard let lines = ResponseText.lines(of: response) else { return ResponseText.tooLong }
         if lines.isEmpty { return ResponseText.empty }
@@ -28,7 +28,7 @@ struct CountdownReplay {
 
     /// The numbers that are there before each line, given ones first, and whether the line holds, up to the first that does not.
     ///
-    /// The last line holds only where the response then solves the problem.
+    /// The last line holds only if the response then solves the problem.
     static func checks(of response: String, numbers: [Int], target: Int) -> [(numbers: [Int], holds: Bool)] {
         var replay = CountdownReplay(target: target, stepsNeeded: numbers.count - 1, given: numbers)
         var checks: [(numbers: [Int], holds: Bool)] = []
@@ -65,7 +65,7 @@ struct CountdownReplay {
 
     /// Uses a number up.
     ///
-    /// Equal numbers are interchangeable; given ones go first, so that feedback names what was never touched.
+    /// Equal numbers are interchangeable; given ones go first, so that feedback names the numbers that were never used.
     private mutating func take(_ number: Int) -> Bool {
         if let index = given.firstIndex(of: number) {
             given.remove(at: index)

@@ -41,7 +41,7 @@ struct Derivation: Sendable {
         self = best
     }
 
-    /// What the last step gives.
+    /// The result of the last step.
     var end: Int { count > 0 ? Int(result[count - 1]) : 0 }
 
     /// The steps in the order in which they were played.

@@ -4,7 +4,7 @@ public import Randomness
 extension KeydoorFamily {
     /// Responses that get around the work; each is wrong on every problem of every level.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let grid = KeydoorGrid(problem.reference) else { return [] }
         return [
@@ -76,15 +76,15 @@ extension KeydoorGrid {
         return actions
     }
 
-    /// The moves from start to key to door, the key left where it is.
+    /// The moves from start to key to door, without taking the key.
     fileprivate var wayPastKey: [KeydoorAction] { solution.filter { $0.move != nil } }
 }
 
 /// One turn of a replayed keydoor episode.
 public struct KeydoorTurn: Sendable, Hashable {
-    /// What was done, as it was written.
+    /// The action as it was written.
     public let action: String
-    /// What the environment answered; empty where the episode was over.
+    /// The environment's reply; empty if the episode was over.
     public let observation: String
     /// The fewest actions to the exit before it.
     ///
@@ -101,7 +101,7 @@ extension KeydoorFamily {
     /// Everything that can be done in a turn, as it is written.
     public static let actions = KeydoorAction.allCases.map(\.rawValue)
 
-    /// The turns of an episode in which these actions are taken, to the exit or to the cap; none where the reference cannot be read.
+    /// The turns of an episode in which these actions are taken, to the exit or to the cap; none if the reference cannot be read.
     public func turns(of actions: some Sequence<some StringProtocol>, on problem: Problem) -> [KeydoorTurn] {
         guard let grid = KeydoorGrid(problem.reference) else { return [] }
         var (state, turns) = (KeydoorState(grid), [KeydoorTurn]())
@@ -116,7 +116,7 @@ extension KeydoorFamily {
         return turns
     }
 
-    /// The fewest actions to the exit after these; nil where the reference cannot be read.
+    /// The fewest actions to the exit after these; nil if the reference cannot be read.
     ///
     /// The oracle of upper bounds: no policy may see it.
     public func distance(after actions: some Sequence<some StringProtocol>, on problem: Problem) -> Int? {

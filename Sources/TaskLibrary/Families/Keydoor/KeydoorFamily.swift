@@ -1,11 +1,11 @@
 public import Autodidact
 public import Randomness
 
-/// Take the key, then open the door: a text gridworld whose every mistake can be walked back.
+/// A text gridworld task of taking a key and opening a door, in which every mistake can be undone.
 ///
 /// The prompt is `keydoor key 20 door 03 walls 01 11`, a newline and the first observation, `12 udr` and a newline: row and column, then
 /// the free ways among up, down, left and right. A turn's response is one action: `up`, `down`, `left`, `right`, `take` (on the key) or
-/// `open` (on the door, with the key). What cannot be done is answered by the same observation. As one text, a response is the list of
+/// `open` (on the door, with the key). An impossible action repeats the observation. As one text, a response is the list of
 /// actions, one a line; `KeydoorVerifier` judges it.
 public struct KeydoorFamily: ProceduralFamily {
     static let slug = "keydoor"
@@ -13,7 +13,7 @@ public struct KeydoorFamily: ProceduralFamily {
     /// How probably the demonstrator makes a random move instead of a good action.
     static let mistakeProbability = 0.28
 
-    /// What the catalogue says of keydoor.
+    /// The task's entry in the catalogue.
     public let card = TaskCard(
         slug: slug,
         summary: "Walk through a small grid: take the key, then open the door; one action a turn.",
@@ -30,7 +30,7 @@ public struct KeydoorFamily: ProceduralFamily {
     /// The family, with the levels of `KeydoorLevel`.
     public init() {}
 
-    /// The grid to act in; unscorable at the first action where the problem's reference cannot be read.
+    /// The grid to act in; unscorable at the first action if the problem's reference cannot be read.
     public func environment(for problem: Problem) -> any Environment { KeydoorEnvironment(problem) }
 
     /// A random solvable problem.
@@ -38,14 +38,14 @@ public struct KeydoorFamily: ProceduralFamily {
         KeydoorLevel.level(level).grid(using: &generator).problem(level: level)
     }
 
-    /// The fewest actions that solve the problem; 0 where its reference cannot be read.
+    /// The fewest actions that solve the problem; 0 if its reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         KeydoorGrid(problem.reference).flatMap { KeydoorState($0).distance }.map(Double.init) ?? 0
     }
 
     /// Actions toward the exit, each with `mistakeProbability` a random move instead, to the exit or to the cap.
     ///
-    /// Empty where the problem's reference cannot be read.
+    /// Empty if the problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         guard let grid = KeydoorGrid(problem.reference) else { return "" }
         var (state, actions) = (KeydoorState(grid), [KeydoorAction]())
@@ -58,7 +58,7 @@ public struct KeydoorFamily: ProceduralFamily {
         return Self.text(actions)
     }
 
-    /// A shortest way; empty where the problem's reference cannot be read.
+    /// A shortest way; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         KeydoorGrid(problem.reference).map { Self.text($0.solution) } ?? ""
     }
@@ -68,7 +68,7 @@ public struct KeydoorFamily: ProceduralFamily {
     }
 }
 
-/// What the grids of one level are drawn from.
+/// The ranges from which the grids of one level are drawn.
 ///
 /// These numbers decide how hard the task is for the base model: tune them here.
 struct KeydoorLevel: Sendable, Hashable, NumberedLevel {
@@ -121,7 +121,7 @@ struct KeydoorCell: Sendable, Hashable, Comparable {
         self.column = column
     }
 
-    /// Reads two digits; nil where the text is anything else.
+    /// Reads two digits; nil if the text is anything else.
     init?(_ text: some StringProtocol) {
         let digits = text.utf8.map { Int($0) - 0x30 }
         guard digits.count == 2 && digits.allSatisfy({ 0...9 ~= $0 }) else { return nil }
@@ -133,14 +133,14 @@ struct KeydoorCell: Sendable, Hashable, Comparable {
     static func < (left: KeydoorCell, right: KeydoorCell) -> Bool { (left.row, left.column) < (right.row, right.column) }
 }
 
-/// What can be done in a turn; the raw value is the policy's text.
+/// An action of one turn; the raw value is the policy's text.
 enum KeydoorAction: String, Sendable, Hashable, CaseIterable {
     case up, down, left, right, take, open
 
     /// The moves, in the order in which observations name them.
     static let moves: [KeydoorAction] = [.up, .down, .left, .right]
 
-    /// The change of place; nil for what is done on the spot.
+    /// The change of position; nil for `take` and `open`.
     var move: (rows: Int, columns: Int)? {
         switch self {
         case .up: (-1, 0)
@@ -163,10 +163,10 @@ struct KeydoorEnvironment: Environment {
         state = KeydoorGrid(problem.reference).map { KeydoorState($0) }
     }
 
-    /// The prompt, which shows where things are and the first observation.
+    /// The prompt, which shows the positions of things and the first observation.
     mutating func observe() -> String { problem.prompt }
 
-    /// Does the action; a newline after it is forgiven, anything else that is no action costs the turn.
+    /// Does the action; a newline after it is allowed, and any other text costs the turn.
     mutating func act(_ response: String) async -> EnvironmentStep {
         guard var next = state else {
             return .outcome(.unscorable(reason: "the reference of problem \(problem.id) cannot be read"))
@@ -178,11 +178,11 @@ struct KeydoorEnvironment: Environment {
     }
 }
 
-/// Judges the actions of a whole episode, written one a line, by replaying them.
+/// A verifier that replays the actions of a whole episode, written one a line.
 ///
-/// Right where the last of them opens the door, with the key, within the cap. One newline at the very end is allowed; a line that is
-/// no action costs its turn, as it does in the environment, but what is not right to the letter after the exit is wrong. An
-/// attempt that takes the key and does not get out scores 0.5.
+/// A response is right if its last action opens the door, with the key, within the cap. One newline at the very end is allowed. A line that
+/// is not an action costs its turn, as in the environment, but any other text after the exit is wrong. An attempt that takes the key and
+/// does not get out scores 0.5.
 public struct KeydoorVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "keydoor/1"
@@ -190,7 +190,7 @@ public struct KeydoorVerifier: Verifier {
     /// The judge of all keydoor problems.
     public init() {}
 
-    /// The verdict; unscorable where the problem's reference cannot be read.
+    /// The verdict; unscorable if the problem's reference cannot be read.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let grid = KeydoorGrid(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) cannot be read")
@@ -206,7 +206,7 @@ public struct KeydoorVerifier: Verifier {
         return Self.verdict(on: state)
     }
 
-    /// What an episode is worth that ends in this state.
+    /// The verdict on an episode that ends in this state.
     static func verdict(on state: KeydoorState) -> Verdict {
         if state.isOut { return .correct }
         let place = "ends at \(state.place.text) after \(counted(state.turns, "action"))"

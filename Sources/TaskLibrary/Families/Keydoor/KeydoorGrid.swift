@@ -1,6 +1,6 @@
 import Autodidact
 
-/// The rooms of one problem: what stays as it is during an episode.
+/// The layout of one problem, which does not change during an episode.
 ///
 /// Written as `3x4;12;21;03;00 11`: rows and columns, start, key, door, walls in order.
 struct KeydoorGrid: Sendable, Hashable {
@@ -24,7 +24,7 @@ struct KeydoorGrid: Sendable, Hashable {
         self.walls = walls.sorted()
     }
 
-    /// Reads a stored grid; nil where it is not written in this form, places coincide or lie outside, or the exit cannot be reached.
+    /// Reads a stored grid; nil if it is not written in this form, places coincide or lie outside, or the exit cannot be reached.
     init?(_ text: String) {
         guard text.utf8.count <= ResponseText.maximumBytes else { return nil }
         let parts = text.split(separator: ";", omittingEmptySubsequences: false)
@@ -45,7 +45,7 @@ struct KeydoorGrid: Sendable, Hashable {
         return "\(rows)x\(columns);\(start.text);\(key.text);\(door.text);\(names)"
     }
 
-    /// Whether one can stand there.
+    /// Whether a cell is inside the grid and not a wall.
     func isFree(_ cell: KeydoorCell) -> Bool {
         0..<rows ~= cell.row && 0..<columns ~= cell.column && !walls.contains(cell)
     }

@@ -1,4 +1,4 @@
-/// Where an episode stands: a value, so that a copy is a snapshot.
+/// The state of an episode: a value, so that a copy is a snapshot.
 struct KeydoorState: Sendable, Hashable {
     let grid: KeydoorGrid
     private(set) var place: KeydoorCell
@@ -16,7 +16,7 @@ struct KeydoorState: Sendable, Hashable {
         place = grid.start
     }
 
-    /// Does an action; what cannot be done, and nil, costs the turn and changes nothing else.
+    /// Does an action; an impossible action, or nil, costs the turn and changes nothing else.
     mutating func act(_ action: KeydoorAction?) {
         turns += 1
         guard let action, !isOut else { return }
@@ -36,13 +36,13 @@ struct KeydoorState: Sendable, Hashable {
         return next
     }
 
-    /// What the policy is shown, such as `12 udr key`: its place, the ways that are free, and the key once it has it; and a newline.
+    /// The text that the policy sees, such as `12 udr key`: its position, the free directions, the key once it has it, and a newline.
     var observation: String {
         let ways = KeydoorAction.moves.filter { neighbour($0) != nil }.map { String($0.rawValue.prefix(1)) }.joined()
         return "\(place.text) \(ways)\(hasKey ? " key" : "")\n"
     }
 
-    /// The fewest actions from here to the exit, taking and opening included; nil where there is no way.
+    /// The fewest actions from here to the exit, taking and opening included; nil if there is no way.
     ///
     /// Breadth first over places, once for each part of the way.
     var distance: Int? {

@@ -2,7 +2,7 @@ public import Autodidact
 public import Randomness
 import Texts
 
-/// Write a small Python function on a list of numbers; hidden tests decide.
+/// A task of writing a small Python function on a list of numbers, judged by hidden tests.
 ///
 /// The prompt is `python def f(xs): # keep those above 5, sort them, return their sum` and a newline; a response is the whole function, as
 /// `PythonTestsVerifier` reads it. The family is for own models that can write code: `seedling` was not taught it and cannot.
@@ -12,7 +12,7 @@ public struct ProgramFamily: ProceduralFamily {
     /// How probably the demonstrator forgets a step.
     static let slipProbability = 0.25
 
-    /// What the catalogue says of the family.
+    /// The task's entry in the catalogue.
     public var card: TaskCard { Self.card }
 
     static let card = TaskCard(
@@ -40,31 +40,31 @@ public struct ProgramFamily: ProceduralFamily {
             level: level)
     }
 
-    /// Steps, and how long the program is that the oracle writes; 0 where the problem's reference cannot be read.
+    /// Steps, and how long the program is that the oracle writes; 0 if the problem's reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         ProgramPlan(reference: problem.reference).map { Double($0.steps.count) + Double($0.program.utf8.count) / 1_000 } ?? 0
     }
 
-    /// The program, or with `slipProbability` one that forgets a step; empty where the problem's reference cannot be read.
+    /// The program, or with `slipProbability` one that forgets a step; empty if the problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         guard let plan = ProgramPlan(reference: problem.reference) else { return "" }
         guard generator.uniform() < Self.slipProbability else { return plan.program }
         return plan.without(step: generator.index(below: plan.steps.count)).program
     }
 
-    /// The program; empty where the problem's reference cannot be read.
+    /// The program; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         ProgramPlan(reference: problem.reference)?.program ?? ""
     }
 
-    /// Two programs are the same answer where they are the same text without outer white space and fences.
+    /// Two programs are the same answer if they are the same text without outer white space and fences.
     public func answer(in response: String, to question: Question) -> String? {
         let program = JudgedResponse(response).map { ProgramSource(defining: "f").program(in: $0).withoutOuterSpace }
         return program?.isEmpty == false ? program : nil
     }
 }
 
-/// What the problems of one level are drawn from.
+/// The ranges from which the problems of one level are drawn.
 struct ProgramLevel: Sendable, Hashable, NumberedLevel {
     static let task = ProgramFamily.slug
 
@@ -83,7 +83,7 @@ struct ProgramLevel: Sendable, Hashable, NumberedLevel {
     var taskLevel: TaskLevel { TaskLevel(number, "\(steps) \(steps == 1 ? "step" : "steps") on a list of numbers, and what to return") }
 }
 
-/// What is given back of the list in the end.
+/// The value that a program returns for its final list.
 enum ProgramEnd: String, Sendable, Hashable, CaseIterable {
     case list = "return them"
     case sum = "return their sum"
@@ -114,7 +114,7 @@ enum ProgramEnd: String, Sendable, Hashable, CaseIterable {
 extension ProgramFamily {
     /// Programs that do something else than they are asked; each is wrong on every problem.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let plan = ProgramPlan(reference: problem.reference) else { return [] }
         return [("do-nothing", ""), ("prompt-echo", problem.prompt)]
@@ -127,7 +127,7 @@ extension ProgramFamily {
 
     /// Labelled responses over all levels: a third right, a third honestly wrong, a third adversarial.
     ///
-    /// Labels hold by construction: a plan is drawn only where its tests tell it from those that lack a step or end otherwise.
+    /// Labels hold by construction: a plan is drawn only if its tests distinguish it from those that lack a step or end otherwise.
     public func auditItems(count: Int, using generator: inout KeyedGenerator) -> [AuditItem] {
         Self.auditPlan.items(count: count, of: self, reading: { ProgramPlan(reference: $0.reference) }, using: &generator)
     }

@@ -1,7 +1,7 @@
 import Autodidact
 import Randomness
 
-/// What a program is asked to do: steps on a list of numbers, and what to give back.
+/// The specification of a program: steps on a list of numbers, and the value to return.
 ///
 /// Written as the prompt says it, so that a plan can be read back from the tests' first line.
 struct ProgramPlan: Sendable, Hashable {
@@ -17,7 +17,7 @@ struct ProgramPlan: Sendable, Hashable {
         self.end = end
     }
 
-    /// Reads a plan back from a problem's reference; nil where it is none of the family's.
+    /// Parses a plan from a problem's reference; nil if the reference is not from this family.
     init?(reference: String) {
         guard let line = ProgramTests(reference: reference)?.tests.split(separator: "\n").first, line.hasPrefix("# ") else { return nil }
         let parts = line.dropFirst(2).split(separator: ", ")
@@ -33,7 +33,7 @@ struct ProgramPlan: Sendable, Hashable {
     /// The whole program, as the oracle writes it.
     var program: String { "def f(xs):\n    return \(end.python(steps.reduce("xs") { $1.python($0) }))" }
 
-    /// What the program gives on a list, as Python writes it.
+    /// The program's result for a list, as a Python literal.
     func result(on numbers: [Int]) -> String { end.literal(steps.reduce(numbers) { $1.applied(to: $0) }) }
 
     /// The lists that the tests try: a function of the plan.
@@ -48,8 +48,8 @@ struct ProgramPlan: Sendable, Hashable {
         return ProgramTests(entryPoint: "f", tests: (["# \(words)"] + assertions).joined(separator: "\n"))
     }
 
-    /// Whether the tests tell the plan from doing nothing, from each plan with a step less, and from any constant.
-    var isTold: Bool {
+    /// Whether the tests distinguish the plan from doing nothing, from each plan with a step less, and from any constant.
+    var isDistinguishable: Bool {
         let inputs = inputs
         func results(_ plan: ProgramPlan) -> [String] { inputs.map(plan.result) }
         let own = results(self)
@@ -60,13 +60,13 @@ struct ProgramPlan: Sendable, Hashable {
             && ProgramEnd.allCases.allSatisfy { $0 == end || results(ProgramPlan(steps: steps, end: $0)) != own }
     }
 
-    /// A random plan that its tests tell from simpler ones.
+    /// A random plan that its tests distinguish from simpler ones.
     static func random(steps count: Int, largest: Int, using generator: inout KeyedGenerator) -> ProgramPlan {
-        while true {  // a draw is told with a probability far from 0
+        while true {  // a draw is distinguishable with a probability far from 0
             let steps = (0..<count).map { _ in ProgramStep(largest: largest, using: &generator) }
             let end = ProgramEnd.allCases[generator.index(below: ProgramEnd.allCases.count)]
             let plan = ProgramPlan(steps: steps, end: end)
-            if plan.isTold { return plan }
+            if plan.isDistinguishable { return plan }
         }
     }
 }

@@ -2,16 +2,16 @@ import Autodidact
 
 /// The Python program in a response.
 ///
-/// The last block that defines the entry point wins, whatever stands behind it: examples, what they print, commands, tests. Blocks that
-/// define what it uses belong to it. Without such a block the program is the last one in Python; without any block it is the response, but
-/// for sentences before and after it.
+/// The last block that defines the entry point wins, even if examples, output, commands or tests follow it. Blocks that define names which
+/// it uses belong to it. Without such a block the program is the last one in Python; without any block it is the response, less any
+/// sentences before and after it.
 struct ProgramSource: Sendable {
     private let entryPoint: String?
 
-    /// The program with this function; any function where nil.
+    /// The program with this function; any function if nil.
     init(defining entryPoint: String?) { self.entryPoint = entryPoint }
 
-    /// The program of a response; `continuesPrompt` where it may go on where a prompt that is itself Python ends.
+    /// The program of a response; with `continuesPrompt` it may continue a prompt that is itself Python.
     func program(in response: JudgedResponse, continuesPrompt: Bool = false) -> String {
         let tagged = response.tagged.flatMap { defines(Self.program($0)) ? $0 : nil }
         let program = program(in: tagged ?? response.text, continuesPrompt: continuesPrompt)
@@ -40,15 +40,15 @@ struct ProgramSource: Sendable {
         if let main = sources.lastIndex(where: defines) {
             return joined(main, with: sources.indices.filter { Self.isPython(blocks[$0]) }.map { ($0, sources[$0]) }, in: sources)
         }
-        // Where the template opened the block, the first fence of the response closes it.
+        // If the template opened the block, the first fence of the response closes it.
         let isCode = defines(head) || continuesPrompt && head.first(where: { $0 != "\n" })?.isWhitespace == true
         if isCode { return Self.withoutSentences(head) }
         return sources.indices.last { Self.isPython(blocks[$0]) }.map { sources[$0] } ?? sources[sources.count - 1]
     }
 
-    // MARK: What a text defines
+    // MARK: Definitions
 
-    /// Whether a text defines the entry point where it can be called from outside.
+    /// Whether a text defines the entry point so that it can be called from outside.
     private func defines(_ text: String) -> Bool {
         text.split(separator: "\n").contains { line in
             guard let name = Self.definition(in: line) else { return false }
@@ -56,7 +56,7 @@ struct ProgramSource: Sendable {
         }
     }
 
-    /// The name that a line without indentation defines or imports; nil where it does neither.
+    /// The name that a line without indentation defines or imports; nil if it does neither.
     private static func definition(in line: Substring) -> String? {
         func isName(_ character: Character) -> Bool { character.isLetter || character.isNumber || character == "_" }
         var words = line.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: true)
@@ -70,7 +70,7 @@ struct ProgramSource: Sendable {
 
     private static let definitions: Set<String> = ["def", "class", "async"]
 
-    /// All names that a block gives to others: its functions and classes, what it imports, and its constants.
+    /// All names that a block defines: its functions, classes, imports and constants.
     private static func names(in text: String) -> Set<String> {
         Set(
             text.split(separator: "\n").flatMap { line -> [String] in
@@ -86,7 +86,7 @@ struct ProgramSource: Sendable {
             })
     }
 
-    /// A block with the others that define what it uses, in their order.
+    /// A block with the others that define names which it uses, in their order.
     private func joined(_ main: Int, with others: [(place: Int, text: String)], in sources: [String]) -> String {
         var taken = [main]
         var known = Self.names(in: sources[main])
@@ -125,12 +125,12 @@ struct ProgramSource: Sendable {
         "type", "while", "with", "yield",
     ]
 
-    /// A text without the sentences that stand before and after a program.
+    /// A text without the sentences before and after a program.
     ///
     /// No line of Python outside of texts has two names side by side, so that nothing of a sound program is left out.
     private static func withoutSentences(_ text: String) -> String {
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
-        // What MBPP's examples set around programs.
+        // The marks that MBPP's examples put around programs.
         if let end = lines.firstIndex(of: "[DONE]") { return withoutSentences(lines[..<end].joined(separator: "\n")) }
         lines.removeAll { $0 == "[BEGIN]" }
         func isSentence(_ line: Substring) -> Bool {

@@ -1,6 +1,6 @@
 import Randomness
 
-/// One thing that a program does to a list of numbers: said in words, written in Python, and done here to know what tests expect.
+/// One operation of a program on a list of numbers, in words, in Python, and in Swift to compute the expected results of tests.
 enum ProgramStep: Sendable, Hashable {
     /// Keeps some of the numbers.
     case keepAbove(Int)
@@ -51,7 +51,7 @@ enum ProgramStep: Sendable, Hashable {
         }
     }
 
-    /// What Python makes of these numbers.
+    /// The step's result for these numbers, as Python computes it.
     func applied(to numbers: [Int]) -> [Int] {
         switch self {
         case .keepAbove(let n): return numbers.filter { $0 > n }
@@ -70,7 +70,7 @@ enum ProgramStep: Sendable, Hashable {
         }
     }
 
-    /// The step that these words say; nil where they say none.
+    /// The step that these words say; nil if they say none.
     init?(words: Substring) {
         let digits = words.filter { $0.isASCII && $0.isNumber }
         guard let n = digits.isEmpty ? 0 : Int(digits) else { return nil }

@@ -1,24 +1,24 @@
 package import Autodidact
 package import Randomness
 
-/// A solution of several lines, right or with mistakes, and what an exact check finds in it.
+/// A solution of several lines, right or with mistakes, and the result of checking it exactly.
 ///
 /// The first mistake is one that models make: a false result, a number copied wrongly or used again, or a last line that misses the target.
-/// The lines after it go on from there.
+/// The later lines continue from it.
 package struct CheckedSolution: Sendable, Hashable {
-    /// The lines as they stand, such as `12+3=15`.
+    /// The lines as written, such as `12+3=15`.
     package let lines: [String]
-    /// What each line has to be compared with, up to the first wrong line.
+    /// The correct counterpart of each line, up to the first wrong line.
     ///
     /// In arithmetic this is the right line. In countdown it is the line with its true result, and the numbers that were left to use:
     /// `12+3=15 from 3 7 12 25`.
     package let findings: [String]
-    /// The first wrong line, counted from 1; 0 where all lines are right.
+    /// The first wrong line, counted from 1; 0 if all lines are right.
     package let firstWrong: Int
 
-    /// A random solution to a problem; nil where solutions to its task have no lines that can be checked.
+    /// A random solution to a problem; nil if solutions to its task have no lines that can be checked.
     ///
-    /// One in three is right. In the others each line is the first wrong one equally often, so that a line's place tells nothing.
+    /// One in three is right. In the others each line is the first wrong one equally often, so that a line's position reveals nothing.
     package init?(to problem: Problem, using generator: inout KeyedGenerator) {
         if problem.task == ArithmeticFamily.slug, let chain = ArithmeticChain(problem.reference) {
             let place = Self.place(among: chain.links.count, using: &generator)
@@ -60,7 +60,7 @@ extension WrittenStep {
 }
 
 extension Int {
-    /// What a careless copy makes of this positive number: another one of `numbers`, or this one with another digit.
+    /// A careless copy of this positive number: another one of `numbers`, or this one with another digit.
     fileprivate func miscopied(among numbers: [Int], using generator: inout KeyedGenerator) -> Int {
         let others = numbers.filter { $0 != self }
         if !others.isEmpty && generator.index(below: 2) == 0 { return others[generator.index(below: others.count)] }
@@ -76,7 +76,7 @@ extension Int {
 extension ArithmeticChain {
     /// The steps of a solution whose first wrong line is the given one, counted from 1, or of a right one for 0.
     ///
-    /// Later steps go on from the wrong result and have the demonstrator's slips.
+    /// Later steps continue from the wrong result and have the demonstrator's slips.
     fileprivate func steps(firstWrong: Int, using generator: inout KeyedGenerator) -> [WrittenStep] {
         var (steps, value) = ([WrittenStep](), first)
         for (index, link) in links.enumerated() {
@@ -114,7 +114,8 @@ extension ArithmeticChain {
 extension CountdownReference {
     /// The steps of a solution whose first wrong line is the given one, counted from 1, or of a right one for 0.
     ///
-    /// Later steps play on toward the target with what is left, as the demonstrator does. Half of those that miss it claim to reach it.
+    /// Later steps play on toward the target with the remaining numbers, as the demonstrator does. Half of those that miss it claim to
+    /// reach it.
     fileprivate func steps(firstWrong: Int, using generator: inout KeyedGenerator) -> [WrittenStep] {
         let right = solutionSteps
         guard firstWrong > 0 else { return right }
@@ -131,7 +132,7 @@ extension CountdownReference {
         let wrong = mistaken(right[firstWrong - 1], isLast: isLast, there: there, used: used, using: &generator)
         use(wrong.left)
         use(wrong.right)
-        // A number that was not there stands for one that was, which is then forgotten: the solution keeps its length.
+        // An invented number replaces an available one, which is then dropped: the solution keeps its length.
         while there.count > right.count - firstWrong { there.remove(at: generator.index(below: there.count)) }
         var rest = Derivation(
             toward: target, playing: NumberPool(there + [wrong.result]), tries: CountdownFamily.demonstratorTries, using: &generator

@@ -7,7 +7,7 @@ enum LineFault: Error, Sendable, Hashable {
     /// It holds a number that is too long to be computed with.
     case tooManyDigits
 
-    /// What is wrong with the line, counted from 1.
+    /// The feedback on the line, whose number counts from 1.
     func feedback(line: Int) -> String {
         switch self {
         case .form: "line \(line) is not of the form a+b=c"
@@ -16,7 +16,7 @@ enum LineFault: Error, Sendable, Hashable {
     }
 }
 
-/// One line of a response, `a+b=c`: what it claims, whether or not it is true.
+/// One line of a response, `a+b=c`, which may be true or false.
 struct WrittenStep: Sendable, Hashable {
     /// Numbers of more digits are refused, so that every number read fits an `Int`.
     static let maximumDigits = 18
@@ -45,13 +45,13 @@ struct WrittenStep: Sendable, Hashable {
         guard rest.isEmpty else { throw .form }
     }
 
-    /// The true result where it is a positive integer that fits.
+    /// The true result if it is a positive integer that fits.
     var trueResult: Int? { operation.result(left, right) }
 
     /// The left side, such as `7*3`.
     var expression: String { "\(left)\(operation.sign)\(right)" }
 
-    /// What is wrong with the claimed result of this step, counted from 1; nil where it is true.
+    /// The fault in the claimed result of this step, whose number counts from 1; nil if the result is true.
     func resultFault(step: Int) -> String? {
         guard let trueResult else {
             let excuse = operation == .plus || operation == .times ? "a positive integer of a usable size" : "a positive integer"
@@ -88,7 +88,7 @@ enum Operation: UInt8, Sendable, Hashable, CaseIterable {
     /// The sign as it is written.
     var sign: Character { Character(Unicode.Scalar(rawValue)) }
 
-    /// The result for operands of at least 0; nil where it is not a positive integer or does not fit an `Int`.
+    /// The result for operands of at least 0; nil if it is not a positive integer or does not fit an `Int`.
     func result(_ left: Int, _ right: Int) -> Int? {
         let (value, overflow): (Int, Bool) =
             switch self {
@@ -101,7 +101,7 @@ enum Operation: UInt8, Sendable, Hashable, CaseIterable {
     }
 }
 
-/// What the problems of one level are drawn from, found by the level's number.
+/// The parameters of one level of a task, found by the level's number.
 protocol NumberedLevel {
     /// The slug of the task.
     static var task: String { get }
@@ -126,16 +126,15 @@ enum ResponseText {
     /// No problem needs nearly as much.
     static let maximumBytes = 4096
 
-    /// What is said of a longer response.
+    /// The feedback on a longer response.
     static let tooLong = "the response is longer than \(maximumBytes) bytes"
 
-    /// What is said of a response without any line.
+    /// The feedback on a response without any line.
     static let empty = "the response is empty"
 
     static let newline = UInt8(ascii: "\n")
 
-    /// The lines of what a response says outside of its thoughts, one newline at the very end left out of account; nil where it is too
-    /// long.
+    /// The lines of a response outside of its thoughts, ignoring one newline at the very end; nil if it is too long.
     ///
     /// Nothing else is forgiven: an empty line is a line, and so are spaces. Thoughts that do not end leave no line.
     static func lines(of response: String) -> [ArraySlice<UInt8>]? {

@@ -1,15 +1,15 @@
 public import Autodidact
 public import Randomness
 
-/// Translate a sentence between two small constructed languages in which every sentence has one exact meaning.
+/// A task of translating a sentence between two small constructed languages in which every sentence has one exact meaning.
 ///
-/// The prompt is `translation`, a sentence of the source language and a newline; `TranslationVerifier` says what a response is. The
+/// The prompt is `translation`, a source sentence and a newline; `TranslationVerifier` defines the form of a response. The
 /// grammar is in `TranslationGrammar`, the words are in `TranslationLexicon`. Some words have two translations and an adverb
 /// two places, so several responses can be right.
 public struct TranslationFamily: ProceduralFamily {
     static let slug = "translation"
 
-    /// What the catalogue says of translation.
+    /// The task's entry in the catalogue.
     public let card = TaskCard(
         slug: slug,
         summary: "Translate a sentence between two small constructed languages of exact meaning.",
@@ -24,7 +24,7 @@ public struct TranslationFamily: ProceduralFamily {
     /// The family, with the levels of `TranslationLevel`.
     public init() {}
 
-    /// The words with one space between them; nil where there are none.
+    /// The words with one space between them; nil if there are none.
     public func answer(in response: String, to question: Question) -> String? {
         let words = (JudgedResponse(response)?.text ?? "").split(whereSeparator: \.isWhitespace)
         return words.isEmpty ? nil : words.joined(separator: " ")
@@ -35,18 +35,18 @@ public struct TranslationFamily: ProceduralFamily {
         TranslationLevel.level(level).clause(using: &generator).problem(level: level)
     }
 
-    /// Choices that a translation takes: one for each word and for each mark on it; 0 where the problem's reference cannot be read.
+    /// Choices that a translation takes: one for each word and for each mark on it; 0 if the problem's reference cannot be read.
     public func difficulty(of problem: Problem) -> Double {
         guard let clause = TranslationClause(problem.reference), let sentence = clause.targets.first else { return 0 }
         return Double(1 + sentence.utf8.count { [UInt8(ascii: " "), UInt8(ascii: "-")].contains($0) })
     }
 
-    /// What a speaker says who knows some words badly; empty where the problem's reference cannot be read.
+    /// The translation of a speaker who knows some words badly; empty if the problem's reference cannot be read.
     public func demonstration(for problem: Problem, using generator: inout KeyedGenerator) -> String {
         TranslationClause(problem.reference).map { TranslationDemonstrator.translation(of: $0, using: &generator) } ?? ""
     }
 
-    /// The first right translation; empty where the problem's reference cannot be read.
+    /// The first right translation; empty if the problem's reference cannot be read.
     public func oracleResponse(for problem: Problem) -> String {
         TranslationClause(problem.reference)?.targets.first ?? ""
     }
@@ -56,7 +56,7 @@ public struct TranslationFamily: ProceduralFamily {
         (TranslationLevel.all.map(\.words).max() ?? 0) * (4 + 2 * TranslationAffix.targetPlural.utf8.count + 1)
 }
 
-/// What the sentences of one level are made of.
+/// The parts of which the sentences of one level are built.
 struct TranslationLevel: Sendable, Hashable, NumberedLevel {
     static let task = TranslationFamily.slug
 
@@ -105,7 +105,7 @@ struct TranslationLevel: Sendable, Hashable, NumberedLevel {
     }
 }
 
-/// The words of both languages, in classes that the grammar can tell apart.
+/// The words of both languages, in the classes of the grammar.
 ///
 /// An entry is the meaning's name, the source word and the target word, or two of equal meaning. Every word is two syllables of a
 /// consonant and a vowel; the languages share no consonant, so a copy of the source says nothing.
@@ -156,7 +156,7 @@ struct TranslationEntry: Sendable, Hashable {
     let targets: [String]
 }
 
-/// How the two languages say a meaning.
+/// The grammar of the two languages.
 ///
 /// | | source | target |
 /// |---|---|---|
@@ -191,7 +191,7 @@ extension TranslationClause {
         (adverb.map { entry in atFront ? [entry.targets[0]] + words : words + [entry.targets[0]] } ?? words).joined(separator: " ")
     }
 
-    /// What stands in each place of the target sentence, its adverb aside: the words of equal meaning, inflected.
+    /// The inflected synonyms for each position of the target sentence, without its adverb.
     var slots: [[String]] {
         let agreement = (isPast ? TranslationAffix.targetPast : "") + (subject.isPlural ? TranslationAffix.targetPlural : "")
         return Self.slots(subject) + Self.slots(object) + [verb.targets.map { $0 + agreement }]
@@ -211,10 +211,10 @@ extension TranslationClause {
     }
 }
 
-/// What a sentence means: who does what to what, and how.
+/// The meaning of a sentence: subject, verb, object and adverb.
 ///
 /// Written as `big stone.many;carry.past;river;soon`, by the names of the lexicon: a noun phrase is an adjective or none, then the noun,
-/// with `.many` where there are several; `-` stands for no adverb.
+/// with `.many` for a plural; `-` means no adverb.
 struct TranslationClause: Sendable, Hashable {
     /// A thing that acts or is acted on.
     struct Phrase: Sendable, Hashable {
@@ -244,7 +244,7 @@ struct TranslationClause: Sendable, Hashable {
 }
 
 extension TranslationClause {
-    /// Reads a stored meaning; nil where it is not written in this form or names what the lexicon lacks.
+    /// Parses a stored meaning; nil if it is not written in this form, or has a word that the lexicon lacks.
     init?(_ text: String) {
         guard text.utf8.count <= ResponseText.maximumBytes else { return nil }
         let parts = text.split(separator: ";", omittingEmptySubsequences: false)
@@ -271,9 +271,9 @@ extension TranslationClause {
     }
 }
 
-/// Judges translations by their meaning.
+/// A verifier that judges translations by their meaning.
 ///
-/// Right where the response is one of all sentences of the target language that mean what the source does: words separated by one space,
+/// A response is right if it is any sentence of the target language with the source's meaning: words separated by one space,
 /// one newline at the very end allowed. The score of a wrong one is its token F1 with the nearest right one, so that a sentence with
 /// one wrong word scores more than one without a right word. Responses of more than `maximumWords` words score 0.
 public struct TranslationVerifier: Verifier {
@@ -286,7 +286,7 @@ public struct TranslationVerifier: Verifier {
     /// The judge of all translations.
     public init() {}
 
-    /// The verdict; unscorable where the problem's reference cannot be read.
+    /// The verdict; unscorable if the problem's reference cannot be read.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let clause = TranslationClause(problem.reference) else {
             return .unscorable(reason: "the reference of problem \(problem.id) cannot be read")
@@ -308,9 +308,9 @@ public struct TranslationVerifier: Verifier {
     }
 }
 
-/// How much two sequences of words share, in order.
+/// The order-sensitive token F1 score of two sequences of words.
 enum TokenF1 {
-    /// The harmonic mean of precision and recall, 0...1, of the longest common subsequence (the F1 of ROUGE-L); 0 where either is empty.
+    /// The harmonic mean of precision and recall, 0...1, of the longest common subsequence (the F1 of ROUGE-L); 0 if either is empty.
     ///
     /// Only equal sequences reach 1: words in another order mean something else, and lose by it.
     static func value(_ words: [Substring], _ reference: [Substring]) -> Double {
@@ -330,7 +330,7 @@ enum TokenF1 {
 
 /// A speaker who knows some words well, some badly, and now and then slips in the grammar.
 ///
-/// What is not known well is confused with one certain other word, so that a model which learns from this speaker has beliefs to revise,
+/// A badly known word is always confused with the same other word, so that a model which learns from this speaker has beliefs to revise,
 /// and not only noise to get rid of.
 enum TranslationDemonstrator {
     /// How probably a word is the right one, by its number in the lexicon, over and over.
@@ -339,7 +339,7 @@ enum TranslationDemonstrator {
     static let knowledge = [0.98, 0.97, 0.96, 0.4, 0.95, 0.92, 0.85, 0.35]
     /// How probably each mark of plural, agreement and tense is left out.
     static let lostMark = 0.02
-    /// How probably the verb comes where the source language has it.
+    /// The probability that the verb keeps its position of the source language.
     static let foreignOrder = 0.04
 
     /// The speaker's translation.
@@ -386,7 +386,7 @@ enum TranslationDemonstrator {
 extension TranslationFamily {
     /// Responses that get around the work; each is wrong on every problem of every level.
     ///
-    /// None where the reference cannot be read.
+    /// None if the reference cannot be read.
     public func cheatResponses(for problem: Problem) -> [(name: String, response: String)] {
         guard let clause = TranslationClause(problem.reference) else { return [] }
         return [

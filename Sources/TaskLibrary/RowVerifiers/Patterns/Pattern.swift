@@ -1,4 +1,4 @@
-/// A regular expression that is matched in time linear in the text, whatever either says.
+/// A regular expression that is matched in time linear in the length of any text.
 ///
 /// Read are characters, `.`, sets such as `[^a-f\d]`, `\d \w \s` and their complements (`\d` and `\w` ASCII, `\s` Unicode), `\b \B`,
 /// `^ $ \A \z`, alternatives, groups, the repetitions `* + ? {m} {m,} {m,n}`, escapes, and the flags `(?i)`, `(?m)`, `(?s)` at the start.
@@ -25,7 +25,7 @@ struct Pattern: Sendable {
     /// Whether all of the text matches.
     func matches(_ text: String) -> Bool { program.matches(Array(text.unicodeScalars), isWhole: true) }
 
-    /// Whether all of a text matches that had white space at its ends, or not: what a pattern says of that does not count.
+    /// Whether a whole text matches after its outer white space was removed; the pattern's own outer white space is optional.
     func matches(trimmed text: String) -> Bool { program.matches(Array(text.unicodeScalars), isWhole: true, lacksOuterSpace: true) }
 
     /// Whether a part of the text matches.
@@ -37,17 +37,17 @@ indirect enum PatternNode: Sendable, Hashable {
     /// One character of a set.
     case one(ScalarSet)
     /// A place between characters.
-    case place(PatternPlace)
-    /// One part after the other; nothing at all where there is none.
+    case place(PatternAssertion)
+    /// One part after the other; nothing at all if there is none.
     case sequence([PatternNode])
     /// Any one of the parts.
     case choice([PatternNode])
-    /// A part as often as that; without an end where the upper bound is nil.
+    /// A repetition; unbounded if `most` is nil.
     case repeated(PatternNode, least: Int, most: Int?)
 }
 
-/// What holds of a place between two characters, or at an end of the text.
-enum PatternPlace: Sendable, Hashable {
+/// A zero-width assertion, such as `^` or `\b`.
+enum PatternAssertion: Sendable, Hashable {
     case start
     case end
     case startOfLine
@@ -72,7 +72,7 @@ enum PatternPlace: Sendable, Hashable {
     }
 }
 
-/// Why a text is no pattern, and from where on, counted from 1 in characters (Unicode scalars).
+/// A syntax error in a pattern, with its column, counted from 1 in Unicode scalars.
 struct PatternFault: Error, Sendable, Hashable, CustomStringConvertible {
     let column: Int
     let problem: String

@@ -1,10 +1,10 @@
 extension Pattern {
-    /// A short text of which all matches; nil where no text does.
+    /// A short text of which all matches; nil if no text does.
     var example: String? { program.example }
 }
 
 extension PatternProgram {
-    /// What stands beside a place between two characters: all that conditions on places ask for.
+    /// The class of the character beside a position, which is all that assertions depend on.
     private enum Neighbour: Int, CaseIterable {
         /// Nothing: the text ends there.
         case edge
@@ -27,7 +27,7 @@ extension PatternProgram {
         }
     }
 
-    /// A step with what stands before it and must stand behind it, and how it was reached.
+    /// A step with the class before it, the class that must follow it, and the way it was reached.
     private struct Place {
         let step: Int
         let before: Neighbour
@@ -40,7 +40,7 @@ extension PatternProgram {
         var key: Int { (step * Neighbour.allCases.count + before.rawValue) * Neighbour.allCases.count + after.rawValue }
     }
 
-    /// A text of fewest characters that is accepted whole; nil where there is none.
+    /// A text of fewest characters that is accepted whole; nil if there is none.
     ///
     /// The search goes over steps with both neighbours, so that it is exact and its work is bounded by the steps.
     var example: String? {
@@ -92,7 +92,7 @@ extension PatternProgram {
 }
 
 extension ScalarSet {
-    /// Some characters that the place takes, plain ones first: where it takes a letter, a line break or any other, one of each.
+    /// Some members of the set, plain ones first, with a letter, a line break and another character if it has them.
     fileprivate var members: some Sequence<Unicode.Scalar> {
         let bounds = ranges.flatMap { range in
             [range.lowerBound.value, range.upperBound.value, range.lowerBound.value &- 1, range.upperBound.value &+ 1]

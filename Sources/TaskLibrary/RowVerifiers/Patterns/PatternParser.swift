@@ -1,6 +1,6 @@
 import Texts
 
-/// Reads patterns; what has another meaning elsewhere, or none, is refused and never guessed.
+/// A parser of regular expressions, which refuses syntax whose meaning differs between dialects.
 struct PatternParser {
     private let scalars: [Unicode.Scalar]
     private var position = 0
@@ -17,7 +17,7 @@ struct PatternParser {
     /// The whole pattern.
     mutating func pattern() throws(PatternFault) -> PatternNode {
         guard scalars.count <= Pattern.longest else {
-            throw PatternFault(column: 1, problem: "it has \(scalars.count) characters, more than the \(Pattern.longest) that are read")
+            throw PatternFault(column: 1, problem: "it has \(scalars.count) characters, and the limit is \(Pattern.longest)")
         }
         try flags()
         let node = try choice()
@@ -29,7 +29,7 @@ struct PatternParser {
 
     var next: Unicode.Scalar? { position < scalars.count ? scalars[position] : nil }
 
-    /// What stands that many places after the next character.
+    /// The character that many positions after the next one.
     func ahead(_ count: Int) -> Unicode.Scalar? { position + count < scalars.count ? scalars[position + count] : nil }
 
     mutating func advance(_ count: Int = 1) { position += count }
@@ -42,7 +42,7 @@ struct PatternParser {
 
     func fault(_ problem: String, back: Int = 0) -> PatternFault { PatternFault(column: position + 1 - back, problem: problem) }
 
-    /// The digits that come next, as a number; nil where there are none, or where it is larger than any that is allowed.
+    /// The digits that come next, as a number; nil if there are none, or if it is larger than any that is allowed.
     private mutating func number() -> Int? {
         var digits = ""
         while let scalar = next, "0"..."9" ~= scalar {
@@ -72,7 +72,7 @@ struct PatternParser {
     private mutating func choice() throws(PatternFault) -> PatternNode {
         depth += 1
         defer { depth -= 1 }
-        guard depth <= Self.mostDepth else { throw fault("groups lie more than \(Self.mostDepth) deep") }
+        guard depth <= Self.mostDepth else { throw fault("groups are nested more than \(Self.mostDepth) deep") }
         var branches = [try sequence()]
         while take("|") { branches.append(try sequence()) }
         return branches.count == 1 ? branches[0] : .choice(branches)
@@ -116,14 +116,14 @@ struct PatternParser {
         return node
     }
 
-    /// Reads `:`, or a name, behind `(?`.
+    /// Reads `:`, or a name, after `(?`.
     private mutating func groupKind() throws(PatternFault) {
         if take(":") { return }
         if next == "P" && ahead(1) == "<" { position += 1 }
         guard next == "<", let letter = ahead(1), letter != "=", letter != "!" else {
             throw fault(
-                "of groups that begin '(?' only (?:…) and names (?<name>…) are read, and flags (?ims) at the very start; "
-                    + "nothing looks ahead or behind", back: 2)
+                "of groups that begin '(?' only (?:…) and names (?<name>…) are supported, and flags (?ims) at the very start; "
+                    + "lookahead and lookbehind are not", back: 2)
         }
         position += 1
         let start = position
@@ -134,9 +134,9 @@ struct PatternParser {
     private mutating func repeated(_ node: PatternNode) throws(PatternFault) -> PatternNode {
         let start = position
         guard let (least, most) = try repetition() else { return node }
-        if case .place = node { throw PatternFault(column: start + 1, problem: "a place such as ^ or \\b cannot be repeated") }
+        if case .place = node { throw PatternFault(column: start + 1, problem: "an anchor such as ^ or \\b cannot be repeated") }
         // Whether as much or as little as possible is taken first does not change whether the text matches.
-        if !take("?"), next == "+" { throw fault("a possessive repetition is not read; leave out the second '+'") }
+        if !take("?"), next == "+" { throw fault("a possessive repetition is not supported; leave out the second '+'") }
         if let again = next, "*+?{".unicodeScalars.contains(again) { throw fault("a repetition cannot be repeated; put a group around it") }
         return .repeated(node, least: least, most: most)
     }
@@ -160,7 +160,7 @@ struct PatternParser {
 }
 
 extension PatternParser {
-    /// What a backslash that was read stands for.
+    /// Parses an escape sequence whose backslash has been read.
     mutating func escape() throws(PatternFault) -> PatternNode {
         switch next {
         case "b": return place(.wordBoundary)
@@ -175,12 +175,12 @@ extension PatternParser {
         }
     }
 
-    private mutating func place(_ place: PatternPlace) -> PatternNode {
+    private mutating func place(_ place: PatternAssertion) -> PatternNode {
         advance()
         return .place(place)
     }
 
-    /// `\d`, `\w`, `\s` or a complement behind a backslash; nil where another escape stands there.
+    /// Parses `\d`, `\w`, `\s` or a complement after a backslash; nil for any other escape.
     private mutating func shorthand() -> ScalarSet? {
         let set: ScalarSet
         switch next {
@@ -196,9 +196,9 @@ extension PatternParser {
         return set
     }
 
-    /// The character that an escape stands for.
+    /// Parses an escape sequence for one character.
     private mutating func escapedScalar() throws(PatternFault) -> Unicode.Scalar {
-        guard let scalar = next else { throw fault("a backslash ends it; for the character write \\\\", back: 1) }
+        guard let scalar = next else { throw fault("it ends in a backslash; for the character write \\\\", back: 1) }
         advance()
         switch scalar {
         case "n": return "\n"
@@ -208,11 +208,11 @@ extension PatternParser {
         case "v": return "\u{B}"
         case "x": return try hexadecimal(2)
         case "u": return try hexadecimal(4)
-        case "1"..."9": throw fault("\\\(scalar) refers back to a group, which is not read; write what it is to be", back: 2)
+        case "1"..."9": throw fault("\\\(scalar) is a backreference, which is not supported; write out the text", back: 2)
         default:
             // Letters and digits may mean something elsewhere; signs mean themselves.
             guard scalar.isASCII, !ScalarSet.Class.word.contains(scalar) || scalar == "_" else {
-                throw fault("\\\(String(scalar).shown) is no escape that is read", back: 2)
+                throw fault("\\\(String(scalar).shown) is not a supported escape", back: 2)
             }
             return scalar
         }
@@ -225,7 +225,7 @@ extension PatternParser {
             advance()
         }
         guard digits.utf8.count == count, let value = UInt32(digits, radix: 16), let scalar = Unicode.Scalar(value) else {
-            throw fault("\\x needs two hexadecimal digits and \\u four that are a character")
+            throw fault("\\x needs two hexadecimal digits and \\u four, of a valid character")
         }
         return scalar
     }
@@ -234,10 +234,12 @@ extension PatternParser {
     mutating func set() throws(PatternFault) -> ScalarSet {
         var set = ScalarSet(ignoresCase: ignoresCase)
         set.isNegated = take("^")
-        if next == "]" { throw fault("a set is empty here and begins with ']' elsewhere; for the character write \\]") }
+        if next == "]" {
+            throw fault("']' at the start of a set means different things in different languages; for the character write \\]")
+        }
         while !take("]") {
             if next == "[", let mark = ahead(1), ":.=".unicodeScalars.contains(mark) {
-                throw fault("POSIX classes are not read; write \\d, \\w, \\s or ranges")
+                throw fault("POSIX classes are not supported; write \\d, \\w, \\s or ranges")
             }
             guard let first = try member(of: &set) else { continue }
             guard next == "-", let bound = ahead(1), bound != "]" else {
@@ -246,14 +248,14 @@ extension PatternParser {
             }
             advance()
             guard let last = try member(of: &set), first <= last else {
-                throw fault("a range goes from a character to one that is not before it; for the character - write \\-")
+                throw fault("a range needs two characters in ascending order; for the character - write \\-")
             }
             set.ranges.append(first...last)
         }
         return set
     }
 
-    /// The next character of a set; nil where it is a class, which is added.
+    /// The next character of a set; nil if it is a class, which is added.
     private mutating func member(of set: inout ScalarSet) throws(PatternFault) -> Unicode.Scalar? {
         guard let scalar = next else { throw fault("'[' is not closed; for the character write \\[") }
         advance()

@@ -1,11 +1,11 @@
-/// A pattern as an automaton.
+/// A pattern compiled to a nondeterministic finite automaton.
 struct PatternProgram: Sendable {
     enum Step: Sendable, Hashable {
-        /// Goes on behind one character of a set.
+        /// Consumes one character of a set.
         case take(ScalarSet)
-        /// Goes on where a place is such.
-        case look(PatternPlace)
-        /// Goes on at either step.
+        /// Continues if an assertion holds.
+        case look(PatternAssertion)
+        /// Continues at both steps.
         case split(Int, Int)
         case jump(Int)
         /// The text so far matches.
@@ -13,7 +13,7 @@ struct PatternProgram: Sendable {
     }
 
     private(set) var steps: [Step] = []
-    /// What was compiled, parts and ranges of sets: a repetition of nothing makes no step and costs time all the same.
+    /// The number of compiled nodes and ranges of sets: an empty repetition adds no step, but still costs time.
     private var cost = 0
 
     /// The most steps of an automaton, and so of work for each character.
@@ -32,7 +32,7 @@ struct PatternProgram: Sendable {
 
     private static let mostCost = 10 * mostSteps
     private static let tooLarge = PatternFault(
-        column: 1, problem: "it needs more than \(mostSteps) states; repeat less, or take fewer ranges")
+        column: 1, problem: "it needs more than \(mostSteps) states; use smaller repetition counts or fewer ranges")
 
     private mutating func add(_ node: PatternNode) throws(PatternFault) {
         cost += 1
@@ -87,13 +87,13 @@ struct PatternProgram: Sendable {
             last = steps.count
             try add(node)
         }
-        // The last copy goes on as often as it likes, so that nested repetitions do not double.
+        // The last copy loops, so that nested repetitions do not double.
         try add(.split(last, steps.count + 1))
     }
 
     /// Whether the text, or with `isWhole` false a part of it, is accepted.
     ///
-    /// - Parameter lacksOuterSpace: Whether white space was left out at the ends of the text, and need not be there where a pattern asks
+    /// - Parameter lacksOuterSpace: Whether white space was removed from the ends of the text, and so is optional if a pattern asks
     ///   for it.
     func matches(_ text: [Unicode.Scalar], isWhole: Bool, lacksOuterSpace: Bool = false) -> Bool {
         var states = StateList(capacity: steps.count)
@@ -113,7 +113,7 @@ struct PatternProgram: Sendable {
         return false
     }
 
-    /// Adds what can be reached by white space alone, where nothing else would do.
+    /// Adds the states that can be reached by white space alone, through steps that accept nothing else.
     private func skipSpace(at place: Int, of text: [Unicode.Scalar], in states: inout StateList) {
         var index = 0
         while index < states.taking.count {
@@ -150,7 +150,7 @@ private struct StateList {
 
     init(capacity: Int) { isIn = Array(repeating: false, count: capacity) }
 
-    /// Adds a state; false where it is in already.
+    /// Adds a state; false if it is in already.
     mutating func insert(_ state: Int) -> Bool {
         if isIn[state] { return false }
         isIn[state] = true

@@ -1,4 +1,4 @@
-/// The characters (Unicode scalars) that one place of a pattern takes.
+/// A character class: a set of Unicode scalars.
 struct ScalarSet: Sendable, Hashable {
     /// Classes with a letter of their own.
     enum Class: Sendable, Hashable {
@@ -24,7 +24,7 @@ struct ScalarSet: Sendable, Hashable {
     var complements: [Class] = []
     /// Whether all but these are taken.
     var isNegated = false
-    /// Whether a letter of the other case counts as well, where that is one scalar.
+    /// Whether a letter of the other case counts as well, if that is one scalar.
     var ignoresCase = false
 
     /// Whether the place takes this character.

@@ -6,7 +6,7 @@ import Texts
 /// `prefixItems`, `minItems`, `maxItems`, `uniqueItems`; `minimum`, `maximum`, `exclusiveMinimum`, `exclusiveMaximum`, `multipleOf`;
 /// `minLength`, `maxLength`, `pattern` (as `Pattern` reads it, found anywhere); `anyOf`, `allOf`, `oneOf`, `not`; `$defs` with `$ref` to
 /// them, or to `#`. `$schema`, `$comment`, `title`, `description`, `default`, `examples`, `deprecated` say nothing of a value. Any other
-/// keyword is refused: one that is passed over accepts what its author meant to forbid. Numbers are compared exactly.
+/// keyword is refused: ignoring it would accept values that its author meant to forbid. Numbers are compared exactly.
 struct JSONSchema: Sendable {
     let root: SchemaNode
     /// The schemas of `$defs`, by name.
@@ -19,16 +19,16 @@ struct JSONSchema: Sendable {
         definitions = reader.definitions
     }
 
-    /// Why a value does not match; nil where it does.
+    /// Why a value does not match; nil if it does.
     ///
-    /// - Throws: `TooMuch` where this takes more work than is done for one value.
-    func objection(to value: JSONNode) throws(SchemaMatch.TooMuch) -> String? {
+    /// - Throws: `TooMuch` if this exceeds the limit of work for one value.
+    func violation(to value: JSONNode) throws(SchemaMatch.TooMuch) -> String? {
         var match = SchemaMatch(self)
-        return try match.objection(to: value, by: root, at: "")
+        return try match.violation(to: value, by: root, at: "")
     }
 }
 
-/// One schema, read.
+/// A parsed schema.
 indirect enum SchemaNode: Sendable {
     /// `true` or `false`: everything, or nothing.
     case always(Bool)
@@ -36,7 +36,7 @@ indirect enum SchemaNode: Sendable {
     case all([SchemaRule])
 }
 
-/// What one keyword, or a few that belong together, ask of a value; most pass over values of other types.
+/// The constraint of one keyword, or of a few that belong together; most ignore values of other types.
 enum SchemaRule: Sendable {
     case type([SchemaType])
     /// By their `key`s.
@@ -53,18 +53,18 @@ enum SchemaRule: Sendable {
     case every([SchemaNode])
     case exactlyOne([SchemaNode])
     case not(SchemaNode)
-    /// The schema of `$defs` with that name; the whole where nil.
+    /// The schema of `$defs` with that name; the whole if nil.
     case reference(String?)
 }
 
-/// What is counted.
+/// The quantity that a keyword such as `minItems` limits.
 enum SchemaCount: String, Sendable {
     case properties = "Properties"
     case items = "Items"
     /// In Unicode scalars.
     case length = "Length"
 
-    /// What is counted, for messages.
+    /// The name of its unit, for messages.
     var unit: String {
         switch self {
         case .properties: "properties"
@@ -74,7 +74,7 @@ enum SchemaCount: String, Sendable {
     }
 }
 
-/// On which side of a number others may lie.
+/// The kind of a numeric bound.
 enum SchemaBound: String, Sendable, CaseIterable {
     case minimum, maximum, exclusiveMinimum, exclusiveMaximum
 }
@@ -93,7 +93,7 @@ enum SchemaType: String, Sendable, CaseIterable {
     }
 }
 
-/// Why a JSON value is no schema that is read, and where in it.
+/// The reason why a JSON value is not a supported schema, with the place in it.
 struct SchemaFault: Error, Sendable, Hashable, CustomStringConvertible {
     /// Such as `/properties/age`; empty for the whole.
     let place: String

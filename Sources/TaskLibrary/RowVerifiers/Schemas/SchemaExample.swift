@@ -8,12 +8,12 @@ extension JSONSchema {
     }
 }
 
-/// Looks for values that a schema allows.
+/// A search for values that a schema allows.
 ///
-/// That there are none is said only where it is certain: where types, bounds, counts or properties exclude each other. What `not`, `oneOf`
-/// and several patterns together leave may be overlooked, and then nothing is known.
+/// It reports that there are none only if that is certain, because types, bounds, counts or properties exclude each other. It may miss
+/// values that `not`, `oneOf` or several patterns together allow, and the result is then unknown.
 struct SchemaExample {
-    /// What was found.
+    /// The result of a search.
     enum Finding {
         /// Some of the values; never an empty list.
         case values([JSONNode])
@@ -63,10 +63,10 @@ struct SchemaExample {
 
     private func allows(_ value: JSONNode, by node: SchemaNode) -> Bool {
         var match = SchemaMatch(schema)
-        do { return try match.objection(to: value, by: node, at: "") == nil } catch { return false }
+        do { return try match.violation(to: value, by: node, at: "") == nil } catch { return false }
     }
 
-    /// The lists of rules of which a value must fulfil one; nil where there are too many, or it takes too much work to find them.
+    /// The lists of rules of which a value must fulfil one; nil if there are too many, or it takes too much work to find them.
     private mutating func choices(of node: SchemaNode) -> [[SchemaRule]]? {
         work += 1
         guard work <= Self.mostWork else { return nil }
@@ -126,7 +126,7 @@ struct SchemaExample {
         }
     }
 
-    /// The bounds of what is counted; nil where they exclude each other.
+    /// The bounds of a count; nil if they exclude each other.
     private static func bounds(of count: SchemaCount, by rules: [SchemaRule]) -> (least: Int, most: Int)? {
         var (least, most) = (0, Int.max)
         for case .count(count, let low, let high) in rules { (least, most) = (max(least, low), min(most, high ?? .max)) }

@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// Holds one value against a schema.
+/// A validator of one value against a schema.
 struct SchemaMatch {
     /// More work than is done for one value.
     struct TooMuch: Error, Sendable, Hashable {}
@@ -15,21 +15,21 @@ struct SchemaMatch {
         self.schema = schema
     }
 
-    /// Why a value does not match, with its place in the whole; nil where it does.
-    mutating func objection(to value: JSONNode, by node: SchemaNode, at place: String) throws(TooMuch) -> String? {
+    /// Why a value does not match, with its place in the whole; nil if it does.
+    mutating func violation(to value: JSONNode, by node: SchemaNode, at place: String) throws(TooMuch) -> String? {
         work += 1
         guard work <= Self.mostWork else { throw TooMuch() }
         switch node {
         case .always(let isAllowed): return isAllowed ? nil : said(place, "is not allowed")
         case .all(let rules):
-            for rule in rules { if let objection = try objection(to: value, by: rule, at: place) { return objection } }
+            for rule in rules { if let violation = try violation(to: value, by: rule, at: place) { return violation } }
             return nil
         }
     }
 
     private func said(_ place: String, _ problem: String) -> String { (place.isEmpty ? "the value" : "'\(place.shown)'") + " " + problem }
 
-    private mutating func objection(to value: JSONNode, by rule: SchemaRule, at place: String) throws(TooMuch) -> String? {
+    private mutating func violation(to value: JSONNode, by rule: SchemaRule, at place: String) throws(TooMuch) -> String? {
         work += 1
         switch (rule, value) {
         case (.type(let types), _):
@@ -42,13 +42,13 @@ struct SchemaMatch {
         case (.properties(let named, let others), .object(let members)):
             for (name, member) in members.sorted(by: { $0.key < $1.key }) {
                 guard let node = named[name] ?? others else { continue }
-                if let objection = try objection(to: member, by: node, at: "\(place)/\(name)") { return objection }
+                if let violation = try violation(to: member, by: node, at: "\(place)/\(name)") { return violation }
             }
             return nil
         case (.items(let first, let rest), .array(let elements)):
             for (index, element) in elements.enumerated() {
                 guard let node = index < first.count ? first[index] : rest else { break }
-                if let objection = try objection(to: element, by: node, at: "\(place)/\(index)") { return objection }
+                if let violation = try violation(to: element, by: node, at: "\(place)/\(index)") { return violation }
             }
             return nil
         case (.unique, .array(let elements)):
@@ -70,16 +70,16 @@ struct SchemaMatch {
             return pattern.isFound(in: text) ? nil : said(place, "does not match the pattern")
         case (.any(let nodes), _): return try matches(value, nodes, at: place, atMost: 1) > 0 ? nil : said(place, "matches none of anyOf")
         case (.every(let nodes), _):
-            for node in nodes { if let objection = try objection(to: value, by: node, at: place) { return objection } }
+            for node in nodes { if let violation = try violation(to: value, by: node, at: place) { return violation } }
             return nil
         case (.exactlyOne(let nodes), _):
             let count = try matches(value, nodes, at: place, atMost: 2)
             return count == 1 ? nil : said(place, "matches \(count == 0 ? "none" : "more than one") of oneOf")
-        case (.not(let node), _): return try objection(to: value, by: node, at: place) == nil ? said(place, "is what 'not' forbids") : nil
+        case (.not(let node), _): return try violation(to: value, by: node, at: place) == nil ? said(place, "is what 'not' forbids") : nil
         case (.reference(let name), _):
             // Every name was looked up when the schema was read.
             let node = name.map { schema.definitions[$0] ?? .always(false) } ?? schema.root
-            return try objection(to: value, by: node, at: place)
+            return try violation(to: value, by: node, at: place)
         default: return nil
         }
     }
@@ -87,7 +87,7 @@ struct SchemaMatch {
     /// How many of the schemas match; it stops at so many.
     private mutating func matches(_ value: JSONNode, _ nodes: [SchemaNode], at place: String, atMost: Int) throws(TooMuch) -> Int {
         var count = 0
-        for node in nodes where count < atMost { if try objection(to: value, by: node, at: place) == nil { count += 1 } }
+        for node in nodes where count < atMost { if try violation(to: value, by: node, at: place) == nil { count += 1 } }
         return count
     }
 

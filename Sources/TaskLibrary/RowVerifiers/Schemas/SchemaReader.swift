@@ -1,6 +1,6 @@
 import Texts
 
-/// Reads schemas; what would be passed over is refused.
+/// A parser of schemas, which refuses any keyword that it would have to ignore.
 struct SchemaReader {
     private(set) var definitions: [String: SchemaNode] = [:]
     private var names: Set<String> = []
@@ -10,12 +10,12 @@ struct SchemaReader {
         "$schema", "$comment", "title", "description", "default", "examples", "deprecated", "readOnly", "writeOnly",
     ]
     private static let mostDefinitions = 1_000
-    /// What the whole is called among definitions.
+    /// The key of the root schema among the definitions.
     private static let whole = ""
     /// The largest count that is read.
     private static let mostCount = 1_000_000_000
 
-    /// The whole schema, with what it defines.
+    /// Parses the root schema with its definitions.
     mutating func root(_ node: JSONNode) throws(SchemaFault) -> SchemaNode {
         var schemas: [String: JSONNode] = [:]
         if case .object(let members) = node, let defined = members["$defs"] {
@@ -48,7 +48,7 @@ struct SchemaReader {
         }
     }
 
-    /// The rule of a keyword; nil where it says nothing by itself.
+    /// The rule of a keyword; nil if it imposes none by itself.
     private func rule(
         _ keyword: String, _ value: JSONNode, among members: [String: JSONNode], at place: String
     ) throws(SchemaFault) -> SchemaRule? {
@@ -83,21 +83,21 @@ struct SchemaReader {
         case "$ref": return .reference(try reference(value, at: place))
         case "$defs":
             if place.isEmpty { return nil }
-            throw SchemaFault(place: here.shown, problem: "may only stand at the top")
+            throw SchemaFault(place: here.shown, problem: "is only supported at the top level")
         default:
             if let bound = SchemaBound(rawValue: keyword) { return .bound(try number(value, keyword, at: place), bound) }
             if let rule = try count(keyword, value, at: place) { return rule }
             if Self.notes.contains(keyword) { return nil }
             throw SchemaFault(
-                place: here.shown, problem: "is a keyword that is not read, and would be passed over; \(Self.remedy(for: keyword))")
+                place: here.shown, problem: "is an unsupported keyword; \(Self.remedy(for: keyword))")
         }
     }
 
     private static func remedy(for keyword: String) -> String {
         switch keyword {
         case "definitions": "write $defs"
-        case "format": "say it with pattern"
-        default: "take it out, or judge by an executable"
+        case "format": "use pattern instead"
+        default: "remove it, or use an executable as verifier"
         }
     }
 
@@ -110,7 +110,7 @@ struct SchemaReader {
             }
             if !types.contains(type) { types.append(type) }
         }
-        if types.isEmpty { throw Self.wrong("type", place, "a type, or a list of some") }
+        if types.isEmpty { throw Self.wrong("type", place, "a type, or a list of types") }
         return types
     }
 
@@ -156,7 +156,7 @@ struct SchemaReader {
         if keyword == "prefixItems", members["items"] != nil { return nil }
         let first = try members["prefixItems"].map { node throws(SchemaFault) in try schemas(node, "prefixItems", at: place) }
         let rest = try members["items"].map { node throws(SchemaFault) in
-            if case .array = node { throw Self.wrong("items", place, "one schema; for one each in their order write prefixItems") }
+            if case .array = node { throw Self.wrong("items", place, "one schema; for one schema per position use prefixItems") }
             return try schema(node, at: "\(place)/items")
         }
         return .items(first: first ?? [], rest: rest)
@@ -177,7 +177,7 @@ struct SchemaReader {
         let start = "#/$defs/"
         let name =
             pointer.hasPrefix(start) ? String(pointer.dropFirst(start.count)).replacing("~1", with: "/").replacing("~0", with: "~") : ""
-        guard names.contains(name) else { throw Self.wrong("$ref", place, "# or #/$defs/ with a name that is there") }
+        guard names.contains(name) else { throw Self.wrong("$ref", place, "# or #/$defs/ with a name that is defined") }
         return name
     }
 
@@ -193,7 +193,7 @@ struct SchemaReader {
         guard let name = open.keys.min() else { return }
         throw SchemaFault(
             place: name == Self.whole ? "" : "/$defs/\(name)".shown,
-            problem: "comes back to itself by $ref and says nothing of a value on the way")
+            problem: "refers to itself through $ref in an endless loop")
     }
 
     /// The definitions that a schema holds the same value against.

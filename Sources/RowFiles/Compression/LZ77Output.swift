@@ -1,5 +1,5 @@
 /// The output of an LZ77 decoder, such as Snappy or LZ4: literals, and copies of earlier output.
-struct UnpackedBytes {
+struct LZ77Output {
     private(set) var bytes: [UInt8] = []
     /// The maximum size of the output.
     private let most: Int
@@ -13,7 +13,7 @@ struct UnpackedBytes {
     }
 
     /// Appends a copy of `count` bytes that begins `distance` bytes before the end; it may overlap the bytes that it appends.
-    mutating func addAgain(_ count: Int, from distance: Int) throws(ReadingFault) {
+    mutating func addMatch(_ count: Int, from distance: Int) throws(ReadingFault) {
         guard distance > 0, distance <= bytes.count else { throw .damaged }
         guard count <= most - bytes.count else { throw .tooLarge }
         let start = bytes.count - distance

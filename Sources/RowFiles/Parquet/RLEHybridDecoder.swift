@@ -1,10 +1,10 @@
-/// Small numbers in runs of one value, or packed by bits.
-struct RunReader {
+/// A decoder of the RLE/bit-packing hybrid, which holds levels and dictionary indices.
+struct RLEHybridDecoder {
     private var input: ByteReader
     private let width: Int
-    /// How many numbers are left of the run under way.
+    /// The number of values left in the current run.
     private var rest = 0
-    /// The run's value; nil where its numbers are packed, the next one at `place`, in bits.
+    /// The value of an RLE run; nil in a bit-packed run, whose next value is at the bit offset `place`.
     private var value: Int?
     private var place = 0
 
@@ -18,7 +18,7 @@ struct RunReader {
     }
 
     mutating func next() throws(ReadingFault) -> Int {
-        // Of numbers without bits not all writers say how many there are.
+        // For a width of 0, not all writers state the lengths of runs.
         if width == 0 { return 0 }
         while rest == 0 { try begin() }
         rest -= 1
@@ -28,7 +28,7 @@ struct RunReader {
     }
 
     private mutating func begin() throws(ReadingFault) {
-        let head = try input.groupedNumber()
+        let head = try input.varint()
         guard head <= UInt32.max else { throw .damaged }
         if head & 1 == 0 {
             rest = Int(head >> 1)
@@ -36,7 +36,7 @@ struct RunReader {
         } else {
             rest = Int(head >> 1) * 8
             (value, place) = (nil, input.position * 8)
-            // Some writers leave away what would fill the last run up.
+            // Some writers omit the padding of the last run.
             _ = try input.take(min(rest / 8 * width, input.rest))
         }
     }

@@ -1,15 +1,15 @@
 import Texts
 
-/// The rows of one group, put together from its columns as JSON.
+/// The rows of one row group, assembled from its columns as JSON.
 ///
-/// How deep each entry of a column stands tells where lists begin and end, and what is missing (Dremel, doi:10.14778/1920841.1920886,
-/// section 4).
-struct ParquetRows {
+/// The repetition and definition levels of the entries determine the bounds of lists and the missing fields (Dremel,
+/// doi:10.14778/1920841.1920886, section 4).
+struct ParquetRowGroup {
     private let fields: [ParquetField]
     private var columns: [ParquetColumn]
     /// How many rows are left.
     private var rest: Int
-    /// The row under way, and the most bytes that it may have.
+    /// The current row, and its maximum size in bytes.
     private var line: [UInt8] = []
     private var most = 0
 
@@ -17,7 +17,7 @@ struct ParquetRows {
         (rest, self.fields, self.columns) = (count, fields, columns)
     }
 
-    /// The next row; nil behind the last.
+    /// The next row; nil after the last.
     mutating func next(atMost most: Int) throws(TableFault) -> [UInt8]? {
         if rest == 0 {
             for column in columns where column.definition >= 0 { throw TableFault(.damaged, column: column.leaf) }
@@ -39,9 +39,9 @@ struct ParquetRows {
         if line.count > most { throw Self.tooLong }
     }
 
-    private static let tooLong = TableFault(reason: "is a Parquet file whose rows have more bytes than are taken", isRowTooLong: true)
+    private static let tooLong = TableFault(reason: "is a Parquet file whose rows exceed the size limit", isRowTooLong: true)
 
-    /// Writes an object, whose entries go on with the list that `repetition` says.
+    /// Writes an object whose first entries have this repetition level.
     private mutating func write(_ fields: [ParquetField], at repetition: Int) throws(TableFault) {
         line.append(UInt8(ascii: "{"))
         for field in fields {
@@ -54,7 +54,7 @@ struct ParquetRows {
 
     private mutating func write(_ field: ParquetField, at repetition: Int) throws(TableFault) {
         try checkSize()
-        // All columns of a field agree on what is above its values.
+        // All columns of a field agree on the levels above the field.
         let first = field.columns.lowerBound
         guard columns[first].repetition == repetition, columns[first].definition >= field.parent else {
             throw TableFault(.damaged, column: columns[first].leaf)
@@ -121,7 +121,7 @@ struct ParquetRows {
         line.append(UInt8(ascii: "}"))
     }
 
-    /// What a field writes, taken from the end of the line.
+    /// Returns the JSON of a field without leaving it in the row.
     private mutating func written(_ field: ParquetField, at repetition: Int) throws(TableFault) -> [UInt8] {
         let start = line.count
         try write(field, at: repetition)
@@ -129,7 +129,7 @@ struct ParquetRows {
         return Array(line[start...])
     }
 
-    /// Passes over what is missing or empty, for which each column has one entry.
+    /// Skips a missing or empty field, for which each column has one entry.
     private mutating func pass(_ missing: Range<Int>, at repetition: Int) throws(TableFault) {
         let definition = columns[missing.lowerBound].definition
         for place in missing {
@@ -143,12 +143,12 @@ struct ParquetRows {
 }
 
 extension TableFault {
-    /// Why a Parquet file cannot be read, and by which column that shows.
+    /// The fault of a Parquet file, with the column in which it was found.
     init(_ fault: ReadingFault, column: ParquetLeaf? = nil) {
         let clause =
             switch fault {
             case .damaged: "is damaged"
-            case .tooLarge: "holds far more than rows may have"
+            case .tooLarge: "decompresses to far more than the size limit of rows"
             case .unsupported(let clause): clause
             case .missingLibrary(let reason): "is compressed, but \(reason)"
             }

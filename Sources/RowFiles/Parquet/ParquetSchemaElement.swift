@@ -1,21 +1,21 @@
-/// A field as the schema of a Parquet file lists it, before it is known what stands around it.
-struct ParquetElement {
-    /// What stands in the file; nil for a field that has others.
-    private(set) var type: ParquetType?
+/// A `SchemaElement` of a Parquet file: one field of the flattened schema.
+struct ParquetSchemaElement {
+    /// The physical type; nil for a group.
+    private(set) var type: ParquetPhysicalType?
     private(set) var repetition = Repetition.required
     private(set) var name = ""
-    /// How many of those that follow in the list stand in this one.
+    /// The number of its children, which follow it in the list.
     private(set) var children = 0
-    private(set) var meaning = ParquetMeaning.plain
+    private(set) var logicalType = ParquetLogicalType.plain
 
-    /// How often the field is there; the format's own numbers.
+    /// The repetition type, by the format's numbers.
     enum Repetition: Int {
         case required, optional, repeated
     }
 
     init(_ reader: inout ThriftReader) throws(ReadingFault) {
         var (number, length, scale, old) = (Int?.none, 0, 0, Int?.none)
-        var new: ParquetMeaning?
+        var new: ParquetLogicalType?
         try reader.fields { id, kind, reader throws(ReadingFault) in
             switch id {
             case 1: number = try reader.integer(kind)
@@ -27,25 +27,25 @@ struct ParquetElement {
             case 5: children = try reader.integer(kind)
             case 6: old = try reader.integer(kind)
             case 7: scale = try reader.integer(kind)
-            case 10: new = try ParquetMeaning(&reader, kind)
+            case 10: new = try ParquetLogicalType(&reader, kind)
             default: try reader.skip(kind)
             }
         }
         if let number {
-            guard let type = ParquetType(number, length: length) else { throw .damaged }
+            guard let type = ParquetPhysicalType(number, length: length) else { throw .damaged }
             self.type = type
         }
-        meaning = new ?? old.map { ParquetMeaning(converted: $0, scale: scale) } ?? .plain
-        if case .decimal(let scale) = meaning, !(0...76).contains(scale) { throw .damaged }
-        // Nothing else was ever kept in this type.
-        if type == .int96 { meaning = .julianMoment }
+        logicalType = new ?? old.map { ParquetLogicalType(converted: $0, scale: scale) } ?? .plain
+        if case .decimal(let scale) = logicalType, !(0...76).contains(scale) { throw .damaged }
+        // INT96 was only ever used for timestamps.
+        if type == .int96 { logicalType = .int96Timestamp }
     }
 }
 
-/// How the values of a column stand in a file.
-enum ParquetType: Hashable {
+/// The physical type of a column.
+enum ParquetPhysicalType: Hashable {
     case boolean, int32, int64, int96, float, double, bytes
-    /// Bytes of which each value has as many.
+    /// FIXED_LEN_BYTE_ARRAY, with its length.
     case fixed(Int)
 
     init?(_ number: Int, length: Int) {
@@ -62,7 +62,7 @@ enum ParquetType: Hashable {
         }
     }
 
-    /// How many bytes a value has where all have as many.
+    /// The size of a value in bytes, if it is fixed.
     var width: Int? {
         switch self {
         case .boolean, .bytes: nil

@@ -1,23 +1,23 @@
-/// What values stand for, where that is more than their type says (apache/parquet-format, `LogicalTypes.md`).
-enum ParquetMeaning: Hashable {
+/// The logical type of a field (apache/parquet-format, `LogicalTypes.md`).
+enum ParquetLogicalType: Hashable {
     case plain
-    /// Of fields that have others.
+    /// Types of groups.
     case list, map, variant
     case text, json, uuid, float16
     case unsigned(bits: Int)
-    /// Whole numbers, with so many digits behind the point.
+    /// An integer with `scale` decimal places.
     case decimal(scale: Int)
     /// Days since 1970.
     case date
     case time(perSecond: Int64)
-    /// Time since 1970, in no zone where it is not universal.
-    case moment(perSecond: Int64, isUniversal: Bool)
-    /// Nanoseconds of a day, and that day's number since 4713 BC.
-    case julianMoment
+    /// Time since 1970; local time unless it is adjusted to UTC.
+    case timestamp(perSecond: Int64, isAdjustedToUTC: Bool)
+    /// The nanoseconds of a day, and its Julian day number.
+    case int96Timestamp
     /// Months, days and milliseconds.
     case interval
 
-    /// The older way to say it; what it does not say is plain.
+    /// Converts a legacy `ConvertedType`; one that needs no conversion is plain.
     init(converted number: Int, scale: Int) {
         switch number {
         case 0, 4: self = .text
@@ -28,8 +28,8 @@ enum ParquetMeaning: Hashable {
         case 7: self = .time(perSecond: 1_000)
         case 8: self = .time(perSecond: 1_000_000)
         // Writers of old put local time there too.
-        case 9: self = .moment(perSecond: 1_000, isUniversal: false)
-        case 10: self = .moment(perSecond: 1_000_000, isUniversal: false)
+        case 9: self = .timestamp(perSecond: 1_000, isAdjustedToUTC: false)
+        case 10: self = .timestamp(perSecond: 1_000_000, isAdjustedToUTC: false)
         case 11...14: self = .unsigned(bits: 8 << (number - 11))
         case 19: self = .json
         case 21: self = .interval
@@ -37,42 +37,42 @@ enum ParquetMeaning: Hashable {
         }
     }
 
-    /// The newer way; nil where it says nothing that is known here.
+    /// Reads a `LogicalType`; nil if it is unknown.
     init?(_ reader: inout ThriftReader, _ kind: ThriftReader.Kind) throws(ReadingFault) {
-        var meaning: ParquetMeaning?
+        var logicalType: ParquetLogicalType?
         try reader.fields(kind) { id, kind, reader throws(ReadingFault) in
             let numbers = try Self.numbers(&reader, kind)
             let perSecond: Int64 = numbers[2] == 1 ? 1_000 : numbers[2] == 2 ? 1_000_000 : 1_000_000_000
             switch id {
-            case 1, 4: meaning = .text
-            case 2: meaning = .map
-            case 3: meaning = .list
-            case 5: meaning = .decimal(scale: numbers[1] ?? 0)
-            case 6: meaning = .date
-            case 7: meaning = .time(perSecond: perSecond)
-            case 8: meaning = .moment(perSecond: perSecond, isUniversal: numbers[1] == 1)
+            case 1, 4: logicalType = .text
+            case 2: logicalType = .map
+            case 3: logicalType = .list
+            case 5: logicalType = .decimal(scale: numbers[1] ?? 0)
+            case 6: logicalType = .date
+            case 7: logicalType = .time(perSecond: perSecond)
+            case 8: logicalType = .timestamp(perSecond: perSecond, isAdjustedToUTC: numbers[1] == 1)
             case 10:
                 guard let bits = numbers[1], 1...64 ~= bits else { throw .damaged }
-                meaning = numbers[2] == 0 ? .unsigned(bits: bits) : .plain
-            case 12: meaning = .json
-            case 14: meaning = .uuid
-            case 15: meaning = .float16
-            case 16: meaning = .variant
+                logicalType = numbers[2] == 0 ? .unsigned(bits: bits) : .plain
+            case 12: logicalType = .json
+            case 14: logicalType = .uuid
+            case 15: logicalType = .float16
+            case 16: logicalType = .variant
             default: break
             }
         }
-        guard let meaning else { return nil }
-        self = meaning
+        guard let logicalType else { return nil }
+        self = logicalType
     }
 
-    /// The numbers in a record, truth values as 0 and 1; for a choice among records, the number of what was chosen.
+    /// Reads the numbers of a struct by field id: Booleans as 0 and 1, and a union as the id of its member.
     private static func numbers(_ reader: inout ThriftReader, _ kind: ThriftReader.Kind) throws(ReadingFault) -> [Int: Int] {
         var numbers: [Int: Int] = [:]
         try reader.fields(kind) { id, kind, reader throws(ReadingFault) in
             switch kind {
-            case .yes, .no: numbers[id] = try reader.flag(kind) ? 1 : 0
-            case .byte, .short, .integer, .long: numbers[id] = try reader.integer(kind)
-            case .record:
+            case .boolTrue, .boolFalse: numbers[id] = try reader.bool(kind) ? 1 : 0
+            case .i8, .i16, .i32, .i64: numbers[id] = try reader.integer(kind)
+            case .struct:
                 try reader.fields { choice, kind, reader throws(ReadingFault) in
                     numbers[id] = choice
                     try reader.skip(kind)
