@@ -3,6 +3,7 @@ import Foundation
 import Testing
 import Texts
 
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Limits that are found before a file is loaded")
@@ -18,17 +19,17 @@ struct LimitCheckTests {
     }
 
     /// The text in UTF-8, with a byte order mark, in UTF-16, and in a gzip file.
-    private func forms(of text: String) -> [[UInt8]] {
+    private func forms(of text: String) throws -> [[UInt8]] {
         let plain = Array(text.utf8)
         return [
-            plain, [0xEF, 0xBB, 0xBF] + plain, [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }, gzip(plain),
+            plain, [0xEF, 0xBB, 0xBF] + plain, [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }, try gzip(plain),
         ]
     }
 
     /// A gzip member with one stored block.
-    private func gzip(_ bytes: [UInt8]) -> [UInt8] {
+    private func gzip(_ bytes: [UInt8]) throws -> [UInt8] {
         let header: [UInt8] = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0, 1]
-        let parts = [little(bytes.count, 2), little(~bytes.count, 2), bytes, little(Int(Gzip.checksum(bytes[...])), 4)]
+        let parts = [little(bytes.count, 2), little(~bytes.count, 2), bytes, little(Int(try Zlib.crc32(bytes[...])), 4)]
         return header + parts.joined() + little(bytes.count, 4)
     }
 
@@ -53,8 +54,8 @@ struct LimitCheckTests {
     func rows() throws {
         var limits = Self.limits
         limits.bytes = 1 << 20
-        for bytes in layouts((1...50).map { "é\($0)" }).flatMap(forms) { #expect(try check(bytes, limits: limits) == nil) }
-        for bytes in layouts((1...51).map { "é\($0)" }).flatMap(forms) {
+        for bytes in try layouts((1...50).map { "é\($0)" }).flatMap(forms) { #expect(try check(bytes, limits: limits) == nil) }
+        for bytes in try layouts((1...51).map { "é\($0)" }).flatMap(forms) {
             #expect(try check(bytes, limits: limits)?.fault == .tooManyRows(limit: 50))
             #expect(try check(bytes, asTask: nil, limits: limits) == nil)
         }
@@ -62,14 +63,14 @@ struct LimitCheckTests {
 
     @Test("Different rows with too many bytes are refused")
     func bytes() throws {
-        for bytes in layouts((1...45).map { String(repeating: "x", count: 90) + "\($0)" }).flatMap(forms) {
+        for bytes in try layouts((1...45).map { String(repeating: "x", count: 90) + "\($0)" }).flatMap(forms) {
             #expect(try check(bytes)?.fault == .tooLarge(limit: 4_000))
         }
     }
 
     @Test("Rows that repeat a prompt count once, whatever else they hold")
     func repetitions() throws {
-        for bytes in layouts((1...200).map { "p\($0 % 10)" }).flatMap(forms) { #expect(try check(bytes) == nil) }
+        for bytes in try layouts((1...200).map { "p\($0 % 10)" }).flatMap(forms) { #expect(try check(bytes) == nil) }
     }
 
     @Test(
@@ -79,7 +80,7 @@ struct LimitCheckTests {
             ("{\"prompt\": \"a\"}\n\n{\"prompt\": \"", 3), ("{\"prompt\": \"a\"}\n", 2), ("{\"data\": [\n{\"prompt\": \"", 2),
         ])
     func endless(start: String, line: Int) throws {
-        for bytes in forms(of: start + String(repeating: "x", count: 3_000)) {
+        for bytes in try forms(of: start + String(repeating: "x", count: 3_000)) {
             let error = try check(bytes, asTask: nil)
             #expect(error?.fault == .rowTooLong(limit: 200) && error?.line == line)
         }
@@ -150,8 +151,10 @@ struct LimitCheckTests {
     @Test("Settings and keys with a byte order mark or in UTF-16 equal the clean ones")
     func documents() throws {
         let settings = "{\n  \"instruction\": \"Grüße\"\n}\n"
-        for bytes in forms(of: settings.replacing("\n", with: "\r\n")).dropLast() { #expect(try TextEncoding.text(of: bytes) == settings) }
-        for bytes in forms(of: "hf_key\r\n").dropLast() { #expect(try Secret(bytes: bytes, from: .file("token")).revealed == "hf_key") }
+        for bytes in try forms(of: settings.replacing("\n", with: "\r\n")).dropLast() {
+            #expect(try TextEncoding.text(of: bytes) == settings)
+        }
+        for bytes in try forms(of: "hf_key\r\n").dropLast() { #expect(try Secret(bytes: bytes, from: .file("token")).revealed == "hf_key") }
     }
 
     @Test("A level is a whole number in one of a few spellings")

@@ -111,9 +111,9 @@ struct OwnTaskFileTests {
     static let faults: [(row: String, rule: AnswerRule, words: [String])] = [
         ("[1]", .exact, ["a list", "not a JSON object"]),
         ("\"x\"", .exact, ["the text 'x'"]),
-        ("prompt,answer", .exact, ["is no JSON object, perhaps CSV ('prompt,answer')", #"such as {"prompt": "2+2=", "answer""#]),
+        ("prompt,answer", .exact, ["is not a JSON object, perhaps CSV ('prompt,answer')", #"such as {"prompt": "2+2=", "answer""#]),
         (#""2+2=",4"#, .exact, ["perhaps CSV"]), ("2+2=;4", .exact, ["perhaps CSV"]), ("2+2=\t4", .exact, ["perhaps CSV"]),
-        ("What is 2+2?", .exact, ["is no JSON object ('What is 2+2?')", "each row must be one line such as"]),
+        ("What is 2+2?", .exact, ["is not a JSON object ('What is 2+2?')", "each row must be one line such as"]),
         ("{\"prompt\": \"p\", \"answer\": }", .exact, ["column 27", "}"]),
         ("{\"prompt\": \"p\", \"prompt\": \"q\", \"answer\": 1}", .exact, ["column 17", "each name once"]),
         ("{\"prompt\": \"\\ud800\", \"answer\": \"1\"}", .exact, ["surrogates"]),
@@ -168,8 +168,8 @@ struct OwnTaskFileTests {
 
     @Test("limits are told before any work")
     func limits() throws {
-        let long = #"{"prompt": ""# + String(repeating: "x", count: TaskRows.mostBytesOfLine) + #"", "answer": "1"}"#
-        #expect(try file(long).faults.map(\.fault) == [.lineTooLong(bytes: long.utf8.count, limit: TaskRows.mostBytesOfLine)])
+        let long = #"{"prompt": ""# + String(repeating: "x", count: RowLimits.mostBytesOfLine) + #"", "answer": "1"}"#
+        #expect(try file(long).faults.map(\.fault) == [.lineTooLong(bytes: long.utf8.count, limit: RowLimits.mostBytesOfLine)])
         #expect(throws: TaskFileFault.noRows) { try file("\n \r\n\t\n") }
         #expect(throws: TaskFileFault.noRows) { try file("") }
         #expect(throws: TaskFileFault.noRule) { try file(#"{"prompt": "p", "answer": "1"}"#, rule: nil) }
