@@ -34,7 +34,7 @@ static void portable_blocks(uint32_t state[8], const uint8_t *bytes, size_t bloc
                 + (rotate(late, 17) ^ rotate(late, 19) ^ late >> 10);
         }
         uint32_t a = state[0], b = state[1], c = state[2], d = state[3], e = state[4], f = state[5], g = state[6], h = state[7];
-        // Unrolled, the eight words stay where they are.
+        // Unrolled, so that the eight words need not be moved.
 #pragma clang loop unroll(full)
         for (int t = 0; t < 64; t++) {
             uint32_t first = h + (rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)) + (g ^ (e & (f ^ g))) + constants[t] + w[t];

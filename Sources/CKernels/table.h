@@ -11,7 +11,7 @@ typedef struct {
     void (*thaw)(int, long, long, long, const void *, float *, long);
     void (*frozen_gemm)(int, long, long, long, const float *, long, const void *, float *, long, const float *);
     void (*frozen_gemm_back)(int, long, long, long, const float *, long, const void *, long, long, float *, long, const float *);
-    // These three are null where floats are as quick.
+    // These three are null if floats are as quick.
     long (*rounded_size)(long, long);
     void (*round)(long, long, long, const float *, long, void *);
     void (*rounded_gemm)(long, long, long, const void *, const void *, float *, long, const float *);

@@ -75,7 +75,7 @@ static void load(void) {
         }
         memcpy(functions[i].place, &function, sizeof function);
     }
-    if (curl.global_init(GLOBAL_ALL) != 0) unusable = "the library libcurl, which makes the requests, does not start";
+    if (curl.global_init(GLOBAL_ALL) != 0) unusable = "the library libcurl, which makes the requests, cannot be initialised";
 }
 
 const char *cc_unusable(void) {
@@ -129,7 +129,7 @@ static size_t take_piece(const char *bytes, size_t size, size_t count, void *tra
     return to->piece(to->context, bytes, size * count) ? size * count : 0;
 }
 
-// The body goes by a reader that cannot begin again: libcurl repeats a request by itself only where it can.
+// The body goes by a reader that cannot begin again: libcurl repeats a request by itself only if it can.
 static size_t give_body(char *into, size_t size, size_t count, void *transfer) {
     cc_transfer *from = transfer;
     size_t rest = from->size - from->sent, piece = rest < size * count ? rest : size * count;
@@ -185,7 +185,7 @@ cc_transfer *cc_start(cc_client *client, const cc_request *request) {
     SET(OPTION_WRITEFUNCTION, take_piece);
     SET(OPTION_WRITEDATA, (void *)transfer);
     SET(OPTION_PROTOCOLS, (long)HTTP_AND_HTTPS);
-    // One request a connection: what happens to it happens to no other.
+    // One request per connection at a time, so that a failure affects no other request.
     SET(OPTION_HTTP_VERSION, (long)HTTP_1_1);
     SET(OPTION_NOSIGNAL, 1L);
     SET(OPTION_MAXAGE_CONN, client->idle_seconds);

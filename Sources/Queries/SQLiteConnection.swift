@@ -2,7 +2,7 @@ import Autodidact
 import CSystemSQLite
 import Texts
 
-/// A database under watch, closed with its last owner.
+/// A database connection with an authoriser and limits, closed with its last owner.
 @safe final class SQLiteConnection {
     private let database: OpaquePointer
     private let watch: QueryWatch
@@ -11,7 +11,7 @@ import Texts
     /// An empty database that a script may fill.
     convenience init(forSetup limits: QueryLimits) throws(SQLiteFault) {
         try self.init(.setup, limits: limits)
-        // One more than is allowed would be told as a full disk.
+        // One more than is allowed would be reported as a full disk.
         try run("PRAGMA max_page_count=\(limits.pages)")
         unsafe watch.watch(database)
     }
@@ -55,13 +55,13 @@ import Texts
         watch = QueryWatch(part, limits: limits)
         self.limits = limits
         guard code == SQLITE_OK else { throw fault() }
-        // What is sorted stays in memory, where it is counted.
+        // Sorting stays in memory, so that it is counted.
         try run("PRAGMA temp_store=MEMORY")
     }
 
     deinit { _ = unsafe sqlite3_close_v2(database) }
 
-    /// What statements may hold, so that none is slow to read or to plan, and no step is slow.
+    /// The limits on a statement's size, so that none is slow to read or to plan, and no step is slow.
     private static func caps(_ limits: QueryLimits) -> [(kind: Int32, most: Int32)] {
         [
             (SQLITE_LIMIT_LENGTH, limits.length), (SQLITE_LIMIT_SQL_LENGTH, 64 << 10), (SQLITE_LIMIT_COLUMN, 500),
@@ -86,7 +86,7 @@ import Texts
         guard unsafe sqlite3_exec(database, script, nil, nil, nil) == SQLITE_OK else { throw fault() }
     }
 
-    /// The content of the database, which is not watched any longer; empty where it has no table.
+    /// The content of the database, which is not watched any longer; empty if it has no table.
     func image() throws(SQLiteFault) -> [UInt8] {
         guard unsafe sqlite3_get_autocommit(database) != 0 else { throw SQLiteFault("it begins a transaction and does not end it") }
         // SQLite asks itself for the number of pages, by a pragma that no script may use.
@@ -100,7 +100,7 @@ import Texts
         return unsafe Array(UnsafeBufferPointer(start: bytes, count: Int(size)))
     }
 
-    /// What one query returns, at most so many rows of it.
+    /// The result of one query, at most so many rows of it.
     func result(of query: String, mostRows: Int) throws(SQLiteFault) -> QueryResult {
         let statement = try unsafe only(query)
         defer { _ = unsafe sqlite3_finalize(statement) }
@@ -153,7 +153,7 @@ import Texts
     }
 }
 
-/// Why a script or a query came to nothing, to complete "it …" or as SQLite says it.
+/// The reason why a script or a query failed, to complete "it …" or in SQLite's words.
 struct SQLiteFault: Error, Sendable, Hashable {
     let reason: String
 
@@ -161,14 +161,14 @@ struct SQLiteFault: Error, Sendable, Hashable {
 }
 
 extension QueryValue {
-    /// A value of the row where a statement stands; its bytes are added to `bytes`.
+    /// A value of the statement's current row; its bytes are added to `bytes`.
     fileprivate init(column: Int32, of statement: OpaquePointer, counting bytes: inout Int) {
         bytes += 16
         switch unsafe sqlite3_column_type(statement, column) {
         case SQLITE_INTEGER: self = .integer(unsafe sqlite3_column_int64(statement, column))
         case SQLITE_FLOAT: self = .real(unsafe sqlite3_column_double(statement, column))
         case SQLITE_TEXT:
-            // The text first: asking for it may change where its bytes are.
+            // The text first: asking for it may move its bytes.
             let start = unsafe sqlite3_column_text(statement, column)
             let content = unsafe Array(UnsafeBufferPointer(start: start, count: Int(sqlite3_column_bytes(statement, column))))
             bytes += content.count

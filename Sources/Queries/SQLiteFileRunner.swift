@@ -1,6 +1,6 @@
 public import Autodidact
 
-/// Runs queries on a user's SQLite file, which is opened read-only, under the same authoriser and limits as `SQLiteRunner`.
+/// A runner of queries on a user's SQLite file, which is opened read-only, under the same authoriser and limits as `SQLiteRunner`.
 public actor SQLiteFileRunner: QueryRunner {
     /// SQLite's version.
     public nonisolated let version: String
@@ -10,7 +10,7 @@ public actor SQLiteFileRunner: QueryRunner {
 
     /// Opens the database at a path and reads its schema.
     ///
-    /// - Throws: `DatabaseFileError` if the file is no SQLite database or has no table; `QueryRunnerError`.
+    /// - Throws: `DatabaseFileError` if the file is not an SQLite database or has no table; `QueryRunnerError`.
     public init(path: String) throws {
         (self.path, version) = (path, try SQLiteRunner().version)
         let columns: [[QueryValue]]
@@ -35,13 +35,13 @@ public actor SQLiteFileRunner: QueryRunner {
     }
 }
 
-/// A file that cannot be used as a database.
+/// An error for a file that cannot be used as a database.
 public struct DatabaseFileError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The file as it was named.
     public let path: String
     /// SQLite's message, or ours.
     public let reason: String
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String { "the database '\(path)' cannot be used (\(reason)); name a SQLite file with tables" }
 }

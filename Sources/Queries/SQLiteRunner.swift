@@ -1,12 +1,13 @@
 public import Autodidact
 import CSystemSQLite
 
-/// Runs queries on SQLite databases in memory, each on one of its own that nothing can change.
+/// A runner of queries on in-memory SQLite databases, each query on a read-only database of its own.
 ///
 /// The script runs once; its database is kept as an image, and each query gets a copy that SQLite itself holds to be read-only. An
 /// authoriser lets a query read and call functions and nothing else; steps, memory, time and sizes are bounded (`QueryLimits`). All
-/// runs in this process, so SQLite is the wall: it was made to run statements of strangers under such bounds. Queries run one after the
-/// other, so that memory can be told apart. It calls SQLite's C interface, because `SQLiteAccess` has neither authorisers nor limits.
+/// runs in this process, so SQLite is the security boundary: it is designed to run untrusted statements under such bounds. Queries run one
+/// after the other, so that memory can be attributed. It calls SQLite's C interface, because `SQLiteAccess` has neither authorisers nor
+/// limits.
 public actor SQLiteRunner: QueryRunner {
     /// SQLite's version.
     public nonisolated let version: String
@@ -18,7 +19,7 @@ public actor SQLiteRunner: QueryRunner {
 
     /// A runner.
     ///
-    /// - Throws: `QueryRunnerError` where this SQLite cannot bound memory.
+    /// - Throws: `QueryRunnerError` if this SQLite cannot bound memory.
     public init() throws(QueryRunnerError) {
         try self.init(setup: .setup, query: .query)
     }
@@ -32,7 +33,7 @@ public actor SQLiteRunner: QueryRunner {
         guard isCounted else { throw .noMemoryCount }
     }
 
-    /// What a query returns on the database of a script; see `QueryRunner`.
+    /// The outcome of a query on the database of a script; see `QueryRunner`.
     public func outcome(of query: String, on setup: String, mostRows: Int) -> QueryOutcome {
         let image: [UInt8]
         switch self.image(of: setup) {
@@ -70,20 +71,20 @@ public actor SQLiteRunner: QueryRunner {
     }
 }
 
-/// Why queries cannot be run here.
+/// An error that prevents running queries on this machine.
 public enum QueryRunnerError: Error, Hashable, Sendable, CustomStringConvertible {
     /// SQLite was built without the figures that bound a query's memory.
     case noMemoryCount
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
-        "this SQLite does not count its memory (SQLITE_DEFAULT_MEMSTATUS=0), so that no query's could be bounded; take another build of it"
+        "this SQLite does not count its memory (SQLITE_DEFAULT_MEMSTATUS=0), so a query's memory cannot be limited; use another build"
     }
 }
 
-/// What a query, and the script before it, may take.
+/// The resource limits of a query, and of the script before it.
 struct QueryLimits: Sendable, Hashable {
-    /// Steps of SQLite's virtual machine: the bound that does not hang on the machine.
+    /// Steps of SQLite's virtual machine: the bound that does not depend on the machine.
     var steps: Int
     /// Time, for steps that are slow in themselves.
     var time: Duration
@@ -104,11 +105,11 @@ struct QueryLimits: Sendable, Hashable {
         steps: 200_000_000, time: .seconds(60), memory: 512 << 20, length: 1 << 20, result: 0, pages: (64 << 20) / 4_096)
 }
 
-/// Looks over SQLite's shoulder: what a statement may do, and how much of it.
+/// The authoriser and progress handler of a connection: they restrict a statement's actions and resources.
 ///
 /// It belongs to one connection, whose callbacks hold it without owning it, so it must live as long as these are set.
 final class QueryWatch {
-    /// What a statement is part of.
+    /// The role of a statement.
     enum Part: Sendable, Hashable {
         /// The user's script: it makes tables and fills them, and reaches nothing outside of its database.
         case setup
@@ -121,12 +122,12 @@ final class QueryWatch {
     private var steps = 0
     private var start = ContinuousClock.now
     private var memory = sqlite3_memory_used()
-    /// What was first found to be not allowed, or too much; nil where nothing was.
+    /// The first forbidden action or exceeded limit; nil if there was none.
     private(set) var objection: String?
 
-    /// Steps between two looks.
+    /// Steps between two calls of the progress handler.
     private static let interval: Int32 = 500
-    /// Whatever gives another result each time cannot be compared; the others reach code.
+    /// Results of random functions cannot be compared; the others can run native code.
     private static let deniedFunctions: Set = ["random", "randomblob", "load_extension", "fts3_tokenizer"]
     private static let allowedPragmas: Set = ["foreign_keys", "defer_foreign_keys", "encoding"]
 
@@ -135,7 +136,7 @@ final class QueryWatch {
         self.limits = limits
     }
 
-    /// Has a connection ask before it does something, and every few steps whether to go on.
+    /// Installs the authoriser and the progress handler on a connection.
     func watch(_ database: OpaquePointer) {
         let context = unsafe Unmanaged.passUnretained(self).toOpaque()
         unsafe sqlite3_set_authorizer(
@@ -155,7 +156,7 @@ final class QueryWatch {
             }, context)
     }
 
-    /// Lets a connection do what it likes from here on.
+    /// Removes them from a connection.
     func leave(_ database: OpaquePointer) {
         unsafe sqlite3_set_authorizer(database, nil, nil)
         unsafe sqlite3_progress_handler(database, 0, nil, nil)

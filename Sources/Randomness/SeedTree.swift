@@ -22,7 +22,7 @@
 /// - a response: → `rollout`, how often the problem was visited before → its id → `sample`, number. The token's place is the counter;
 /// - the order of examples: → `shuffle`, number of the training → `epoch`, number;
 /// - the order of preferences that a user gives: → `preferences` → the preference's id;
-/// - what `selectCorrect` keeps: → `keep` → `correct` → problem's id → the response.
+/// - the responses that `selectCorrect` keeps: → `keep` → `correct` → problem's id → the response.
 ///
 /// Problems whose right answers a method is given are the same in every generation: seed → `given`.
 ///

@@ -2,7 +2,7 @@ public import Autodidact
 public import Foundation
 import SQLiteAccess
 
-/// Everything that is kept of runs: one SQLite file and a folder of artifacts named by their contents.
+/// The store of runs: one SQLite file and a folder of content-addressed artifacts.
 ///
 /// ```swift
 /// let store = try RunStore(folder: URL(fileURLWithPath: RunStore.defaultFolderName))
@@ -14,33 +14,33 @@ import SQLiteAccess
 ///
 /// - `runs.sqlite`: the tables, with the number of their format in `user_version`;
 /// - `artifacts/ab/abcdef…`: weights and optimiser states, named by the SHA-256 of their bytes;
-/// - `locks/RUN.run.lock`: held by the process that writes the run, which notes there how long it has worked since the last commit. The
+/// - `locks/RUN.run.lock`: held by the process that writes the run, which records there how long it has worked since the last commit. The
 ///   system frees it when that process ends.
 ///
 /// Records, episodes and artifacts are checked against their digests whenever they are read.
 ///
 /// After a crash at any instant the store opens, a run is as its last commit left it, and every artifact that a run refers to is whole:
-/// artifacts reach the medium before the transaction that names them, and are removed only after the transaction that forgets them,
+/// artifacts are durable before the transaction that names them, and are removed only after the transaction that forgets them,
 /// both under SQLite's write lock.
 public struct RunStore: Sendable {
-    /// The folder's name where none was chosen, in the working directory.
+    /// The folder's name if none was chosen, in the working directory.
     public static let defaultFolderName = ".autodidact"
 
-    /// Where the store lies.
+    /// The store's folder.
     public let folder: URL
 
     let database: StoreDatabase
     let artifacts: ArtifactFolder
 
-    /// Opens the store in `folder`, making it where there is none and bringing an older format up to date.
+    /// Opens the store in `folder`, making it if there is none and bringing an older format up to date.
     ///
-    /// - Throws: `StoreError`: the folder cannot be written, the database is damaged, is no store, or is of a later format.
+    /// - Throws: `StoreError`: the folder cannot be written, the database is damaged, is not a store, or is of a later format.
     public init(folder: URL, disk: any Disk = SystemDisk()) throws(StoreError) {
         if !Self.isThere(folder) { try Self.checkPlace(folder) }
         try self.init(opening: folder, disk: disk)
     }
 
-    /// The same wherever the folder lies: an archive is written by one process alone, and may be on shared storage.
+    /// The same on any file system: an archive is written by one process alone, and may be on shared storage.
     init(opening folder: URL, disk: any Disk) throws(StoreError) {
         self.folder = folder
         artifacts = ArtifactFolder(folder: folder.appendingPathComponent(Self.artifactsName), disk: disk)
@@ -56,7 +56,7 @@ public struct RunStore: Sendable {
         _ = consume opening
     }
 
-    /// Whether a folder holds a store, be it damaged.
+    /// Whether a folder holds a store, even a damaged one.
     public static func isThere(_ folder: URL) -> Bool {
         [databaseName, artifactsName].contains { FileManager.default.fileExists(atPath: folder.appendingPathComponent($0).path) }
     }
@@ -66,14 +66,14 @@ public struct RunStore: Sendable {
         guard let kind = StorePlace.networkFileSystem(of: folder) else { return }
         throw .unfitPlace(
             folder: folder.path,
-            reason: "it lies on \(kind), a file system of other machines, where processes could damage each other's work")
+            reason: "it is on \(kind), a network file system, on which concurrent processes could corrupt it")
     }
 
-    /// That there is no store in a folder, with the one that was probably meant: a folder beside it of a like name, or the usual one
+    /// The error for a folder without a store, with the one that was probably meant: a sibling folder of a similar name, or the default one
     /// within it or beside it.
     package static func missing(in folder: URL) -> StoreError {
         let parent = folder.deletingLastPathComponent(), usual = defaultFolderName
-        // Of a folder that cannot be listed no name can be told.
+        // A folder that cannot be listed gives no suggestion.
         let names = (try? FileManager.default.contentsOfDirectory(atPath: parent.path)) ?? []
         let stores = names.filter { isThere(parent.appendingPathComponent($0)) }
         let near = nearestName(to: folder.lastPathComponent, among: stores).map { parent.appendingPathComponent($0) }
@@ -99,7 +99,7 @@ public struct RunStore: Sendable {
 
     /// The lock file of a run.
     ///
-    /// - Throws: `invalidRunID` where the name could not be that of a file.
+    /// - Throws: `invalidRunID` if the name could not be that of a file.
     func lockFile(of runID: String) throws(StoreError) -> URL {
         let letters = runID.utf8.allSatisfy { byte in
             switch byte {
@@ -140,7 +140,7 @@ extension RunStore {
         return try overview(run)
     }
 
-    /// The whole name of a run, as `run` finds it, also where the run itself is damaged: so that it can be deleted.
+    /// The whole name of a run, as `run` finds it, even if the run itself is damaged: so that it can be deleted.
     public func runID(_ name: String) throws(StoreError) -> String {
         try database.read("find run \(name)") { db in
             try resolve(name, among: try String.fetchAll(db, sql: "SELECT id FROM run ORDER BY key DESC"))
@@ -161,7 +161,7 @@ extension RunStore {
 
     /// The sealed result.
     ///
-    /// - Throws: `notFinished` where there is none yet.
+    /// - Throws: `notFinished` if there is none yet.
     public func summary(of runID: String) throws(StoreError) -> RunSummary {
         guard let text = try stored(runID).summary else { throw .notFinished(run: runID) }
         return try coding.value(RunSummary.self, from: text, record: "the summary of run \(runID)")
@@ -242,8 +242,8 @@ extension RunStore {
 extension RunStore {
     /// Deletes a run with its episodes, and the artifacts and voted answers that no other run refers to; at last its lock file.
     ///
-    /// - Parameter report: A file that was made of the run and goes with it, where it is there; first, because it can be made again.
-    /// - Throws: `runInUse` where somebody writes the run now; `unknownRun`, also for the beginning of a name.
+    /// - Parameter report: A file that was made of the run and goes with it, if it exists; first, because it can be made again.
+    /// - Throws: `runInUse` if the run is being written; `unknownRun`, also for the beginning of a name.
     public func deleteRun(_ runID: String, report: URL? = nil) throws(StoreError) {
         let lock = try RunLock(run: runID, file: lockFile(of: runID))
         if let report, SystemDisk().exists(report) {
@@ -273,18 +273,18 @@ extension RunStore {
         try lock.removeFile()
     }
 
-    /// The SHA-256 of the file that a run's problems came from; nil where there is none, or the run is too damaged to say.
+    /// The SHA-256 of the file that a run's problems came from; nil if there is none, or the run is too damaged to say.
     private func taskHash(of run: Int64, in db: Database) throws -> String? {
         let manifest = try String.fetchOne(db, sql: "SELECT manifest FROM run WHERE key = ?", arguments: [run]) ?? ""
         return (try? JSONDecoder().decode(RunManifest.self, from: Data(manifest.utf8)))?.taskFile?.contentHash
     }
 }
 
-/// Where a run stands.
+/// The status of a run.
 public enum RunState: String, Sendable, Hashable, Codable {
     /// A process is writing it now.
     case running
-    /// It is not finished, and nobody is writing it: it can be resumed.
+    /// It is not finished, and no process is writing it: it can be resumed.
     case interrupted
     /// It has its sealed result.
     case finished
@@ -292,9 +292,9 @@ public enum RunState: String, Sendable, Hashable, Codable {
 
 /// A run in a list.
 public struct RunOverview: Sendable, Hashable, Codable, Identifiable {
-    /// What the run was asked to do.
+    /// The run's manifest: its recipe, task, model and settings.
     public let manifest: RunManifest
-    /// Where it stands.
+    /// Its status.
     public let state: RunState
     /// Generations committed.
     public let generations: Int

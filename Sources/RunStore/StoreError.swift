@@ -3,15 +3,15 @@ import Foundation
 import SQLiteAccess
 import Texts
 
-/// What can go wrong with a run store; each case has a sentence that names the file and says what to do.
+/// An error of a run store; each case has a sentence that names the file and the remedy.
 public enum StoreError: Error, Hashable, Sendable {
     /// A file operation failed.
     case disk(DiskError)
     /// The database file cannot be opened for writing.
     case cannotOpen(file: String, reason: String)
-    /// The folder lies on a file system that cannot hold a store: several processes could not use it at once.
+    /// The folder is on a file system that cannot hold a store: several processes could not use it at once.
     case unfitPlace(folder: String, reason: String)
-    /// The system's SQLite is older than what a store needs.
+    /// The system's SQLite is older than a store needs.
     case oldSQLite(found: String)
     /// There is no store in this folder; the nearest is one that may have been meant.
     case noStore(folder: String, nearest: String?)
@@ -25,7 +25,7 @@ public enum StoreError: Error, Hashable, Sendable {
     case newerVersion(file: String, found: Int, known: Int)
     /// The database refused an operation for another reason.
     case database(file: String, action: String, reason: String)
-    /// A row is not what was once written.
+    /// A row differs from the one that was written.
     case damagedRecord(file: String, record: String, reason: String)
     /// An artifact's bytes are not those that its name promises.
     case damagedArtifact(file: String, digest: String)
@@ -53,26 +53,26 @@ public enum StoreError: Error, Hashable, Sendable {
     case notFinished(run: String)
     /// A generation that does not follow the last committed one.
     case outOfOrder(run: String, expected: Int, given: Int)
-    /// The run already stands where a rollback would bring it.
+    /// The run is already in the state that a rollback would restore.
     case nothingToRollBack(run: String, reason: String)
     /// The run has no such generation.
     case unknownGeneration(run: String, given: Int, last: Int)
-    /// The state that a generation made was let go of.
+    /// The state that a generation made was deleted.
     case weightsNotKept(run: String, generation: Int, kept: [Int])
-    /// The episodes of a generation were let go of.
+    /// The episodes of a generation were deleted.
     case episodesNotKept(run: String, generation: Int)
     /// The run has no episodes of the kind that was to be exported.
     case nothingToExport(run: String, reason: String)
-    /// Something lies already where an archive was to be written.
+    /// The archive's destination already exists.
     case archiveExists(file: String)
-    /// An archive is not what was to be archived.
+    /// An archive differs from its source.
     case archiveDiffers(file: String, reason: String)
     /// A commit that contradicts itself or the run.
     case contradiction(run: String, reason: String)
 }
 
 extension StoreError {
-    /// Whether something that was written is not there any more as it was written.
+    /// Whether stored data is missing or corrupt.
     public var isDamage: Bool {
         switch self {
         case .damagedDatabase, .damagedRecord, .damagedArtifact, .missingArtifact: true
@@ -82,21 +82,21 @@ extension StoreError {
 }
 
 extension StoreError: CustomStringConvertible {
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         switch self {
         case .disk(let error): error.description
         case .cannotOpen(let file, let reason):
-            "cannot open \(file) for writing: \(reason.shown); choose a folder that can be written"
+            "cannot open \(file) for writing: \(reason.shown); choose a writable folder"
         case .unfitPlace(let folder, let reason):
-            "\(folder) cannot hold a run store: \(reason.shown); name a folder on a disk of this machine with --store"
+            "\(folder) cannot hold a run store: \(reason.shown); name a folder on a local disk with --store"
         case .oldSQLite(let found):
             "this program runs with SQLite \(found.shown), and a run store needs "
                 + "\(Schema.leastSQLite.map(String.init).joined(separator: ".")) or "
                 + "newer; install a newer SQLite, or the packaged program, which brings its own"
         case .noStore(let folder, let nearest):
             "there is no run store in \(folder.shown)"
-                + (nearest.map { "; did you mean --store \($0.shellWord)?" } ?? "; 'autodidact run' makes one where --store says")
+                + (nearest.map { "; did you mean --store \($0.shellWord)?" } ?? "; 'autodidact run' creates one in the folder of --store")
         case .diskFull(let file): "cannot write \(file): the disk is full; free some space there, then resume"
         case .damagedDatabase(let file, let reason):
             "\(file) is damaged: \(reason.shown); restore it from a backup, or move the whole folder away to start afresh"
@@ -139,14 +139,14 @@ extension StoreError: CustomStringConvertible {
                 + "--set store.keepEpisodes=N"
         case .nothingToExport(let run, let reason): "run \(run) has nothing to export: \(reason)"
         case .archiveExists(let file): "\(file) exists already; choose another name"
-        case .archiveDiffers(let file, let reason): "\(file) was not written as it should be: \(reason); nothing was kept of it"
+        case .archiveDiffers(let file, let reason): "\(file) failed verification after writing: \(reason); it was not kept"
         case .contradiction(let run, let reason): "a commit to run \(run) contradicts itself: \(reason.shown)"
         }
     }
 }
 
 extension StoreError {
-    /// What went wrong while doing `action` on `file`, in this module's own terms.
+    /// The store error for a failure of `action` on `file`.
     init(_ error: any Error, action: String, file: String) {
         switch error {
         case let error as StoreError: self = error
@@ -156,7 +156,7 @@ extension StoreError {
         }
     }
 
-    /// What `body` returns; what the disk says becomes an error of the store.
+    /// The result of `body`; a disk error becomes a store error.
     static func wrapping<T: ~Copyable>(_ body: () throws(DiskError) -> T) throws(StoreError) -> T {
         do throws(DiskError) {
             return try body()

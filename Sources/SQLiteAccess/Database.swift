@@ -3,14 +3,14 @@ import Foundation
 
 /// A connection to a database file, used by one thread at a time and closed with its last owner.
 @safe package final class Database {
-    /// What a connection may do.
+    /// The access mode of a connection.
     package enum Access: Sendable {
         case reading
-        /// Also makes the file where there is none.
+        /// Also creates the file if it does not exist.
         case writing
     }
 
-    /// What a transaction begins with.
+    /// The statement that begins a transaction.
     package enum TransactionKind: String, Sendable {
         /// A snapshot, taken by the first statement that reads.
         case deferred = "BEGIN DEFERRED TRANSACTION"
@@ -22,7 +22,7 @@ import Foundation
     private var statements: [String: Statement] = [:]
     private var isInTransaction = false
 
-    /// Opens a file; foreign keys are held to.
+    /// Opens a file; foreign keys are enforced.
     ///
     /// - Parameter patience: How long to wait for a lock that another connection holds.
     package init(path: String, access: Access, patience: Duration) throws(DatabaseError) {
@@ -39,7 +39,7 @@ import Foundation
 
     deinit {
         statements = [:]
-        // A statement that somebody still holds keeps the connection until it goes.
+        // A statement that is still referenced keeps the connection open until it is released.
         _ = unsafe sqlite3_close_v2(connection)
     }
 
@@ -67,7 +67,7 @@ import Foundation
         return statement
     }
 
-    /// The first statement of a text, nil where only space is left, and how many bytes it takes.
+    /// The first statement of a text, nil if only space is left, and how many bytes it takes.
     private func prepare(_ sql: String) throws(DatabaseError) -> (statement: Statement?, length: Int) {
         var prepared: OpaquePointer?
         let (code, length) = unsafe sql.withCString { text in
@@ -85,14 +85,14 @@ import Foundation
     /// How many rows the last statement that writes has added, changed or removed.
     package var changesCount: Int { unsafe Int(sqlite3_changes(connection)) }
 
-    /// Copies what is committed from the write-ahead log into the database, as far as no reader needs the log.
+    /// Copies committed pages from the write-ahead log into the database, as far as no reader needs the log.
     package func checkpoint() throws(DatabaseError) {
         guard unsafe sqlite3_wal_checkpoint_v2(connection, "main", SQLITE_CHECKPOINT_PASSIVE, nil, nil) == SQLITE_OK else {
             throw lastError
         }
     }
 
-    /// What `body` returns, its statements being one transaction: committed where it returns, rolled back where it throws.
+    /// Runs `body` in one transaction, which is committed if it returns and rolled back if it throws.
     package func inTransaction<T>(_ kind: TransactionKind, _ body: () throws -> T) throws -> T {
         try cachedStatement(sql: kind.rawValue).execute()
         isInTransaction = true
@@ -103,7 +103,7 @@ import Foundation
             return result
         } catch {
             isInTransaction = false
-            // The first error says what went wrong. After some SQLite has rolled back by itself.
+            // The first error is the informative one. After some errors SQLite has rolled back by itself.
             if !isIdle { try? cachedStatement(sql: "ROLLBACK TRANSACTION").execute() }
             throw error
         }
@@ -112,7 +112,7 @@ import Foundation
     /// Whether no transaction is open.
     var isIdle: Bool { unsafe sqlite3_get_autocommit(connection) != 0 }
 
-    /// Refuses to go on where SQLite has rolled a transaction back by itself: each statement would be committed alone.
+    /// Throws if SQLite has rolled a transaction back by itself: each statement would be committed alone.
     func checkTransaction() throws(DatabaseError) {
         if isInTransaction && isIdle { throw DatabaseError(.abort, "the transaction was rolled back after an error") }
     }
@@ -128,10 +128,10 @@ import Foundation
 package final class DatabasePool: Sendable {
     private let path: String
     private let writing = NSLock()
-    /// Used only by who holds `writing`.
+    /// Used only while `writing` is held.
     private nonisolated(unsafe) let writer: Database
     private let lending = NSLock()
-    /// The connections for reading that nobody uses; the list only by who holds `lending`, a connection only by who took it out.
+    /// The idle read connections; the list is used only under `lending`, and a connection only by the caller that took it out.
     private nonisolated(unsafe) var readers: [Database] = []
 
     /// Opens or creates a file and asks for the write-ahead log, which it keeps.
@@ -147,7 +147,7 @@ package final class DatabasePool: Sendable {
     // The writer closes last: only it can empty the log and remove it.
     deinit { unsafe readers = [] }
 
-    /// What `body` reads from one snapshot, whatever is written meanwhile; it must not read or write by the pool itself.
+    /// Runs `body` on one snapshot, unaffected by concurrent writes; it must not read or write by the pool itself.
     package func read<T>(_ body: (Database) throws -> T) throws -> T {
         // Readers wait only while another process recovers the log or closes the database.
         let reader = try lending.withLock { unsafe readers.popLast() } ?? Database(path: path, access: .reading, patience: .seconds(10))
@@ -159,12 +159,12 @@ package final class DatabasePool: Sendable {
         }
     }
 
-    /// What `body` returns, in one transaction that holds the write lock from its beginning.
+    /// Runs `body` in one transaction that holds the write lock from its beginning.
     package func write<T>(_ body: (Database) throws -> T) throws -> T {
         try writeWithoutTransaction { db in try db.inTransaction(.immediate) { try body(db) } }
     }
 
-    /// What `body` returns, each statement being a transaction of its own.
+    /// Runs `body` with each statement as a transaction of its own.
     package func writeWithoutTransaction<T>(_ body: (Database) throws -> T) throws -> T {
         writing.lock()
         defer { writing.unlock() }
@@ -172,7 +172,7 @@ package final class DatabasePool: Sendable {
     }
 }
 
-/// What SQLite refused, and why.
+/// An SQLite error, with its result code and message.
 package struct DatabaseError: Error, Sendable, Hashable, CustomStringConvertible {
     /// A result code of SQLite's (https://www.sqlite.org/rescode.html).
     package struct Code: RawRepresentable, Sendable, Hashable {
@@ -193,18 +193,19 @@ package struct DatabaseError: Error, Sendable, Hashable, CustomStringConvertible
         package static let notADatabase = Code(rawValue: SQLITE_NOTADB)
         package static let permission = Code(rawValue: SQLITE_PERM)
         package static let readOnly = Code(rawValue: SQLITE_READONLY)
-        /// An extended code: a transaction was cut short, and only who may write can undo it.
+        /// An extended code: a transaction was interrupted, and only a writer can roll it back.
         package static let readOnlyRollback = Code(rawValue: SQLITE_READONLY | 3 << 8)
     }
 
     /// The kind of failure.
     package var resultCode: Code { Code(rawValue: extendedResultCode.rawValue & 0xFF) }
-    /// The kind with what SQLite knows beyond it.
+    /// The extended result code.
     package let extendedResultCode: Code
-    /// SQLite's sentence.
+    /// SQLite's message.
     package let message: String
 
-    /// Whether the file system lacks what processes need to share a database: locks that hold among them, or memory mapped from a file.
+    /// Whether the file system lacks a feature that processes need to share a database: locks that hold among them, or memory mapped from a
+    /// file.
     package var isOfSharing: Bool {
         // The last is not SQLITE_IOERR_SHMSIZE, which a full disk gives.
         let codes = [

@@ -17,7 +17,7 @@ package protocol DatabaseValueConvertible {
     /// The value as it is stored.
     var databaseValue: DatabaseValue { get }
 
-    /// The value that is stored so, or nil where that is of another type.
+    /// The value that is stored so, or nil if that is of another type.
     static func fromDatabaseValue(_ value: DatabaseValue) -> Self?
 }
 
@@ -97,7 +97,7 @@ package struct Row: Sendable, Hashable {
     package let columnNames: [String]
     package let databaseValues: [DatabaseValue]
 
-    /// The value in the first column of this name; nil where there is none.
+    /// The value in the first column of this name; nil if there is none.
     package subscript(column: String) -> DatabaseValue? {
         columnNames.firstIndex(of: column).map { databaseValues[$0] }
     }

@@ -1,7 +1,7 @@
 import CSystemSQLite
 import Foundation
 
-/// A prepared statement, which can be run many times; used where its connection is, and no longer than that.
+/// A prepared statement, which can be run many times; used on its connection's thread, and no longer than the connection.
 @safe package final class Statement {
     private let statement: OpaquePointer
     private unowned let database: Database
@@ -52,7 +52,7 @@ import Foundation
         }
     }
 
-    /// Goes on to the next row; false where there is none.
+    /// Steps to the next row; returns false if there is none.
     func step() throws(DatabaseError) -> Bool {
         try database.checkTransaction()
         switch unsafe sqlite3_step(statement) {
@@ -62,7 +62,7 @@ import Foundation
         }
     }
 
-    /// Lets go of the rows that were not read, and of the snapshot that they needed.
+    /// Releases the unread rows, and the snapshot that they needed.
     ///
     /// - Returns: SQLite's result code; a statement that ends here may fail only here.
     @discardableResult
@@ -91,7 +91,7 @@ import Foundation
         case SQLITE_INTEGER: return .integer(unsafe sqlite3_column_int64(statement, column))
         case SQLITE_FLOAT: return .real(unsafe sqlite3_column_double(statement, column))
         case SQLITE_TEXT:
-            // The text first: asking for it may change where its bytes are.
+            // The text first: asking for it may move its bytes.
             let start = unsafe sqlite3_column_text(statement, column)
             let bytes = unsafe UnsafeBufferPointer(start: start, count: Int(sqlite3_column_bytes(statement, column)))
             return .text(unsafe String(decoding: bytes, as: UTF8.self))
@@ -159,7 +159,7 @@ extension Row {
 extension DatabaseValueConvertible {
     /// The first column of all rows that a query gives.
     ///
-    /// - Throws: `mismatch` where one is null or of another type.
+    /// - Throws: `mismatch` if one is null or of another type.
     package static func fetchAll(_ db: Database, sql: String, arguments: StatementArguments = []) throws(DatabaseError) -> [Self] {
         let statement = try db.makeStatement(sql: sql)
         try statement.bind(arguments)
@@ -168,9 +168,9 @@ extension DatabaseValueConvertible {
         return values
     }
 
-    /// The first column of the first row that a query gives; nil where there is no row, and for a null.
+    /// The first column of the first row that a query gives; nil if there is no row, and for a null.
     ///
-    /// - Throws: `mismatch` where it is of another type.
+    /// - Throws: `mismatch` if it is of another type.
     package static func fetchOne(_ db: Database, sql: String, arguments: StatementArguments = []) throws(DatabaseError) -> Self? {
         let statement = try db.makeStatement(sql: sql)
         try statement.bind(arguments)

@@ -1,8 +1,8 @@
-// What was public under other names, for programs that use them.
+// Deprecated public names, for programs that use them.
 
 import Foundation
 
-/// How the learning rate goes over a run: a factor for each optimiser step, between 0 and 1.
+/// A learning-rate schedule: a factor for each optimiser step, between 0 and 1.
 ///
 /// Steps count from 1, as `AdamW.step` does. Counts of steps below 0 are taken as 0, levels outside 0...1 as the nearer end.
 @available(*, deprecated, message: "training plans take RateSchedule, of the module Autodidact")
@@ -41,7 +41,7 @@ public enum Schedule: Sendable, Hashable, Codable {
                 return Self.fall(to: plateau, progress: Self.progress(step, from: cooldownStart, to: end))
             }
             guard annealing > 0 && step > annealingStart else { return held(step) }
-            // Annealing may be asked for before the plateau is reached: it starts from where the rate is.
+            // Annealing may be asked for before the plateau is reached: it starts from the current rate.
             let start = held(max(annealingStart, 1)), end = min(Self.level(floor), start)
             guard end > 0 else { return start * (1 - Self.progress(step, from: annealingStart, to: total)) }
             return start * pow(end / start, Self.progress(step, from: annealingStart, to: total))

@@ -29,15 +29,15 @@ public struct ParameterSpecification: Sendable, Hashable {
 /// Frozen parameters never change once they are written. Their matrices are held once, as products read them, and there is no storage of
 /// all values: they are read array by array.
 public final class Parameters: Sendable {
-    /// What is held, in order.
+    /// The arrays, in order.
     public let specifications: [ParameterSpecification]
     /// How many numbers in all.
     public let count: Int
-    /// How matrices are held that no longer change; nil where they may.
+    /// The storage format of frozen matrices; nil if the parameters may change.
     public let frozen: FrozenForm?
-    /// All values; nil where they are frozen.
+    /// All values; nil if they are frozen.
     private let live: Storage?
-    /// Of frozen parameters what is no matrix, one after the other, with its places there, by the offsets of their first numbers.
+    /// The frozen arrays that are not matrices, end to end, with their positions there by the offsets of their first numbers.
     private let vectors: (storage: Storage, places: [Int: Int])
     /// The matrices of frozen parameters, of one array or more each, by the same offsets.
     private let matrices = Mutex<[Int: FrozenMatrix]>([:])
@@ -72,7 +72,7 @@ public final class Parameters: Sendable {
         return live
     }
 
-    /// Where an array begins.
+    /// The offset of an array.
     public func offset(of name: String) -> Int {
         guard let offset = offsets[name] else { preconditionFailure("no parameter is named \(name)") }
         return offset
@@ -122,7 +122,7 @@ public final class Parameters: Sendable {
         return values.read(range.lowerBound - rows.lowerBound * C..<range.upperBound - rows.lowerBound * C)
     }
 
-    /// Has an array's numbers written, in one piece or several: `fill` is told where a piece begins within the array, and lent its memory.
+    /// Writes an array's numbers in one piece or several: `fill` gets a piece's offset within the array, and its memory.
     ///
     /// `didChange` must be called when all is written.
     /// - Returns: Whether all of them are finite.
@@ -176,7 +176,7 @@ final class PackedMatrix: Sendable {
         /// x · W
         case plain
     }
-    /// A packed copy: its memory is made once, and filled again by whoever first finds it old.
+    /// A packed copy: its memory is made once, and filled again by the first thread that finds it stale.
     private final class Copy: Sendable {
         let storage = AtomicLazyReference<Storage>()
         let version = Atomic<Int>(-1)
@@ -196,7 +196,7 @@ final class PackedMatrix: Sendable {
         self.columns = columns
     }
 
-    /// The packed copy of the present values; without a lock where it is up to date, for all cores ask for it at once.
+    /// The packed copy of the present values; without a lock if it is up to date, for all cores ask for it at once.
     func packed(_ side: Side) -> Storage {
         let copy = side == .transposed ? transposed : plain
         let current = parameters.currentVersion
@@ -225,7 +225,7 @@ extension Tensor {
 
 /// dLoss/dparameters of one set of parameters, in the parameters' own layout.
 ///
-/// A range that nobody has written holds nothing: the first contribution sets it and later ones add, so that no step begins by
+/// A range that has not been written holds nothing: the first contribution sets it and later ones add, so that no step begins by
 /// clearing all of it. Parameters of other sets are constants to a tape that adds up these.
 ///
 /// `@unchecked Sendable`: one thread at a time writes, as it is handed from a tape to the next.
@@ -233,7 +233,7 @@ public final class ParameterGradients: @unchecked Sendable {
     /// Whose gradients.
     public let parameters: Parameters
     package let storage: Storage
-    /// Start and length of what has been written.
+    /// Start and length of each written range.
     private var written: [Int: Int] = [:]
     /// Whether all of it has been, part by part or as zeros.
     private var isComplete = false
@@ -244,7 +244,7 @@ public final class ParameterGradients: @unchecked Sendable {
         storage = Storage(unwritten: parameters.count)
     }
 
-    /// Sets to zero what nothing has contributed to; returns all gradients.
+    /// Zeroes the ranges without a contribution; returns all gradients.
     public func completed() -> Storage {
         var offset = 0
         for (start, count) in written.sorted(by: { $0.key < $1.key }) {

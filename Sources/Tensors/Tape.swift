@@ -1,4 +1,4 @@
-/// Records operations and plays their gradients back.
+/// An autodiff tape, which records operations and plays their gradients back.
 ///
 /// Operations are methods, one file each with forward and backward side by side. A tape belongs to one thread. With
 /// `recording: false` the same operations only compute: the sampler and the trainer share one forward.
@@ -6,15 +6,15 @@ public final class Tape {
     /// Whether gradients will be asked for.
     public let isRecording: Bool
     let pool: BufferPool
-    /// Where parameters' gradients are added up; the parameters of others are constants, for which no product is computed.
+    /// The accumulator of parameters' gradients; other parameters are constants, for which no product is computed.
     private let parameterGradients: ParameterGradients?
-    /// The cores that share each operation; nil where the tape's thread does them alone.
+    /// The cores that share each operation; nil if the tape's thread does them alone.
     let workers: WorkerGroup?
     /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
     var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
 
-    /// A tape that adds the gradients of one set of parameters to `gradients`; nil where none are wanted.
+    /// A tape that adds the gradients of one set of parameters to `gradients`; nil if none are wanted.
     public init(recording: Bool, pool: BufferPool = BufferPool(), gradients: ParameterGradients? = nil) {
         isRecording = recording
         self.pool = pool
@@ -38,9 +38,9 @@ public final class Tape {
         self.workers = workers
     }
 
-    /// Runs the recorded operations backward from `tensor`, whose gradient is `seed` (ones where nil), and forgets them.
+    /// Runs the recorded operations backward from `tensor`, whose gradient is `seed` (ones if nil), and forgets them.
     ///
-    /// Each operation's memory is given back as soon as it has been played. Where the computation is cancelled, the rest is not played.
+    /// Each operation's memory is given back as soon as it has been played. If the computation is cancelled, the rest is not played.
     public func backward(from tensor: Tensor, seed: [Float]? = nil) {
         precondition(isRecording, "this tape does not record")
         precondition(seed.map { $0.count == tensor.count } ?? true, "a seed of \(seed?.count ?? 0) for shape \(tensor.shape)")
@@ -69,9 +69,10 @@ public final class Tape {
         }
     }
 
-    /// Gives back the memory of an operation's result until the backward pass asks for it, where that operation can compute it again.
+    /// Gives back the memory of an operation's result until the backward pass asks for it, if that operation can compute it again.
     ///
-    /// For results that cost little to compute beside what they cost to keep. To be called once the forward pass has used the tensor.
+    /// For results that cost little to compute compared with the cost of keeping them. To be called once the forward pass has used the
+    /// tensor.
     public func forget(_ tensor: Tensor) {
         if isRecording { tensor.forget() }
     }
@@ -88,7 +89,7 @@ public final class Tape {
         }
     }
 
-    /// Adds a backward step for what was added to `output` in place: it runs before the step of the operation that made `output`, to which
+    /// Adds a backward step for an in-place addition to `output`: it runs before the step of the operation that made `output`, to which
     /// it leaves the gradient.
     func recordAddition(to output: Tensor, _ step: @escaping (_ dOutput: UnsafeMutablePointer<Float>) -> Void) {
         guard output.requiresGradient else { return }
@@ -98,7 +99,7 @@ public final class Tape {
         }
     }
 
-    /// Where contributions to dLoss/dtensor go.
+    /// The destination of contributions to dLoss/dtensor.
     ///
     /// `isFresh` means that the memory holds nothing yet and must be set, not added to.
     struct GradientSlot {
@@ -107,10 +108,10 @@ public final class Tape {
         let count: Int
         let isFresh: Bool
         var base: UnsafeMutablePointer<Float> { unsafe storage.base + offset }
-        /// What a product is to be added to: itself, or nothing while it is fresh.
+        /// The addend for a product: the slot itself, or nil while it is fresh.
         var addend: UnsafePointer<Float>? { isFresh ? nil : unsafe UnsafePointer(base) }
 
-        /// The slot with zeros written where it was fresh, for what only adds.
+        /// The slot with zeros written if it was fresh, for operations that only add.
         func zeroed() -> GradientSlot {
             if isFresh { storage.clear(offset..<offset + count) }
             return GradientSlot(storage: storage, offset: offset, count: count, isFresh: false)
@@ -129,7 +130,7 @@ public final class Tape {
         return GradientSlot(storage: storage, offset: 0, count: tensor.count, isFresh: true)
     }
 
-    /// The slot with zeros written where it was fresh, for kernels that only add.
+    /// The slot with zeros written if it was fresh, for kernels that only add.
     func zeroedGradient(of tensor: Tensor) -> UnsafeMutablePointer<Float> {
         unsafe gradient(of: tensor).zeroed().base
     }
@@ -151,13 +152,13 @@ public final class Tensor: @unchecked Sendable {
     /// Sizes, outermost first; row-major.
     public let shape: [Int]
     let offset: Int
-    /// Where its gradient lies in a tape's parameter gradients, for a parameter.
+    /// For a parameter, the offset of its gradient in a tape's parameter gradients.
     let parameterOffset: Int?
     /// Whose parameter it is; a tape adds up the gradients of one set of parameters only.
     let parameters: Parameters?
     /// Its matrix packed for products, for a parameter.
     let packing: PackedMatrix?
-    /// Its matrix where it no longer changes, which then has no memory in the order of its rows.
+    /// Its matrix if it no longer changes, which then has no memory in the order of its rows.
     let frozen: FrozenMatrix?
     /// dLoss/dself, made when the first contribution arrives; nil for parameters.
     var gradient: Storage?
@@ -191,7 +192,7 @@ public final class Tensor: @unchecked Sendable {
         requiresGradient = true
     }
 
-    /// Its memory; computed again where it was given back.
+    /// Its memory; computed again if it was given back.
     var storage: Storage {
         if let held { return held }
         precondition(frozen == nil, "a frozen matrix of shape \(shape) is only multiplied with, and read by rows")
@@ -206,7 +207,7 @@ public final class Tensor: @unchecked Sendable {
         self.recipe = recipe
     }
 
-    /// Gives the memory back until somebody asks for it, where it can be computed again.
+    /// Releases the memory until it is needed, if it can be computed again.
     func forget() {
         if recipe != nil { held = nil }
     }
@@ -231,7 +232,7 @@ public final class Tensor: @unchecked Sendable {
     /// A copy of its numbers, row-major.
     public var values: [Float] { storage.read(offset..<offset + count) }
 
-    /// A copy of dLoss/dself after `Tape.backward`, or nil where nothing arrived.
+    /// A copy of dLoss/dself after `Tape.backward`, or nil if nothing arrived.
     ///
     /// Parameters' gradients are with the tape.
     public var gradientValues: [Float]? { gradient?.read(0..<count) }

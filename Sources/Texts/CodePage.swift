@@ -2,7 +2,7 @@ import Foundation
 
 /// A code page: a table of letters in one byte or two, in which programs save text without saying which.
 ///
-/// `likeliest(for:)` tells it by the letters beyond ASCII. Those of other alphabets stand together, and those of Latin ones among letters
+/// `likeliest(for:)` detects it by the letters beyond ASCII. Those of other alphabets occur in runs, and those of Latin ones among letters
 /// of ASCII; of the pages of that kind, the one is taken in one of whose languages these letters are commonest.
 package struct CodePage: Sendable {
     /// Its name, for people and for iconv.
@@ -32,7 +32,7 @@ package struct CodePage: Sendable {
     package struct Census {
         fileprivate var counts = [Double](repeating: 0, count: 256)
         fileprivate var all = 0
-        /// The number of those that stand in runs of three or more.
+        /// The number of those that occur in runs of three or more.
         fileprivate var together = 0
         private var run = 0
 
@@ -49,7 +49,7 @@ package struct CodePage: Sendable {
         }
     }
 
-    /// The page that a text is likeliest in; nil where its one byte beyond ASCII is no letter of Western Europe, but damage.
+    /// The page that a text is likeliest in; nil if its one byte beyond ASCII is not a letter of Western Europe, but damage.
     static func likeliest(for text: ArraySlice<UInt8>) -> CodePage? {
         var census = Census()
         census.count(text)
@@ -61,7 +61,7 @@ package struct CodePage: Sendable {
         let (counts, all, together) = (census.counts, census.all, census.together)
         let (kinds, isLatin) = (counts.count { $0 > 0 }, together * 2 <= all)
         if kinds == 1, isLatin, let byte = counts.firstIndex(where: { $0 > 0 }) {
-            // One letter tells no language.
+            // One letter identifies no language.
             if !withoutLetter.contains(UInt8(byte)) { return western }
             if all == 1 { return nil }
         }
@@ -101,7 +101,7 @@ package struct CodePage: Sendable {
         return shares.map { log(0.98 * $0 / whole + 0.02 / 128) }
     }
 
-    /// The text in UTF-8; nil where it is damaged, or the page is known by its name alone.
+    /// The text in UTF-8; nil if it is damaged, or the page is known by its name alone.
     package func utf8(_ text: ArraySlice<UInt8>) -> [UInt8]? {
         switch letters {
         case .unread: return nil
@@ -136,9 +136,9 @@ package struct CodePage: Sendable {
 // MARK: - The pages
 
 extension CodePage {
-    /// Bytes that are no letter in Windows-1252, or one that nobody writes.
+    /// Bytes that are no letter in Windows-1252, or one that is hardly ever used.
     private static let withoutLetter: Set<UInt8> = [0x81, 0x8D, 0x8F, 0x90, 0x9D, 0xFF]
-    /// What stands in texts of all languages.
+    /// Punctuation that occurs in all languages.
     private static let signs = "’“”–…«»°"
 
     private static let english = "’“”‘–—…é•°×²½£€®™©±÷¼¾³·µ§¢"
@@ -162,7 +162,7 @@ extension CodePage {
         CodePage("Windows-1250", .windowsCP1250, .latin, center + ["ăîţşâ"]),
         CodePage("Windows-1254", .windowsCP1254, .latin, ["ıüşçğöİâî"]),
         CodePage("Windows-1257", .init(rawValue: 0x8000_0507), .latin, ["ėųšžūčįąę", "āīēšļūņžķģč", "äõüöšž"]),
-        // What Excel calls CSV (Macintosh) and CSV (MS-DOS). Foundation's own name for the first reads other letters on Linux.
+        // The pages that Excel calls CSV (Macintosh) and CSV (MS-DOS). Foundation's own name for the first reads other letters on Linux.
         CodePage("MACINTOSH", .init(rawValue: 0x8000_0000), .latin, [english] + west, margin: 5),
         CodePage("CP850", .init(rawValue: 0x8000_0410), .latin, west, margin: 5),
         CodePage("CP852", .init(rawValue: 0x8000_0412), .latin, center, margin: 5),

@@ -2,7 +2,7 @@
 package enum JSONNode: Sendable, Hashable {
     case null
     case bool(Bool)
-    /// In canonical form, an integer's digits or the shortest decimal that gives the Double; or, where it was read so, as written.
+    /// In canonical form, an integer's digits or the shortest decimal that gives the Double; or, if it was read so, as written.
     case number(String)
     case string(String)
     case array([JSONNode])
@@ -22,7 +22,7 @@ package enum JSONNode: Sendable, Hashable {
         }
     }
 
-    /// The node at a path of names; nil where there is none.
+    /// The node at a path of names; nil if there is none.
     package subscript(path: some Collection<String>) -> JSONNode? {
         guard let name = path.first else { return self }
         guard case .object(let members) = self else { return nil }
@@ -37,9 +37,9 @@ extension JSONNode: JSONTree {
         return try reader.document()
     }
 
-    /// What a list or an object consists of, in its order and as it is written; the members of an object with their names.
+    /// The elements of a list or the members of an object, in order and as they are written; members with their names.
     ///
-    /// Nil where the text does not begin with one.
+    /// Nil if the text does not begin with one.
     package static func parts(of text: String) -> [(name: String?, text: String)]? {
         var reader = JSONReader(Array(text.utf8), number: JSONNode.number)
         return reader.parts()

@@ -1,16 +1,16 @@
-/// Where and why a text is not the JSON that is accepted.
+/// A JSON syntax error, with its position.
 package struct JSONMistake: Error, Hashable, Sendable, CustomStringConvertible {
     /// Counted from 1.
     package let line: Int
-    /// Where the part at fault begins, in characters from 1.
+    /// The start of the faulty part, in characters from 1.
     package let column: Int
-    /// What stands there.
+    /// The text that was found.
     package let found: String
-    /// What should stand there.
+    /// The text that was expected.
     package let expected: String
-    /// Where reading stopped, in bytes from the start of the text.
+    /// The position at which reading stopped, in bytes from the start of the text.
     package let offset: Int
-    /// What is wrong, in words.
+    /// A description of the fault.
     package let reason: String
 
     package var description: String { "line \(line), byte \(offset): \(reason)" }
@@ -18,7 +18,7 @@ package struct JSONMistake: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// A type that holds a JSON document as `JSONReader` reads it: `JSONNode` or `JSONValue`.
 protocol JSONTree {
-    /// What tells the names of one object apart.
+    /// The key by which the names of one object are compared.
     associatedtype Name: Hashable
 
     static var null: Self { get }
@@ -27,11 +27,11 @@ protocol JSONTree {
     static func array(_ elements: [Self]) -> Self
     static func object(members: [(name: String, value: Self)]) -> Self
     static func name(_ text: String) -> Name
-    /// Whether a value may stand within so many lists and objects; `isGroup` if it is one itself.
+    /// Whether a value may be nested in so many lists and objects; `isGroup` if it is one itself.
     static func mayStand(within levels: Int, isGroup: Bool) -> Bool
 }
 
-/// Reads a JSON document (RFC 8259), strictly: a name that stands twice in an object is refused, and so is deep nesting.
+/// Reads a JSON document (RFC 8259), strictly: a name that occurs twice in an object is refused, and so is deep nesting.
 ///
 /// Foundation's decoders silently keep one of two members with the same name; weights and settings must not be read that way.
 struct JSONReader<Tree: JSONTree> {
@@ -40,7 +40,7 @@ struct JSONReader<Tree: JSONTree> {
     private var position = 0
     private var depth = 0
 
-    /// A reader of a whole document; `number` gives the value of a number that is written so, nil where it cannot be held.
+    /// A reader of a whole document; `number` gives the value of a number that is written so, nil if it cannot be held.
     init(_ bytes: [UInt8], number: @escaping (_ digits: String) -> Tree?) {
         (self.bytes, tree) = (bytes, number)
     }
@@ -54,7 +54,7 @@ struct JSONReader<Tree: JSONTree> {
 
     /// The parts of the list or the object that comes next, in their order and as they are written; those of an object with their names.
     ///
-    /// Nil for anything else. What follows is not read.
+    /// Nil for anything else. The rest of the text is not read.
     mutating func parts() -> [(name: String?, text: String)]? {
         let isObject = take("{")
         guard isObject || take("[") else { return nil }
@@ -253,7 +253,7 @@ struct JSONReader<Tree: JSONTree> {
         return unit
     }
 
-    /// The mistake that ends the reading here; `place` is where the part at fault begins, if not here.
+    /// The mistake that ends the reading here; `place` is the start of the faulty part, if not here.
     private func mistake(_ reason: String, expected: String, at place: Int? = nil) -> JSONMistake {
         let place = place ?? position
         let newline = UInt8(ascii: "\n")

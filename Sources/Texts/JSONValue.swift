@@ -21,7 +21,7 @@ package enum JSONValue: Hashable, Sendable {
         }
     }
 
-    /// The member `key` of an object; `nil` where it is absent or this is not an object.
+    /// The member `key` of an object; `nil` if it is absent or this is not an object.
     ///
     /// Linear: meant for small objects.
     package subscript(_ key: String) -> JSONValue? {
@@ -48,7 +48,7 @@ package enum JSONValue: Hashable, Sendable {
         if case .bool(let value) = self { value } else { nil }
     }
 
-    /// What this value is, for messages: "null", "a string", and so on.
+    /// A description of this value, for messages: "null", "a string", and so on.
     package var kind: String {
         switch self {
         case .null: "null"

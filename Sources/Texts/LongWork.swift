@@ -1,9 +1,9 @@
 import Synchronization
 
-/// A piece of work that may take long, as whoever does it tells it and whoever watches may show it.
+/// The progress of an operation that may take long, which the worker updates and an observer may display.
 ///
-/// Who knows the whole begins the work and ends it; who does a unit of it, however far below, counts it in `WorkBoard.current`. Where
-/// nobody watches, nothing happens.
+/// The code that knows the total begins and ends the work; code that does a unit of it, however deep in the calls, counts it in
+/// `WorkBoard.current`. Without an observer nothing happens.
 ///
 ///     let work = LongWork("reading weights", of: names.count)
 ///     defer { work.end() }
@@ -12,11 +12,11 @@ import Synchronization
 ///         work.advance()
 ///     }
 package final class LongWork: Sendable {
-    /// What is done, such as `reading weights`.
+    /// The activity, such as `reading weights`.
     package let name: String
-    /// How many units it has; 0 where nobody can tell.
+    /// The number of units; 0 if it is unknown.
     package let total: Int
-    /// What is counted, such as `responses`; nil where only the share tells anything.
+    /// The name of the units, such as `responses`; nil if only the share is meaningful.
     package let unit: String?
     /// In parts of a unit.
     private let finished = Atomic<Int>(0)
@@ -25,7 +25,7 @@ package final class LongWork: Sendable {
 
     /// Work that begins now.
     ///
-    /// - Parameter isCountedBelow: Whether those who do it count its units; false where only who began it knows when one is done.
+    /// - Parameter isCountedBelow: Whether nested code counts its units; false if only the code that began it knows when one is done.
     package init(_ name: String, of total: Int, _ unit: String? = nil, isCountedBelow: Bool = true) {
         (self.name, self.total, self.unit, self.isCountedBelow) = (name, total, unit, isCountedBelow)
         board = WorkBoard.current
@@ -35,7 +35,7 @@ package final class LongWork: Sendable {
     /// How finely units are counted: a response, say, by its tokens.
     package static let partsOfUnit = 1 << 12
 
-    /// How many of its units are done, with what is done of others: 0...total.
+    /// How many of its units are done, with the fractions of unfinished ones: 0...total.
     package var done: Double { min(Double(total), Double(finished.load(ordering: .relaxed)) / Double(Self.partsOfUnit)) }
 
     /// Counts units as done.
@@ -44,7 +44,7 @@ package final class LongWork: Sendable {
     /// Counts parts of units as done, `partsOfUnit` for each.
     package func advance(byParts parts: Int) { finished.add(parts, ordering: .relaxed) }
 
-    /// Says how many units are done, where those that were counted were not whole ones.
+    /// Sets the number of finished units, if the counted ones were only estimates.
     package func reach(_ done: Int) { finished.store(done * Self.partsOfUnit, ordering: .relaxed) }
 
     /// Says that it is over.
@@ -53,7 +53,7 @@ package final class LongWork: Sendable {
 
 /// The long works of one command that are under way.
 package final class WorkBoard: Sendable {
-    /// Who watches the work of this task.
+    /// The board that observes the work of this task.
     @TaskLocal package static var current: WorkBoard?
 
     private let works = Mutex<[LongWork]>([])
@@ -61,7 +61,7 @@ package final class WorkBoard: Sendable {
     /// An empty board.
     package init() {}
 
-    /// What has begun and is not over, each within the one before.
+    /// The works that have begun and not ended, each nested in the one before.
     package var all: [LongWork] { works.withLock { $0 } }
 
     /// The work that was begun last and is not over, if its units are counted by those who do them.

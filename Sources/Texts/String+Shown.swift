@@ -1,7 +1,7 @@
 extension String {
-    /// This text as a message shows it: on one line, without what commands a terminal, and of bounded length, its ends kept.
+    /// This text as a message shows it: on one line, without terminal control characters, and of bounded length, its ends kept.
     ///
-    /// For whatever a file of any origin can put into a message.
+    /// For any text that an untrusted file can put into a message.
     package var shown: String {
         let most = 240
         let ends = utf8.count <= most ? nil : (start: unicodeScalars.prefix(2 * most / 3), end: unicodeScalars.suffix(most / 3))
@@ -44,7 +44,7 @@ extension Unicode.Scalar {
 }
 
 extension String {
-    /// This text as a shell reads it back as one word: quoted where it holds anything but plain characters.
+    /// This text as a shell reads it back as one word: quoted if it holds anything but plain characters.
     package var shellWord: String {
         let plain = "-_./:@%+=,"
         let isPlain =
@@ -56,14 +56,14 @@ extension String {
     }
 }
 
-/// How a text in UTF-16 begins, as some editors, shells and spreadsheets save one: by it the text is told from one in UTF-8.
+/// How a text in UTF-16 begins, as some editors, shells and spreadsheets save one: it distinguishes the text from one in UTF-8.
 ///
 /// That is a mark of its byte order, or a character of ASCII, whose other byte is zero.
 package struct UTF16Beginning {
     private let isLittle: Bool
     private let mark: Int
 
-    /// The beginning of these bytes; nil where they are no such text.
+    /// The beginning of these bytes; nil if they are not UTF-16.
     package init?(of bytes: some Collection<UInt8>) {
         let start = Array(bytes.prefix(2))
         guard start.count == 2 else { return nil }
@@ -76,7 +76,7 @@ package struct UTF16Beginning {
         }
     }
 
-    /// The text of the same bytes without its mark; nil where a character is none.
+    /// The text of the same bytes without its mark; nil if it holds an invalid character.
     ///
     /// A last byte without another is passed over, as of a line end that a program of bytes has added.
     package func text(of bytes: some RandomAccessCollection<UInt8>) -> String? {

@@ -32,8 +32,8 @@ package enum TextEncoding {
     ///
     /// Bytes that are not UTF-8 are left in a text that otherwise is: they are faults of their lines.
     ///
-    /// - Returns: Also which code page was guessed, where it is in none of the others.
-    /// - Throws: `encoding` where the page is not read, `binary` where there is no text.
+    /// - Returns: Also which code page was guessed, if the text is in no Unicode encoding.
+    /// - Throws: `encoding` if the code page is not supported, `binary` if the bytes are not text.
     package static func decoded(_ bytes: [UInt8]) throws(TextFault) -> (text: ArraySlice<UInt8>, codePage: String?) {
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return try content(of: bytes.dropFirst(3)) }
         if let text = utf32(bytes) { return (Array(text.utf8)[...], nil) }
@@ -44,7 +44,7 @@ package enum TextEncoding {
         return try content(of: bytes[...])
     }
 
-    /// The text of bytes in UTF-32, without its mark; nil where they are no such text.
+    /// The text of bytes in UTF-32, without its mark; nil if they are not UTF-32.
     private static func utf32(_ bytes: [UInt8]) -> String? {
         // A text of rows begins with a character of ASCII.
         let zeros = bytes.prefix(4).map { $0 == 0 }

@@ -8,7 +8,7 @@ import Texts
 /// The embedded CPU engine as a policy: no server, starts in a second.
 ///
 /// Computation runs on the actor and on as many more threads as `cores` says; calls are served one after another. Sampling, scoring and
-/// gradients end early with `CancellationError` where their task is cancelled; an optimiser step is made whole or not at all.
+/// gradients end early with `CancellationError` if their task is cancelled; an optimiser step is made whole or not at all.
 ///
 /// ```swift
 /// let model = try ModelDirectory(folder)
@@ -25,7 +25,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public nonisolated let model: ModelDirectory
     /// How the model is asked.
     public nonisolated let conversation: ConversationEncoder
-    /// What learns, the model's weights staying as they are; nil where they learn.
+    /// The adapter that is trained while the model's weights stay frozen; nil if those are trained.
     public nonisolated let adapter: LowRankAdapter?
     private let cores: Cores
     private let trainer: Trainer
@@ -56,10 +56,10 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         sampler = Sampler(model.transformer, adapter: adapter, cores: cores)
     }
 
-    /// The bytes of activations that an optimiser step over so many tokens holds at once, where its objective is separable.
+    /// The bytes of activations that an optimiser step over so many tokens holds at once, if its objective is separable.
     public nonisolated func activationBytes(ofStepOver tokens: Int) -> Int { trainer.activationBytes(ofStepOver: tokens) }
 
-    /// The bytes of a snapshot: what learns, with two moments of each parameter.
+    /// The bytes of a snapshot: the trained parameters, with two moments each.
     public nonisolated var snapshotBytes: Int { 3 * trainer.parameters.count * MemoryLayout<Float>.size }
 
     /// Everything.
@@ -171,7 +171,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         return value
     }
 
-    /// Memory for the whole batch's activations is not needed: what the others' logprobs are does not matter to a shard's slopes.
+    /// Memory for the whole batch's activations is not needed: a shard's slopes do not depend on other shards' logprobs.
     private func accumulateApart(
         _ scoring: [ScoringSequence], of batch: TrainingBatch, _ objective: any Objective, sharingPrefixes: Bool
     ) -> ObjectiveValue {
@@ -206,13 +206,13 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         return PolicySnapshot(weights: [UInt8](form.weights), optimizer: [UInt8](OptimizerState(trainer).data))
     }
 
-    /// What `snapshot().weightsHash` is, without the memory of a snapshot.
+    /// The value of `snapshot().weightsHash`, without the memory of a snapshot.
     public var weightsHash: String { form.hash }
 
     /// A copy that no longer learns: of the weights, or of the adapter's, which shares the model.
     public func frozen() -> any Policy { duplicate() }
 
-    /// A copy that learns on its own, with an optimiser that remembers nothing.
+    /// A copy that learns on its own, with a fresh optimiser.
     public func copy() -> any TrainablePolicy { duplicate() }
 
     private func duplicate() -> EmbeddedPolicy {
@@ -234,7 +234,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// The model with its first blocks alone, then the final norm and head: copies of the weights as they are, without an adapter.
     ///
-    /// - Throws: `EmbeddedPolicyError.noSuchLayer`; `.adapterHasNoExits` where an adapter learns.
+    /// - Throws: `EmbeddedPolicyError.noSuchLayer`; `.adapterHasNoExits` if an adapter learns.
     public func exit(afterLayer layer: Int) throws(EmbeddedPolicyError) -> any Policy {
         guard adapter == nil else { throw .adapterHasNoExits }
         guard (1...layers).contains(layer) else { throw .noSuchLayer(layer, layers: layers) }
@@ -290,7 +290,7 @@ extension StopReason {
     }
 }
 
-/// A request that the embedded engine cannot serve.
+/// An error for a request that the embedded engine cannot serve.
 public enum EmbeddedPolicyError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A prompt is empty or leaves no room for a token.
     case promptLength(Int, context: Int)
@@ -303,7 +303,7 @@ public enum EmbeddedPolicyError: Error, Hashable, Sendable, CustomStringConverti
     /// A snapshot is damaged or belongs to another model.
     case snapshot(SafetensorsError)
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         switch self {
         case .promptLength(let length, let context):
@@ -354,7 +354,7 @@ public struct SnapshotForm: Sendable {
     /// The hash of the model's weights, by which an adapter's snapshot names the model that it belongs to; nil without an adapter.
     private let baseHash: String?
 
-    /// What an adapter's snapshot calls the hash of its model's weights.
+    /// The metadata key of an adapter's snapshot for the hash of its model's weights.
     private static let baseKey = "base_weights_hash"
 
     /// The form for a model, or for an adapter of it.
@@ -387,26 +387,26 @@ public struct SnapshotForm: Sendable {
         return ContentHash.hexadecimal { pieces.next().map { [UInt8]($0) } }
     }
 
-    /// Takes over weights of this form; nothing changes where they are of another.
+    /// Takes over weights of this form; nothing changes if they are of another.
     func restore(_ file: SafetensorsFile) throws(SafetensorsError) {
         guard let adapter else { return try transformer.load(SafetensorsCollection(file), name: file.name) }
         guard file.metadata[Self.baseKey] == baseHash else {
             throw .foreign(
-                file: file.name, reason: "it does not hold an adapter of this model's weights; take the model that it was made over")
+                file: file.name, reason: "it does not hold an adapter of this model's weights; use the model that it was trained on")
         }
         try adapter.restore(file)
     }
 
-    /// Reads the adapter in a snapshot's weights; nil where they are those of a whole model.
+    /// Reads the adapter in a snapshot's weights; nil if they are those of a whole model.
     ///
-    /// - Throws: `AdapterError`, also where the adapter belongs to a model with other weights than `transformer` has.
+    /// - Throws: `AdapterError`, also if the adapter belongs to a model with other weights than `transformer` has.
     public static func adapter(in file: SafetensorsFile, of transformer: Transformer) throws(AdapterError) -> LowRankAdapter? {
         guard LowRankAdapter.isWritten(in: file) else { return nil }
         guard file.metadata[baseKey] == hash(of: transformer) else {
             throw .weights(
                 .foreign(
                     file: file.name,
-                    reason: "the adapter was trained over other weights than this model has now; bring the model back as it was"))
+                    reason: "the adapter was trained on different weights than this model has now; restore the original model"))
         }
         return try LowRankAdapter(file, architecture: transformer.architecture)
     }

@@ -4,12 +4,12 @@ import Randomness
 public import Tensors
 import Texts
 
-/// The embedded CPU engine as one that continues the prompts of many at once.
+/// The embedded CPU engine for serving: it continues the prompts of many clients in one continuous batch.
 ///
-/// A sequence is what `EmbeddedPolicy` samples from the same weights with the same options and key: bit for bit where our product kernels
-/// run, whatever else is in the batch.
+/// A sequence equals the sample of `EmbeddedPolicy` for the same weights, options and key: bit for bit if our product kernels run,
+/// regardless of the rest of the batch.
 public final class EmbeddedEngine: GenerationEngine {
-    /// How much it takes on.
+    /// The limits on context length, batch size and queue length.
     public struct Limits: Sendable, Hashable {
         /// The most tokens of a prompt and its continuation together; at most the model's context.
         public var context: Int
@@ -28,17 +28,17 @@ public final class EmbeddedEngine: GenerationEngine {
     private let cores: Cores
     private let limits: Limits
     private let queue: RequestQueue
-    /// What names the weights.
+    /// The weights' identifier.
     public let weights: String?
-    /// As the model's own chat template writes calls, and as text where it has no place for them; nil for a model that knows no messages.
+    /// As the model's own chat template writes calls, and as text if it has no place for them; nil for a model that knows no messages.
     public let toolCallForm: ToolCallForm?
 
-    /// Prompt tokens that a step reads beside the tokens that it draws: who is being answered does not wait long for who comes.
+    /// Prompt tokens that a step reads besides the tokens that it draws, so that running responses do not wait long for new requests.
     private static let promptTokens = 1024
 
     /// An engine over a model, or over an adapter of it; the weights must not change any more.
     ///
-    /// - Parameter weights: What names the weights, if anything does.
+    /// - Parameter weights: The weights' identifier, if they have one.
     public init(
         _ model: ModelDirectory, conversation: ConversationEncoder, adapter: LowRankAdapter? = nil, weights: String? = nil, limits: Limits,
         cores: Cores = .all
@@ -60,21 +60,21 @@ public final class EmbeddedEngine: GenerationEngine {
 
     /// The limit of tokens.
     public var contextLength: Int { limits.context }
-    /// The limit of those who wait.
+    /// The maximum number of waiting sequences.
     public var sequencesAtMost: Int { limits.waiting }
     /// Those of the tokenizer: the head may have more rows.
     public var vocabularySize: Int { model.tokenizer.vocabularySize }
 
-    /// What the tokenizer's files put before a text, and its tokens.
+    /// The tokens of a text, after those that the tokenizer's files put before it.
     public func prompt(of text: String) throws(GenerationRefusal) -> [TokenID] {
         if let mark = model.tokenizer.specialTokens.first(where: { text.utf8.firstRange(of: $0.content.utf8) != nil }) {
             throw .mark(mark.content)
         }
-        // No mark is left in it; what else was added to the vocabulary is recognised, as everywhere.
+        // It contains no special token by now; other added tokens are recognised, as everywhere.
         return model.tokenizer.framing.before + model.tokenizer.encode(text, allowSpecial: true)
     }
 
-    /// What the model's chat template says against the messages.
+    /// The reason why the model's chat template rejects the messages; nil if it accepts them.
     public func refusal(of turns: [ConversationTurn]) -> String? {
         do {
             _ = try prompt(of: AskedConversation(turns))
@@ -86,7 +86,7 @@ public final class EmbeddedEngine: GenerationEngine {
         }
     }
 
-    /// Whatever the grammar, the vocabulary can write it.
+    /// The vocabulary can write any grammar.
     public var takesConstraints: Bool { true }
 
     /// The messages in the model's conversation format.
@@ -94,7 +94,7 @@ public final class EmbeddedEngine: GenerationEngine {
         conversation.tokens(of: turns.map { Message($0) }, opensReply: true)
     }
 
-    /// The messages as the model's chat template writes them, told of tools and of further values.
+    /// The messages as the model's chat template writes them, with tools and template arguments.
     public func prompt(of asked: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
         if let arguments = asked.arguments {
             let names = JSONNode.parts(of: arguments)?.map { $0.name ?? "" } ?? [""]
@@ -129,7 +129,7 @@ public final class EmbeddedEngine: GenerationEngine {
         return try queue.enter(request, weights: weights)
     }
 
-    /// Continues what is asked for, one token for every sequence at a time; sleeps while nothing is.
+    /// Runs the batch, one token for every sequence at a time; sleeps while there is no request.
     public func run() async {
         var roster = BatchRoster(tokenizer: model.tokenizer, stopTokens: stopTokens)
         let batch = ContinuousBatch(model.transformer, adapter: adapter, rows: limits.rows, capacity: limits.context, cores: cores)
@@ -138,7 +138,7 @@ public final class EmbeddedEngine: GenerationEngine {
                 queue.leave(roster.receive(queue.takeNews(), in: batch))
                 queue.leave(roster.admit(to: batch, promptTokens: Self.promptTokens))
                 roster.receive(batch.step(), in: batch)
-                // On a machine of one core nobody else would come in.
+                // On a machine with one core no other task would get to run.
                 await Task.yield()
             } while !roster.isEmpty && !Task.isCancelled
         }
@@ -147,7 +147,7 @@ public final class EmbeddedEngine: GenerationEngine {
         roster.abandonAll()
     }
 
-    /// Closes the door: `run` ends once those who are in have been answered.
+    /// Stops accepting requests: `run` ends once the accepted ones have been answered.
     public func stop() { queue.close() }
 
     private var stopTokens: Set<TokenID> {
@@ -155,7 +155,7 @@ public final class EmbeddedEngine: GenerationEngine {
     }
 }
 
-/// A request under way: what its sequences have written, told as it becomes certain.
+/// A running request: the text of its sequences, which is reported as it becomes certain.
 struct OpenRequest {
     private let request: GenerationRequest
     private let tokenizer: BPETokenizer
@@ -195,7 +195,7 @@ struct OpenRequest {
             penalties: TokenPenalties(frequency: penalties.frequency, presence: penalties.presence, repetition: penalties.repetition))
     }
 
-    /// Tells what a step did to a sequence; false where a stop string has ended it, so that it has to leave the batch.
+    /// Reports a step's outcome for a sequence; false if a stop string has ended it, so that it has to leave the batch.
     mutating func receive(_ outcome: BatchOutcome, of sequence: Int) -> Bool {
         if let scores = outcome.prompt {
             let first = GeneratedToken(request.prompts[sequence / request.samples][0], logprob: nil)
@@ -215,7 +215,7 @@ struct OpenRequest {
         open.remove(sequence)
         let piece = texts[sequence].tokens.finish()
         var rest = texts[sequence].scanner.append(piece)
-        // What the last bytes spell can be a stop string too.
+        // The last bytes can complete a stop string too.
         let isStopped = texts[sequence].scanner.hasStopped
         if !isStopped { rest += texts[sequence].scanner.finish() }
         events.yield(.end(sequence: sequence, isStopped ? .stopString : end, text: rest))
@@ -223,7 +223,7 @@ struct OpenRequest {
         return end != .stopString || outcome.end != nil
     }
 
-    /// Ends the events where the request is over before its sequences are.
+    /// Ends the events if the request is over before its sequences are.
     func abandon() { events.finish() }
 }
 
@@ -239,14 +239,14 @@ struct GrammarGuide: TokenGuide {
     /// How far the text has come.
     private struct Course {
         let start: TextGrammar.Position
-        /// What the grammar holds behind; nil where it holds from the beginning.
+        /// The text after which the grammar applies; nil if it applies from the beginning.
         let opening: [UInt8]?
-        /// Where the text is in the grammar; nil where anything may follow.
+        /// The position in the grammar; nil if anything may follow.
         var position: TextGrammar.Position?
         /// The last bytes before the grammar holds, at most as many as open it.
         var seen: [UInt8] = []
 
-        /// Moves on by some bytes; false where one of them cannot follow.
+        /// Moves on by some bytes; false if one of them cannot follow.
         mutating func take(_ bytes: [UInt8]) -> Bool {
             for byte in bytes {
                 if position != nil {

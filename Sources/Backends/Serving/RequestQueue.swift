@@ -32,7 +32,7 @@ final class RequestQueue: Sendable {
         (wakeups, wakeupContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
-    /// Takes a request in, to be answered by the weights of that name, or refuses it where as many sequences wait as may.
+    /// Accepts a request, to be answered by the weights of that name, or refuses it if the queue is full.
     func enter(_ request: GenerationRequest, weights: String? = nil) throws(GenerationRefusal) -> GenerationTicket {
         let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
         let outcome = state.withLock { state -> Result<Int, GenerationRefusal> in
@@ -50,7 +50,7 @@ final class RequestQueue: Sendable {
         return GenerationTicket(events: events, weights: weights, cancel: cancel)
     }
 
-    /// What has come, and which requests were given up, since this was last asked.
+    /// The requests that arrived, and those that were cancelled, since the last call.
     func takeNews() -> (arrivals: [Arrival], givenUp: Set<Int>) {
         state.withLock { state in
             defer { (state.arrivals, state.givenUp) = ([], []) }
@@ -73,7 +73,7 @@ final class RequestQueue: Sendable {
     }
 }
 
-/// Who is in the batch and who waits for a place in it, first come first served.
+/// The scheduler of a batch: the sequences in it and those that wait for a row, first come first served.
 struct BatchRoster {
     /// One sequence of one request.
     private struct Place: Hashable {
@@ -97,7 +97,7 @@ struct BatchRoster {
     /// Whether nothing is left to do.
     var isEmpty: Bool { waiting.isEmpty && placed.isEmpty }
 
-    /// Takes requests in, and lets those go that were given up; returns how many sequences wait no longer.
+    /// Adds new requests and removes cancelled ones; returns how many sequences wait no longer.
     mutating func receive(_ news: (arrivals: [RequestQueue.Arrival], givenUp: Set<Int>), in batch: ContinuousBatch) -> Int {
         for arrival in news.arrivals {
             requests[arrival.number] = OpenRequest(arrival, tokenizer: tokenizer)
@@ -113,7 +113,7 @@ struct BatchRoster {
         return before - waiting.count
     }
 
-    /// Gives free rows to those who wait, until their prompts are longer together than a step should read; returns how many.
+    /// Gives free rows to waiting sequences, until their prompts are longer together than a step should read; returns how many.
     mutating func admit(to batch: ContinuousBatch, promptTokens: Int) -> Int {
         var (taken, read) = (0, 0)
         var free = batch.freeRows
@@ -129,7 +129,7 @@ struct BatchRoster {
         return taken
     }
 
-    /// Tells what a step did.
+    /// Reports the outcomes of a step.
     mutating func receive(_ outcomes: [BatchOutcome], in batch: ContinuousBatch) {
         for outcome in outcomes {
             guard let place = placed[outcome.id], var request = requests.removeValue(forKey: place.request) else { continue }

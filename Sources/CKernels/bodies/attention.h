@@ -200,8 +200,8 @@ static void kernel_store_keys(long rows, long width, const float *x, long x_stri
     }
 }
 
-// Query rows that pass through the backward pass together: few for short sequences, where a square block wastes most of its
-// upper half, more for long ones, where every block passes over all keys before it.
+// Query rows that pass through the backward pass together: few for short sequences, in which a square block wastes most of its
+// upper half, more for long ones, in which every block passes over all keys before it.
 INLINE long backward_block(long n) { return n <= 96 ? 12 : n <= 256 ? 24 : 48; }
 
 // For row i: P_j again, dP_j = dout·v_j, dS_j = P_j (dP_j − dout·out), dq = Σ dS_j k_j, dk_j += dS_j q, dv_j += P_j dout.

@@ -1,5 +1,5 @@
 // Products with matrices that no longer change. W [N, K] is held once, in panels of 32 of its rows, [K][32] each: as floats, as bfloat16,
-// or as bytes with a scale for each 64 of a row. Both x · Wᵀ and y · W are computed from it. What is not held as floats is unpacked a
+// or as bytes with a scale for each 64 of a row. Both x · Wᵀ and y · W are computed from it. The other formats are unpacked a
 // strip at a time, which stays in the first-level cache; an output is the same chain of multiply-adds as from ck_pack's panels.
 
 typedef uint16_t h16 __attribute__((vector_size(32), aligned(2)));
@@ -83,7 +83,7 @@ static void kernel_thaw(int form, long start, long rows, long K, const void *pan
     }
 }
 
-// sums[ROWS][32] go on with (or begin as) Σ_k A[i][k] · B[k], k in order. Meanwhile, `step` bytes from `ahead` on are fetched for each k.
+// sums[ROWS][32] accumulate (or are set to) Σ_k A[i][k] · B[k], k in order. Meanwhile, `step` bytes from `ahead` on are fetched for each k.
 #define CHAIN(ROWS)                                                                                                            \
     static void chain_##ROWS(long K, const float *A, long lda, const float *B, float *sums, int goes_on, const char *ahead,    \
                              long step) {                                                                                      \

@@ -1,9 +1,9 @@
-// x · Φ(x) by the tanh formula (arXiv:1606.08415), of rows alone or as the gate of what stands beside them:
+// x · Φ(x) by the tanh formula (arXiv:1606.08415), of rows alone or as the gate of the values beside them:
 // ½x(1 + tanh(√(2/π)(x + 0.044715x³))) = x / (1 + exp(−u)) with u = x(a + bx²).
 #define GELU_A 1.59576912160573071f
 #define GELU_B 0.07135481627159997f
 
-// Each row of x holds `width` numbers; where `gated`, as many more follow that they are multiplied with.
+// Each row of x holds `width` numbers; if `gated`, as many more follow that they are multiplied with.
 static void kernel_gelu(long rows, long width, int gated, const float *x, float *y) {
     for (long r = 0; r < rows; r++, x += gated ? 2 * width : width, y += width)
         for (long i = 0; i < width; i += 16) {

@@ -21,8 +21,8 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
     }
 }
 
-// TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Where they go is fetched
-// into the cache while they are summed; so is what is read next, of which each tile of rows asks for a part: from `ahead` on, `step`
+// TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Their destination is fetched
+// into the cache while they are summed; so is the next input, of which each tile of rows asks for a part: from `ahead` on, `step`
 // floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed.
 #define UNROLLED _Pragma("clang loop unroll(full)")
 #define TILE_STEP(ROWS)                                                                                                        \

@@ -1,6 +1,6 @@
 // Products of whole numbers, for matrices that are held as bytes. Rows of A are rounded to 16 bits with a scale for each CK_SCALED of
-// them, and the sum of such a stretch is exact: what that takes from a result is a hundredth of what rounding W has taken before. Nearly
-// twice as many numbers go through a multiplier as floats do, four times as many where the processor also adds them up itself.
+// them, and the sum of such a stretch is exact: the error that this adds is a hundredth of the error from rounding W. Nearly
+// twice as many numbers go through a multiplier as floats do, four times as many if the processor also adds them up itself.
 
 #if ROUNDED_SUMS
 typedef int16_t s32 __attribute__((vector_size(64), aligned(2)));
@@ -33,7 +33,7 @@ INLINE long group_size(long K) { return stretches_of(K) * (2 * CK_SCALED + (long
 
 static long kernel_rounded_size(long M, long K) { return (M + TILE_ROWS - 1) / TILE_ROWS * group_size(K); }
 
-// One stretch of `count` numbers, filled up with zeros, as pairs TILE_ROWS apart; returns its scale. What is infinite or no number makes
+// One stretch of `count` numbers, filled up with zeros, as pairs TILE_ROWS apart; returns its scale. An infinity or NaN makes
 // the scale NaN, and so every sum that it is in.
 INLINE float round_stretch(const float *a, long count, int32_t *pairs) {
     v16 x[CK_SCALED / 16], most = {0}, nothing = {0};
@@ -44,7 +44,7 @@ INLINE float round_stretch(const float *a, long count, int32_t *pairs) {
         nothing += x[j] * 0;
     }
     int is_finite = v16_sum(nothing) == 0;
-    // What is too small to be divided by is nothing.
+    // A stretch too small to be divided by counts as zero.
     float top = v16_largest(most), inverse = is_finite && top > 1e-30f ? 32767 / top : 0;
     const float magic = 12582912.0f;
     int16_t rounded[CK_SCALED];
@@ -68,8 +68,8 @@ static void kernel_round(long start, long rows, long K, const float *A, long lda
     }
 }
 
-// sums[ROWS][32] go on with (or begin as) the products of some stretches, in order. B holds pairs of k for 32 columns each: as bytes
-// where IS_HELD, else as the 16 bits that they were unpacked to. Meanwhile `step` bytes from `ahead` on are fetched for each pair.
+// sums[ROWS][32] accumulate (or are set to) the products of some stretches, in order. B holds pairs of k for 32 columns each: as bytes
+// if IS_HELD, else as the 16 bits that they were unpacked to. Meanwhile `step` bytes from `ahead` on are fetched for each pair.
 #define ROUNDED_TILE(NAME, ROWS, IS_HELD)                                                                                      \
     static void NAME(long stretches, const int32_t *A, const float *a_scales, const void *B, const float *b_scales,            \
                      float *sums, int goes_on, const char *ahead, long step) {                                                 \

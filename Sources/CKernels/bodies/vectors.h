@@ -1,4 +1,4 @@
-// Sixteen-float vectors that every instruction set lowers to what it has, and exp.
+// Sixteen-float vectors that every instruction set lowers to its own registers, and exp.
 
 typedef float v16 __attribute__((vector_size(64), aligned(4)));
 typedef int32_t i16 __attribute__((vector_size(64), aligned(4)));
@@ -17,7 +17,7 @@ INLINE v16 v16_load_part(const float *p, long n, float fill) {
 }
 INLINE void v16_store_part(float *p, v16 x, long n) { memcpy(p, &x, (size_t)n * sizeof(float)); }
 
-// The same for n up to 16, quick where it is 16.
+// The same for n up to 16, quick if it is 16.
 INLINE v16 v16_load_some(const float *p, long n, float fill) { return n == 16 ? v16_load(p) : v16_load_part(p, n, fill); }
 INLINE void v16_store_some(float *p, v16 x, long n) {
     if (n == 16) v16_store(p, x);

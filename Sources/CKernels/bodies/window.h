@@ -1,6 +1,6 @@
-// Attention over the last positions alone. It begins at the panel that holds the first position of a tile's first row; what a row does
-// not see there weighs nothing. Leading zeros change no sum, so a row has the same bits in any tile, and those of kernel_attend where the
-// window holds all positions before it.
+// Attention over the last positions alone. It begins at the panel that holds the first position of a tile's first row; positions that a row
+// does not see there have weight zero. Leading zeros change no sum, so a row has the same bits in any tile, and those of kernel_attend if
+// the window holds all positions before it.
 
 static void kernel_attend_window(long rows, long step, long n, long window, long width, const float *query, long query_stride,
                                  const float *keys, const float *values, long value_stride, float scale, float *output,

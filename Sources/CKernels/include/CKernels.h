@@ -24,7 +24,7 @@ long ck_packed_size(long K, long N);
 // Packs B for ck_gemm. transposed = 0: B is [K, N] with row stride ldb; 1: B is [N, K] with row stride ldb.
 void ck_pack(const float *B, long ldb, long K, long N, int transposed, float *packed);
 
-// C[M, N] = A · B, plus `addend` [M, N] with C's row stride where it is not null; the addend may be C itself.
+// C[M, N] = A · B, plus `addend` [M, N] with C's row stride if it is not null; the addend may be C itself.
 // transposed = 0: A is [M, K] with row stride lda; 1: A is [K, M].
 void ck_gemm(long M, long N, long K, const float *A, long lda, int transposed, const float *packed, float *C, long ldc,
              const float *addend);
@@ -34,7 +34,7 @@ void ck_gemm(long M, long N, long K, const float *A, long lda, int transposed, c
 // How the numbers of a matrix W [N, K] that no longer changes are held, in panels of 32 of its rows.
 enum { CK_FLOAT32, CK_BFLOAT16, CK_INT8 };
 
-// Numbers of a row that share a scale where they are held as bytes.
+// Numbers of a row that share a scale if they are held as bytes.
 #define CK_SCALED 64
 
 // Bytes that a panel takes; W takes one for each 32 rows begun.
@@ -44,7 +44,7 @@ long ck_panel_size(int form, long K);
 void ck_freeze(int form, long start, long rows, long K, const float *W, long ldw, void *panels);
 void ck_thaw(int form, long start, long rows, long K, const void *panels, float *W, long ldw);
 
-// C[M, N] = A · Wᵀ, plus `addend` as in ck_gemm: bit for bit what ck_gemm gives for the numbers that are held. A: [M, K].
+// C[M, N] = A · Wᵀ, plus `addend` as in ck_gemm: bit for bit the result of ck_gemm for the numbers that are held. A: [M, K].
 void ck_frozen_gemm(int form, long M, long N, long K, const float *A, long lda, const void *panels, float *C, long ldc,
                     const float *addend);
 
@@ -54,7 +54,7 @@ void ck_frozen_gemm_back(int form, long M, long N, long K, const float *Y, long 
 
 // MARK: Products with bytes, in whole numbers
 
-// Bytes that A [M, K] takes once it is rounded for these products; 0 where this machine has none: floats are as quick there.
+// Bytes that A [M, K] takes once it is rounded for these products; 0 if this machine has none: floats are as quick there.
 long ck_rounded_size(long M, long K);
 
 // Rounds rows `start` to `start + rows` of it, of which A is the first, to 16 bits, each CK_SCALED numbers with a scale of their own.
@@ -65,14 +65,14 @@ void ck_rounded_gemm(long M, long N, long K, const void *rounded, const void *pa
 
 // MARK: This machine
 
-// 1 where ck_gemm has a vector kernel for this machine; 0 where a BLAS library is the better choice.
+// 1 if ck_gemm has a vector kernel for this machine; 0 if a BLAS library is the better choice.
 int ck_gemm_is_fast(void);
 
 // "avx512", "avx2" or "baseline".
 const char *ck_instruction_set(void);
 
-// For tests: switches to another set that this machine has (a string literal), "avx512vnni" among them, which is used where it is there;
-// 0 where it has not. Not for concurrent use.
+// For tests: switches to another set that this machine has (a string literal), "avx512vnni" among them, which is the default if it is
+// available; returns 0 if the machine lacks the set. Not for concurrent use.
 int ck_use_instruction_set(const char *name);
 
 // MARK: Normalisation, rotation, gating
@@ -98,7 +98,7 @@ void ck_norm_rotate_backward(long rows, long heads, long width, const float *x, 
 // y[r] = silu(gate[r]) · up[r]; each row of x holds the gates, then the ups.
 void ck_swiglu(long rows, long width, const float *x, float *y);
 
-// dx = dL/dx, or += where accumulate is set.
+// dx = dL/dx, or += if accumulate is set.
 void ck_swiglu_backward(long rows, long width, const float *x, const float *dy, float *dx, int accumulate);
 
 // y[r] = (x[r] − mean) / deviation · gain + bias; means and inverse_deviations [rows] are kept for the backward pass.
@@ -109,7 +109,7 @@ void ck_layernorm(long rows, long width, const float *x, const float *gain, cons
 void ck_layernorm_backward(long rows, long width, const float *x, const float *gain, const float *means,
                            const float *inverse_deviations, const float *dy, float *dx, float *dgain, float *dbias);
 
-// y[r] = gelu(x[r]) by the tanh formula; where `gated`, each row of x holds the gates, then the ups that they are multiplied with.
+// y[r] = gelu(x[r]) by the tanh formula; if `gated`, each row of x holds the gates, then the ups that they are multiplied with.
 void ck_gelu(long rows, long width, int gated, const float *x, float *y);
 
 // dx += dL/dx.
@@ -147,7 +147,7 @@ long ck_attend_backward_scratch(long n, long width);
 
 // Backward of causal attention of one sequence and one key head with `group` query heads.
 // q, out, dout, dq are group·width wide, k, v, dk, dv width wide, each with its own row stride (dout shares out's). logsumexps:
-// [group] rows of n, from ck_attend. dq, dk, dv are set, or added to where add_q, add_k, add_v say so.
+// [group] rows of n, from ck_attend. dq, dk, dv are set, or added to if add_q, add_k, add_v say so.
 // Only the positions from `start` on have queries: q, out, dout, dq and logsumexps begin there; k, v, dk and dv have all n rows.
 void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out,
                         const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale,
@@ -178,7 +178,7 @@ void ck_selected_logprobs_backward(long rows, long n, float *logits, const int32
 // Index of the largest value; the lowest on a tie.
 long ck_argmax(const float *x, long n);
 
-// The first index whose running sum of probabilities exceeds u·Σp; the last positive one where rounding leaves none.
+// The first index whose running sum of probabilities exceeds u·Σp; the last positive one if rounding leaves none.
 long ck_draw(const float *probabilities, long n, float u);
 
 // MARK: Vectors
@@ -195,11 +195,11 @@ void ck_adamw(long n, float *w, const float *g, float *m, float *v, float gradie
 
 // MARK: Memory
 
-// Lets some time pass for who waits for another core: a moment at first, from some thousand turns on what the system gives to others.
+// One turn of a spin wait for another core: a short pause at first, and from a few thousand turns on a yield to the scheduler.
 void ck_wait(long turn);
 
-// From now on the system's allocator gives blocks of so many bytes or more back to the system when they are freed. Only glibc has to be
-// told, and what it says is of no use: results do not depend on it. The one function here that changes anything outside of its arguments.
+// From now on the system's allocator gives blocks of so many bytes or more back to the system when they are freed. Only glibc needs this,
+// and its return value is ignored: results do not depend on it. The one function here that changes anything outside of its arguments.
 void ck_return_large_blocks(int bytes);
 
 #ifdef __cplusplus

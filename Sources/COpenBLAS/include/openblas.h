@@ -5,10 +5,10 @@
 extern "C" {
 #endif
 
-// 1 where the machine has OpenBLAS.
+// 1 if the machine has OpenBLAS.
 int cob_is_installed(void);
 
-// C[M, N] = A · B, added to what C holds where `adds` is 1; rows are lda, ldb and ldc apart. On the calling thread alone.
+// C[M, N] = A · B, added to C if `adds` is 1; rows are lda, ldb and ldc apart. On the calling thread alone.
 // a_transposed = 0: A is [M, K]; 1: A is [K, M]. b_transposed = 0: B is [K, N]; 1: B is [N, K]. Nothing may be asked of a machine
 // without OpenBLAS.
 void cob_sgemm(int a_transposed, int b_transposed, int M, int N, int K, const float *A, int lda, const float *B, int ldb, int adds,

@@ -3,7 +3,7 @@ public import Randomness
 public import Tensors
 import Texts
 
-/// Low-rank updates of a transformer's linear layers, W + s·B·A each (LoRA, arXiv:2106.09685), over weights that stay as they are.
+/// A LoRA adapter (arXiv:2106.09685): low-rank updates W + s·B·A of a transformer's linear layers, over frozen weights.
 ///
 /// The factors are parameters of their own, with PEFT's names. Gradients, optimiser state and snapshots have the size of the adapter.
 /// Any number of adapters can be used with one transformer at the same time; none copies it.
@@ -81,7 +81,7 @@ public final class LowRankAdapter: Sendable {
         parameters.didChange()
     }
 
-    /// Adds all updates to the weights of a transformer, which then computes without the adapter what it computed with it.
+    /// Adds all updates to the weights of a transformer, which then gives the same results without the adapter.
     public func merge(into transformer: Transformer) {
         precondition(transformer.architecture == architecture, "the adapter belongs to a model of other sizes")
         for (layer, block) in zip(layers, transformer.blocks) {
@@ -122,14 +122,14 @@ public final class LowRankAdapter: Sendable {
     /// The name of the first factor of the layer at a path in checkpoints.
     static func first(ofLayerAt path: String) -> String { root + path + first }
 
-    /// What the names of all arrays begin with.
+    /// The prefix of all tensor names.
     static let root = "base_model.model."
 
     static func name(of target: AdapterTarget, layer: Int, _ architecture: Architecture) -> String {
         root + architecture.path(of: target, layer: layer)
     }
 
-    /// The update of one fused matrix; nil where none of its parts is a target.
+    /// The update of one fused matrix; nil if none of its parts is a target.
     private static func term(
         of fused: [AdapterTarget], layer: Int, architecture: Architecture, configuration: AdapterConfiguration, parameters: Parameters
     ) -> LowRankTerm? {
@@ -151,7 +151,7 @@ public final class LowRankAdapter: Sendable {
     }
 }
 
-/// What a low-rank adapter is made of.
+/// The configuration of a LoRA adapter: rank, scale and target layers.
 public struct AdapterConfiguration: Hashable, Sendable {
     /// r: the rank of each update; at least 1.
     public var rank: Int
@@ -165,7 +165,7 @@ public struct AdapterConfiguration: Hashable, Sendable {
     /// The largest rank that is accepted.
     public static let largestRank = 1 << 16
 
-    /// A configuration; all linear layers of the blocks unless told otherwise.
+    /// A configuration; all linear layers of the blocks by default.
     public init(
         rank: Int, alpha: Double, targets: Set<AdapterTarget> = AdapterTarget.blockLayers, stabilizesRank: Bool = false
     ) {
@@ -178,7 +178,7 @@ public struct AdapterConfiguration: Hashable, Sendable {
         self.stabilizesRank = stabilizesRank
     }
 
-    /// The same for one model: where all linear layers of blocks are asked for, those that it has.
+    /// The same for one model: if all linear layers of blocks are asked for, those that it has.
     public func fitted(to architecture: Architecture) -> AdapterConfiguration {
         guard targets.isSuperset(of: AdapterTarget.blockLayers) else { return self }
         var fitted = self
@@ -202,20 +202,20 @@ public enum AdapterTarget: String, Hashable, Sendable, CaseIterable {
     case key = "k_proj"
     /// Values.
     case value = "v_proj"
-    /// What attention gives back to the residual stream.
+    /// The output projection of attention.
     case attentionOutput = "o_proj"
     /// Gates of the feed-forward block.
     case gate = "gate_proj"
-    /// What is gated.
+    /// The up projection of the feed-forward block.
     case up = "up_proj"
-    /// What the feed-forward block gives back to the residual stream.
+    /// The down projection of the feed-forward block.
     case down = "down_proj"
-    /// Logits; only where they are not read from the embedding table.
+    /// Logits; only if they are not read from the embedding table.
     case head = "lm_head"
-    /// Queries, keys and values where they are one layer, as in GPT-2.
+    /// Queries, keys and values if they are one layer, as in GPT-2.
     case queryKeyValue = "c_attn"
 
-    /// The word of PEFT for all linear layers but the head.
+    /// PEFT's name for all linear layers but the head.
     public static let allLinear = "all-linear"
 
     /// The layers that `allLinear` stands for: those of them that a model has, or its own instead of them.
@@ -252,7 +252,7 @@ extension Architecture {
     }
 }
 
-/// Why an adapter's directory cannot be read or written.
+/// An error in reading or writing an adapter's directory.
 public enum AdapterError: Error, Hashable, Sendable, CustomStringConvertible {
     /// There is no such directory.
     case notADirectory(String)
@@ -262,14 +262,14 @@ public enum AdapterError: Error, Hashable, Sendable, CustomStringConvertible {
     case malformed(file: String, field: String, reason: String)
     /// The adapter uses a feature that this engine does not have.
     case unsupported(file: String, field: String, found: String, remedy: String)
-    /// A file is sound, but of another model, or in another program's form.
+    /// A file is valid, but belongs to another model or has another program's format.
     case foreign(file: String, reason: String, remedy: String)
     /// The weights.
     case weights(SafetensorsError)
     /// A file cannot be written.
     case unwritable(file: String, reason: String)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .notADirectory(let path):

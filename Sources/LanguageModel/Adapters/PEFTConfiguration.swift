@@ -6,7 +6,7 @@ import Texts
 ///
 /// Reading refuses, by name, everything that would make the adapter compute something else than W + s·B·A; also fields that a later
 /// PEFT may add, unless they are switched off (null, false, empty). `lora_dropout` is accepted and not applied: it changes training in
-/// PEFT, not what the adapter computes.
+/// PEFT, not the adapter's output.
 struct PEFTConfiguration: Hashable, Sendable {
     static let fileName = "adapter_config.json"
 
@@ -26,7 +26,7 @@ struct PEFTConfiguration: Hashable, Sendable {
         case allLinear
         /// Each is the end of a layer's path, or all of it.
         case names([String])
-        /// A regular expression of Python's for whole paths. Which layers it means is told by the factors that are there.
+        /// A regular expression of Python's for whole paths. The factors in the weights file show which layers it matches.
         case pattern(String)
     }
 
@@ -41,7 +41,7 @@ struct PEFTConfiguration: Hashable, Sendable {
 
     /// Reads the text of a file.
     ///
-    /// - Parameter merging: The command that merges the adapter into its model, which does for whatever is refused here.
+    /// - Parameter merging: The command that merges the adapter into its model, which is the remedy for any unsupported feature.
     init(_ text: [UInt8], file: String, merging: AdapterMerging = AdapterMerging()) throws(AdapterError) {
         let document: JSONValue
         do { document = try JSONValue.read(text) } catch { throw .unreadable(file: file, reason: error.description) }
@@ -49,7 +49,7 @@ struct PEFTConfiguration: Hashable, Sendable {
         base = document["base_model_name_or_path"]?.string
         if document["peft_type"] == nil, document["fine_tune_type"] != nil || document["lora_parameters"] != nil {
             throw .foreign(
-                file: file, reason: "is of an adapter in the form of mlx, not of PEFT", remedy: merging.byMLX(document["model"]?.string))
+                file: file, reason: "belongs to an adapter in mlx's format, not PEFT's", remedy: merging.byMLX(document["model"]?.string))
         }
         let merge = merging.byPEFT(base)
         guard let type = document["peft_type"]?.string else {
@@ -73,11 +73,11 @@ struct PEFTConfiguration: Hashable, Sendable {
         targets = try Self.targets(document["target_modules"], file: file)
     }
 
-    /// The model that an adapter in a directory says it changes, empty where it names none; nil where the directory holds no adapter.
+    /// The base model that an adapter in a directory names, empty if it names none; nil if the directory holds no adapter.
     static func base(in directory: URL) -> String? {
         let file = directory.appendingPathComponent(fileName)
         guard FileManager.default.fileExists(atPath: file.path) else { return nil }
-        // The file only adds a name to a refusal: whatever is wrong with it is told where the adapter is read.
+        // The file only adds a name to an error message: its own faults are reported when the adapter is read.
         let document = (try? ModelFile.text(at: file)).flatMap { try? JSONValue.read([UInt8]($0)) }
         return document?["base_model_name_or_path"]?.string ?? ""
     }
@@ -102,7 +102,7 @@ struct PEFTConfiguration: Hashable, Sendable {
 
     // MARK: Details
 
-    /// Fields that are read elsewhere, or say nothing about what the adapter computes.
+    /// Fields that are read elsewhere, or do not affect the adapter's output.
     private static let known: Set<String> = [
         "peft_type", "r", "lora_alpha", "use_rslora", "target_modules", "peft_version", "auto_mapping", "base_model_name_or_path",
         "revision",
@@ -165,10 +165,10 @@ struct PEFTConfiguration: Hashable, Sendable {
 struct AdapterMerging {
     /// The adapter's folder.
     var folder = "ADAPTER"
-    /// Folder or name of the model that it was to be used with; nil where that is not known.
+    /// Folder or name of the model that it was to be used with; nil if that is not known.
     var model: String?
 
-    /// What to do, with the command; `base` is the model that the adapter names.
+    /// The remedy, with the command; `base` is the model that the adapter names.
     func byPEFT(_ base: String?, rows: Int? = nil) -> String {
         "merge it into its model with PEFT, and use the model 'merged': "
             + Conversion.merging(folder, into: model ?? base?.shown ?? "MODEL", rows: rows)
@@ -191,12 +191,12 @@ extension JSONValue {
     }
 }
 
-/// Adapters travel as PEFT directories: `adapter_config.json` and `adapter_model.safetensors`.
+/// Adapters are stored as PEFT directories: `adapter_config.json` and `adapter_model.safetensors`.
 extension LowRankAdapter {
     /// The name of the file that holds the factors.
     public static let fileName = "adapter_model.safetensors"
 
-    /// The name of the file that says what the factors are.
+    /// The name of the adapter's configuration file.
     public static let configurationFileName = PEFTConfiguration.fileName
 
     /// Reads an adapter of a model; names and shapes are compared before anything is allocated.
@@ -204,7 +204,7 @@ extension LowRankAdapter {
     /// With a target that is tied to the vocabulary, PEFT saves the model's own weights of it too: those must be the model's.
     ///
     /// - Parameter name: Folder or name of the model, for the commands that messages give.
-    /// - Throws: `AdapterError`, also for whatever of PEFT this engine does not have.
+    /// - Throws: `AdapterError`, also for features of PEFT that this engine lacks.
     public convenience init(directory: URL, of transformer: Transformer, named name: String? = nil) throws(AdapterError) {
         guard FileManager.default.fileExists(atPath: directory.path + "/") else { throw .notADirectory(directory.path) }
         let file = directory.appendingPathComponent(PEFTConfiguration.fileName), architecture = transformer.architecture
@@ -231,8 +231,8 @@ extension LowRankAdapter {
         let file = directory.appendingPathComponent(fileName), older = directory.appendingPathComponent("adapter_model.bin")
         if !FileManager.default.fileExists(atPath: file.path), FileManager.default.fileExists(atPath: older.path) {
             throw .foreign(
-                file: older.path, reason: "is in PyTorch's form, which is not read",
-                remedy: "write it as \(fileName) beside it: \(Conversion.factors(directory))")
+                file: older.path, reason: "is in PyTorch's format, which is not supported",
+                remedy: "convert it to \(fileName) beside it: \(Conversion.factors(directory))")
         }
         do { return try SafetensorsFile(file) } catch { throw .weights(error) }
     }
@@ -243,8 +243,8 @@ extension LowRankAdapter {
     {
         func refuse(_ theirs: String, _ ours: String) -> AdapterError {
             .foreign(
-                file: weights.name, reason: "belongs to another model: it is of one with \(theirs), and this one has \(ours)",
-                remedy: "take the model that it was trained on" + (peft.base.map { ", which it calls '\($0.shown)'" } ?? ""))
+                file: weights.name, reason: "belongs to another model: it is for one with \(theirs), and this one has \(ours)",
+                remedy: "use the model that it was trained on" + (peft.base.map { ", which it calls '\($0.shown)'" } ?? ""))
         }
         let first = root + architecture.checkpointStyle.block(0).dropLast(2)
         let blocks = Set(
@@ -258,7 +258,7 @@ extension LowRankAdapter {
         }
         for target in architecture.adapterTargets.sorted(by: { $0.rawValue < $1.rawValue }) {
             let (outputs, inputs) = architecture.shape(of: target), name = name(of: target, layer: 0, architecture)
-            // The factors' other side is the rank, which is compared where the configuration is known.
+            // The factors' other side is the rank, which is compared once the configuration is known.
             for (factor, side, ours, what) in [(Self.first, 1, inputs, "inputs"), (Self.second, 0, outputs, "outputs")] {
                 guard let shape = try shape(of: name + factor, in: weights), shape.count == 2, shape[side] != ours else { continue }
                 throw refuse("\(shape[side]) \(what) of \(target.rawValue)", "\(ours)")
@@ -266,7 +266,7 @@ extension LowRankAdapter {
         }
     }
 
-    /// Writes a directory that PEFT loads, made where there is none, the factors last; `baseModel` is the name or path of the model that
+    /// Writes a directory that PEFT loads, creating it if needed, the factors last; `baseModel` is the name or path of the model that
     /// the adapter belongs to.
     ///
     /// - Throws: `AdapterError.unwritable` or `weights`.
@@ -294,7 +294,7 @@ extension LowRankAdapter {
     /// Whether a file was written by `data(notes:)`.
     public static func isWritten(in file: SafetensorsFile) -> Bool { file.metadata[PEFTConfiguration.fileName] != nil }
 
-    /// Reads what `data(notes:)` wrote, for a model of these sizes.
+    /// Reads the output of `data(notes:)`, for a model of these sizes.
     public convenience init(_ file: SafetensorsFile, architecture: Architecture) throws(AdapterError) {
         let text = file.metadata[PEFTConfiguration.fileName] ?? ""
         let peft = try PEFTConfiguration([UInt8](text.utf8), file: "\(PEFTConfiguration.fileName) in \(file.name)")
@@ -308,11 +308,11 @@ extension LowRankAdapter {
         }
     }
 
-    /// Replaces all factors by those that `data(notes:)` wrote of an adapter with this configuration; nothing changes where they are not.
+    /// Replaces all factors by those that `data(notes:)` wrote of an adapter with this configuration; nothing changes if they are not.
     public func restore(_ file: SafetensorsFile) throws(SafetensorsError) {
         for (key, value) in description where file.metadata[key] != value {
             throw .foreign(
-                file: file.name, reason: "it does not hold an adapter of this configuration; take the settings that it was made with")
+                file: file.name, reason: "it does not hold an adapter of this configuration; use the settings that it was made with")
         }
         try load(file)
     }
@@ -327,7 +327,7 @@ extension LowRankAdapter {
         parameters.namedArrays
     }
 
-    /// Replaces all factors by those of a checkpoint, whose names and shapes must be this adapter's; nothing changes where they are not.
+    /// Replaces all factors by those of a checkpoint, whose names and shapes must be this adapter's; nothing changes if they are not.
     public func load(_ weights: SafetensorsFile) throws(SafetensorsError) {
         try Self.check(weights, architecture, configuration)
         try fill(weights)
@@ -357,7 +357,7 @@ extension LowRankAdapter {
 
     /// The arrays of a file that repeat the model's head or embedding table.
     ///
-    /// - Parameter merge: What to do where one is another, for a table of so many rows; nil where it has as many as the model's.
+    /// - Parameter merge: The remedy if one differs, given the table's rows; the argument is nil if it has as many as the model's.
     private static func copies(
         in weights: SafetensorsFile, of transformer: Transformer, merge: (_ rows: Int?) -> String
     ) throws(AdapterError) -> Set<String> {
@@ -370,7 +370,7 @@ extension LowRankAdapter {
                     guard isSame else {
                         let rows = shape.first.flatMap { $0 == specification.shape[0] ? nil : $0 }
                         throw .foreign(
-                            file: weights.name, reason: "brings along a table of tokens that is not the model's own (\(name))",
+                            file: weights.name, reason: "contains an embedding table that differs from the model's (\(name))",
                             remedy: merge(rows))
                     }
                     copies.insert(name)
@@ -402,24 +402,24 @@ extension LowRankAdapter {
             guard found == specification.shape else {
                 throw .malformedTensor(
                     file: weights.name, tensor: specification.name,
-                    reason: "it has shape \(found), but the model and the adapter's rank ask for \(specification.shape)")
+                    reason: "it has shape \(found), but the model and the adapter's rank require \(specification.shape)")
             }
         }
         let known = Set(expected.map(\.name)).union(copies)
         if let stranger = weights.tensorNames.first(where: { !known.contains($0) }) {
             throw .foreign(
-                file: weights.name, reason: "it holds “\(stranger)”, and \(PEFTConfiguration.fileName) describes an adapter without it")
+                file: weights.name, reason: "it holds “\(stranger)”, but \(PEFTConfiguration.fileName) describes an adapter without it")
         }
     }
 }
 
 extension AdapterConfiguration {
-    /// What a file asks for in a model of these sizes.
+    /// The configuration that a file describes for a model of these sizes.
     ///
     /// A name may be the end of layers' paths (`q_proj`) or one whole path, as PEFT writes for “all-linear”; the layers it names must be
     /// of kinds that can carry an adapter, in all blocks. A pattern means the layers of which there are factors among `arrays`.
     ///
-    /// - Parameter merge: What to do with an adapter that is refused.
+    /// - Parameter merge: The remedy for an unsupported adapter.
     init(
         _ file: PEFTConfiguration, architecture: Architecture, arrays: [String] = [], merge: String = AdapterMerging().byPEFT(nil)
     ) throws(AdapterError) {
@@ -428,8 +428,8 @@ extension AdapterConfiguration {
         }
         guard !file.isOfTransposedLayers || architecture.checkpointStyle == .gpt2 else {
             throw .unsupported(
-                file: file.file, field: "fan_in_fan_out", found: "true for a model whose layers are stored as they are used",
-                remedy: "set it to false, or take the model that the adapter belongs to")
+                file: file.file, field: "fan_in_fan_out", found: "true for a model whose weights are not stored transposed",
+                remedy: "set it to false, or use the model that the adapter belongs to")
         }
         let layers = architecture.checkpointStyle.blockLayers.all.joined() + [.head]
         let names: [String]

@@ -1,11 +1,11 @@
 public import Foundation
 import Texts
 
-/// The chat template that a model brings along: text in the language Jinja, which is run.
+/// A model's chat template: Jinja source that renders messages as a prompt.
 public struct ChatTemplate: Hashable, Sendable {
     /// The template.
     public let text: String
-    /// The file it stands in, for messages.
+    /// The file that contains it, for messages.
     public let file: String
     /// The tokens that the template can name, such as `eos_token`, as the model's files say.
     public let marks: [String: String]
@@ -16,24 +16,24 @@ public struct ChatTemplate: Hashable, Sendable {
     /// The names that transformers gives to a template.
     private static let markNames = ["bos_token", "eos_token", "unk_token", "sep_token", "pad_token", "cls_token", "mask_token"]
 
-    /// What the template calls `bos_token`; nil where the model's files do not say.
+    /// The template's `bos_token`; nil if the model's files do not state it.
     public var beginningOfText: String? { marks["bos_token"] }
 
-    /// A template, where it was found, and the tokens that it can name.
+    /// A template with its file and the special tokens that it can name.
     ///
-    /// All its line breaks become one kind, as Python reads files and Jinja reads templates, whatever Git or an editor made of them.
+    /// Line endings are normalised to `\n`, as Python and Jinja do, since Git or an editor may have changed them.
     public init(text: String, file: String, marks: [String: String]) {
         self.text = text.replacing("\r\n", with: "\n").replacing("\r", with: "\n")
         (self.file, self.marks) = (file, marks)
     }
 
-    /// A template and where it was found.
+    /// A template with its file.
     public init(text: String, file: String, beginningOfText: String? = nil) {
         self.init(text: text, file: file, marks: beginningOfText.map { ["bos_token": $0] } ?? [:])
     }
 
     /// The template of a model's directory: `chat_template.jinja`, or `chat_template` in `tokenizer_config.json`, of several the one
-    /// called `default`; nil where there is none.
+    /// called `default`; nil if there is none.
     /// - Throws: `ConversationError.unreadable`, `.noDefaultTemplate`.
     public static func load(from directory: URL) throws(ConversationError) -> ChatTemplate? {
         let url = directory.appendingPathComponent(configurationFile)
@@ -92,7 +92,7 @@ public struct ChatTemplate: Hashable, Sendable {
         }
     }
 
-    /// The document in a file; null where there is no such file.
+    /// The document in a file; null if there is no such file.
     private static func json(at url: URL) throws(ConversationError) -> JSONValue {
         guard let data = try contents(of: url) else { return .null }
         do { return try JSONValue.read([UInt8](data)) } catch { throw .unreadable(file: url.path, reason: error.description) }
@@ -104,10 +104,10 @@ public struct ChatTemplate: Hashable, Sendable {
     }
 }
 
-/// Messages as a model's own chat template writes them: the template is run.
+/// The layout of messages by a model's own chat template, which is run.
 ///
-/// What a template writes in one place can depend on the whole conversation, so it is always given whole conversations. What follows an
-/// answer in a later turn is what the template writes behind a stand-in for it: the answer itself is tokens, and is never encoded again.
+/// A template's output in one place can depend on the whole conversation, so it is always given whole conversations. The text after an
+/// answer is found by rendering a placeholder for it: the answer itself is tokens, and is never encoded again.
 struct TemplateLayout: Sendable {
     let template: ChatTemplate
     /// Whether the model is to think before it answers; nil leaves it to the template.
@@ -115,7 +115,7 @@ struct TemplateLayout: Sendable {
     /// The template's switches for that, of the names that published templates use.
     let switches: [String]
     let program: JinjaTemplate
-    /// What the template writes of one question, and behind an answer to it.
+    /// The template's output for one question, and after an answer to it.
     private var frames: (question: [TextPart], followUp: [TextPart])
 
     private static let switchNames = ["enable_thinking", "thinking"]
@@ -130,7 +130,7 @@ struct TemplateLayout: Sendable {
             try Self.written([(Self.question, .message)], opensReply: true, by: program, of: template, switches)
         }
         guard try opening([:]).units.contains(where: { TracedText.origin($0) == .message }) else {
-            throw .unusableTemplate(file: template.file, line: nil, reason: "it does not write what a user says")
+            throw .unusableTemplate(file: template.file, line: nil, reason: "it does not render the user's message")
         }
         var effective: [String] = []
         if let thinking {
@@ -143,8 +143,8 @@ struct TemplateLayout: Sendable {
 
     /// A question as the template writes it.
     ///
-    /// The template took another question, so it takes this one, unless it would run for ever over a text that no model can read: of that
-    /// the same is made as of the other.
+    /// The template accepted the probe question, so it accepts this one, unless the text is so long that it hits the step limit. Such a
+    /// text is put into the probe question's frame.
     ///
     /// - Parameter asked: Adds the instruction to a conversation.
     func parts(ofQuestion text: String, asked: ([Message]) -> [Message] = { $0 }) -> [TextPart] {
@@ -153,12 +153,12 @@ struct TemplateLayout: Sendable {
             ?? Self.framed(messages.map(\.content).joined(separator: "\n\n"), in: frames.question)
     }
 
-    /// What stands between an answer and the next where a user says something in between; total as `parts(ofQuestion:)` is.
+    /// The text between an answer and the next, with a user's message in between; total as `parts(ofQuestion:)` is.
     func parts(ofFollowUp text: String, asked: ([Message]) -> [Message] = { $0 }) -> [TextPart] {
         (try? parts(behindAnswerTo: asked([Self.question]), then: [Message(.user, text)])) ?? Self.framed(text, in: frames.followUp)
     }
 
-    /// What the template writes behind the last answer of a conversation; nothing where it takes none that ends so.
+    /// The template's output after the last answer of a conversation; empty if it rejects conversations that end in an answer.
     var endOfAnswer: [TextPart] { (try? parts(behindAnswerTo: [Self.question], then: [])) ?? [] }
 
     private static func framed(_ text: String, in frame: [TextPart]) -> [TextPart] {
@@ -170,15 +170,15 @@ struct TemplateLayout: Sendable {
         Self.parts(try written(messages.map { ($0, .message) }, opensReply: opensReply).units[...])
     }
 
-    /// The messages as the template writes them, where it is known to take them.
+    /// The messages as the template writes them, if it is known to accept them.
     func partsTaken(of messages: [Message], opensReply: Bool) -> [TextPart] {
         do { return try parts(of: messages, opensReply: opensReply) } catch { preconditionFailure(error.description) }
     }
 
-    /// What the template writes behind an answer of the assistant: its end, what is said next, and the opening of the next answer; without
-    /// a next message the end alone.
+    /// The template's output after an answer of the assistant: its end, the next messages, and the opening of the next answer; without a
+    /// next message only the end.
     ///
-    /// - Throws: `ConversationError.unusableTemplate` where the template leaves out earlier answers.
+    /// - Throws: `ConversationError.unusableTemplate` if the template leaves out earlier answers.
     func parts(behindAnswerTo earlier: [Message], then next: [Message]) throws(ConversationError) -> [TextPart] {
         let answer = (Message(.assistant, "That."), TracedText.Origin.standIn)
         let messages = earlier.map { ($0, TracedText.Origin.message) } + [answer] + next.map { ($0, .message) }
@@ -186,28 +186,28 @@ struct TemplateLayout: Sendable {
         guard let end = text.units.lastIndex(where: { TracedText.origin($0) == .standIn }) else {
             throw .unusableTemplate(
                 file: template.file, line: nil,
-                reason: "it leaves out what the model answered before, so that a conversation cannot go on from it")
+                reason: "it omits the model's earlier answers, so a conversation cannot be continued")
         }
         return Self.parts(text.units[(end + 1)...])
     }
 
-    /// The messages as the template writes them for an answer, told of tools and of further values; both are JSON.
+    /// The messages as the template writes them for an answer, with tools and template arguments; both are JSON.
     func parts(of messages: [Message], tools: String?, arguments: String?) throws(ConversationError) -> [TextPart] {
         var values: [String: JinjaValue] = [:]
         if let arguments {
-            guard case .mapping(let given) = try given(arguments) else { throw refusal("further values must be a JSON object") }
+            guard case .mapping(let given) = try given(arguments) else { throw refusal("template arguments must be a JSON object") }
             for (name, value) in given.entries { if case .text(let name) = name { values[name.string] = value } }
         }
         if let tools { values["tools"] = try given(tools) }
         return Self.parts(try written(messages.map { ($0, .message) }, opensReply: true, values).units[...])
     }
 
-    /// A JSON text as a value of the template, in which all that is written is the message's.
+    /// A JSON text as a value of the template, whose strings count as message content.
     private func given(_ text: String) throws(ConversationError) -> JinjaValue {
         do {
             return JinjaValue(try JSONValue.read(Array(text.utf8)))
         } catch {
-            throw refusal("what it is told beside the messages is not valid JSON: \(error.reason)")
+            throw refusal("its tools or arguments are not valid JSON: \(error.reason)")
         }
     }
 
@@ -229,7 +229,7 @@ struct TemplateLayout: Sendable {
         do { return try program.render(values) } catch { throw failure(error, in: template) }
     }
 
-    /// What transformers gives to a template for messages, and nothing else.
+    /// The variables that transformers passes to a template, and no others.
     static func values(
         of messages: [(Message, TracedText.Origin)], opensReply: Bool, marks: [String: String]
     ) -> [String: JinjaValue] {
@@ -248,7 +248,7 @@ struct TemplateLayout: Sendable {
         }
     }
 
-    /// What was written, cut where the writer changes.
+    /// The output, split wherever its origin changes.
     private static func parts(_ units: ArraySlice<UInt32>) -> [TextPart] {
         var parts: [TextPart] = []
         var rest = units
@@ -264,14 +264,14 @@ struct TemplateLayout: Sendable {
 }
 
 extension JinjaValue {
-    /// A message as transformers gives it to a template: what it does not have is not there.
+    /// A message as transformers gives it to a template: absent fields are omitted.
     fileprivate init(_ message: Message, by origin: TracedText.Origin) {
         func mapping(_ entries: [(String, JinjaValue?)]) -> JinjaValue {
             .mapping(JinjaMapping(entries.compactMap { name, value in value.map { (.text(name), $0) } }))
         }
         func text(_ text: String) -> JinjaValue { .text(TracedText(text, by: origin)) }
         let calls = message.calls?.map { call in
-            // Templates write arguments as JSON in their own way; what is none they write as it stands.
+            // Templates write arguments as JSON in their own way; they write invalid JSON unchanged.
             let arguments = (try? JSONValue.read(Array(call.arguments.utf8))).map { JinjaValue($0) } ?? text(call.arguments)
             return mapping([
                 ("id", text(call.id)), ("type", .text("function")),
@@ -310,10 +310,10 @@ extension TemplateLayout: Hashable {
 
 /// A template in a form in which templates that always write the same look the same.
 ///
-/// White space goes where it writes nothing: inside tags, and around them where Jinja, as transformers sets it up (`trim_blocks`,
+/// White space is removed if it has no effect: inside tags, and around them if Jinja, as transformers sets it up (`trim_blocks`,
 /// `lstrip_blocks`), takes it away. Inside quotes it stays, and a line break and its escape `\n` count as one. Comments go.
 struct JinjaText {
-    /// The form; nil where a tag does not end.
+    /// The form; nil if a tag does not end.
     static func normalized(_ template: String) -> String? {
         var text = Array(template.unicodeScalars)
         if text.last == "\n" { text.removeLast() }  // Jinja drops one line break at the end
@@ -380,7 +380,7 @@ struct JinjaText {
         }
     }
 
-    /// What of the text between two tags is written.
+    /// The part of the text between two tags that is output.
     private static func visible(_ text: String.UnicodeScalarView, after: Tag?, before: Tag?) -> String.UnicodeScalarView {
         var rest = text[...]
         if let after {
@@ -395,7 +395,7 @@ struct JinjaText {
                 while let last = rest.last, last.properties.isWhitespace { rest.removeLast() }
             } else if before.isBlock {
                 let kept = rest.reversed().drop { $0 == " " || $0 == "\t" }
-                // Only where nothing else stands before the tag in its line.
+                // Only if nothing else precedes the tag in its line.
                 if kept.first == "\n" || kept.isEmpty && (after == nil || after?.isBlock == true && text.first == "\n") {
                     rest = rest.prefix(kept.count)
                 }
@@ -416,7 +416,7 @@ extension String {
         trimming(at: ends) { $0 == scalar }
     }
 
-    /// This text without what Python's `strip` takes for white space.
+    /// This text without the white space that Python's `strip` removes.
     func trimmingSpace() -> String {
         trimming(at: .both) { $0.properties.isWhitespace || 0x1C...0x1F ~= $0.value }
     }
@@ -445,7 +445,7 @@ extension String {
         String(decoding: utf8.dropFirst(start).dropLast(end), as: UTF8.self)
     }
 
-    /// The stretches between occurrences of `separator`; one where there is none.
+    /// The stretches between occurrences of `separator`; one if there is none.
     func pieces(between separator: String) -> [String] {
         let (text, separator) = (Array(utf8), Array(separator.utf8))
         var pieces: [String] = []

@@ -1,12 +1,12 @@
 import Texts
 
-/// Messages to tokens and back, in one format and with one tokenizer.
+/// An encoder of conversations: messages to tokens and back, in one chat format and with one tokenizer.
 public struct ConversationEncoder: Sendable {
     /// How messages are laid out.
     public let format: ConversationFormat
-    /// What makes tokens of texts.
+    /// The tokenizer.
     public let tokenizer: BPETokenizer
-    /// The token that ends a turn, on which generation stops; nil where turns have no marks.
+    /// The token that ends a turn, on which generation stops; nil if turns have no marks.
     public let endOfTurn: Int32?
     /// The system message of every conversation that has none of its own; nil for the format's default.
     public internal(set) var instruction: String?
@@ -23,7 +23,7 @@ public struct ConversationEncoder: Sendable {
             guard let token = tokenizer.addedTokens.first(where: { $0.content.utf8.elementsEqual(mark.utf8) }) else {
                 throw .missingMark(mark, format: format.name)
             }
-            // Such a token would change what stands beside it, or not be found in the template's own text.
+            // Such a token would change the adjacent text, or not be found in the template's own text.
             guard !token.isSingleWord, !token.takesSpaceBefore, !token.takesSpaceAfter else {
                 throw .unfitMark(mark, format: format.name)
             }
@@ -46,7 +46,7 @@ public struct ConversationEncoder: Sendable {
     /// The tokens of messages.
     ///
     /// - Parameter opensReply: Whether the assistant's turn is opened at the end.
-    /// - Precondition: A model's own template does not refuse the messages; where it may, `prompt(of:)` says so.
+    /// - Precondition: A model's own template does not refuse the messages; if it may, use `prompt(of:)`, which throws.
     public func tokens(of messages: [Message], opensReply: Bool) -> [Int32] {
         if case .template(let layout) = format.layout {
             return tokenizer.encode(layout.partsTaken(of: prepared(messages), opensReply: opensReply))
@@ -55,24 +55,24 @@ public struct ConversationEncoder: Sendable {
         return beginning + tokenizer.encode(parts, isContinuation: !beginning.isEmpty)
     }
 
-    /// The tokens that stand before the first turn.
+    /// The tokens before the first turn.
     var beginning: [Int32] {
-        // Templates write their own beginning; without one the tokenizer's files say what it is.
+        // Templates write their own beginning; without one the tokenizer's files define it.
         format.layout == .plain ? tokenizer.framing.before : []
     }
 }
 
-/// Why a conversation cannot be rendered or read.
+/// An error in rendering or parsing a conversation.
 public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A file with the template cannot be read.
     case unreadable(file: String, reason: String)
     /// A model brings a template that is not among the known ones; not thrown any more, since templates are run.
     case unknownTemplate(file: String)
-    /// A model's template cannot be run, or not for what it is needed for.
+    /// A model's template cannot be run, or lacks a feature that is needed.
     case unusableTemplate(file: String, line: Int?, reason: String)
-    /// A model's template does not take a conversation.
+    /// A model's template rejects a conversation.
     case refusedByTemplate(file: String, reason: String)
-    /// A model's template cannot be told whether to think.
+    /// A model's template has no switch for thinking.
     case noThinkingSwitch(file: String, wanted: Bool)
     /// The model's own template is asked for, and there is none.
     case noTemplate(format: String)
@@ -82,9 +82,9 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
     case noDefaultTemplate(file: String, names: [String])
     /// There is no format of that name.
     case unknownFormat(String)
-    /// The tokenizer lacks a mark of the format.
+    /// The tokenizer lacks a special token of the format.
     case missingMark(String, format: String)
-    /// The tokenizer has a mark that takes in white space or must stand alone.
+    /// A special token of the format strips white space or must be a single word.
     case unfitMark(String, format: String)
     /// Tokens do not follow the format.
     case unexpectedTokens(at: Int, format: String, reason: String)
@@ -93,7 +93,7 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
     /// No chat template can give the tokens of an encoder.
     case noEquivalentTemplate(format: String)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         let known = ConversationFormat.all.map(\.name).joined(separator: ", ")
         switch self {
@@ -115,7 +115,7 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
             return "the format \(format) is the model's own chat template, and the model has none; choose another, one of \(known)."
         case .textAlone(let format):
             return
-                "the format \(format) writes messages of text alone; choose the model's own, \(ConversationFormat.ownTemplate), or "
+                "the format \(format) supports only text messages; choose the model's own, \(ConversationFormat.ownTemplate), or "
                 + "for tools any other but plain."
         case .noDefaultTemplate(let file, let names):
             return
@@ -142,8 +142,8 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
 }
 
 extension ConversationEncoder {
-    /// What is said in the tokens between two turns of the assistant: the end of the one where it was cut off, the other side's turn,
-    /// and the opening of the next.
+    /// The message in the tokens between two turns of the assistant, which hold the end of the first turn if it was cut off, the other
+    /// side's turn, and the opening of the next.
     ///
     /// - Throws: `ConversationError.unexpectedTokens`.
     public func observation(in tokens: [Int32]) throws(ConversationError) -> String {
@@ -156,19 +156,19 @@ extension ConversationEncoder {
         }
         let start = tokenizer.id(ofToken: mark)
         guard let first = tokens.firstIndex(where: { $0 == start }) else {
-            throw .unexpectedTokens(at: 0, format: format.name, reason: "no turn begins between two of the assistant")
+            throw .unexpectedTokens(at: 0, format: format.name, reason: "there is no turn between two assistant turns")
         }
         let turns = try turns(in: Array(tokens[first...]))
         guard turns.count == 2, let said = turns.first, let next = turns.last, next.messages.first?.role == .assistant, !next.isClosed
         else {
-            throw .unexpectedTokens(at: first, format: format.name, reason: "one turn must stand between two of the assistant")
+            throw .unexpectedTokens(at: first, format: format.name, reason: "exactly one turn is expected between two assistant turns")
         }
         return said.messages.map(\.content).joined(separator: "\n")
     }
 }
 
 extension ConversationEncoder {
-    /// The tokens of messages with the assistant's turn opened: what a model continues.
+    /// The tokens of messages with the assistant's turn opened: the prompt that a model continues.
     ///
     /// - Throws: `ConversationError.refusedByTemplate`, `.unusableTemplate`; never with a format by name.
     public func prompt(of messages: [Message]) throws(ConversationError) -> [Int32] {
@@ -182,7 +182,7 @@ extension ConversationEncoder {
         return tokenizer.encode(layout.parts(ofQuestion: question, asked: prepared))
     }
 
-    /// The tokens between an answer of the assistant and its next: the end of the turn where it was cut off, a user's turn that says the
+    /// The tokens between an answer of the assistant and its next: the end of the turn if it was cut off, a user's turn that says the
     /// text, and the opening of the next answer.
     ///
     /// - Parameter isClosed: Whether the answer ended in the token that ends a turn.
@@ -200,7 +200,7 @@ extension ConversationEncoder {
         return Array(dialogue.tokens[said...])
     }
 
-    /// The tokens of what a template writes behind an answer, without the mark that ends it where that was sampled.
+    /// The tokens of a template's output after an answer, without the mark that ends it if that was sampled.
     func tokens(behindAnswer parts: [TextPart], isClosed: Bool) -> [Int32] {
         let tokens = tokenizer.encode(parts, isContinuation: true)
         guard isClosed, let mark = Self.placeOfMark(in: tokens, of: tokenizer) else { return tokens }
@@ -208,7 +208,7 @@ extension ConversationEncoder {
     }
 
     /// The token that ends a turn under a template: the mark that it writes behind an answer, at the end of a conversation or else before
-    /// the next turn; nil where there is none, and the model's files alone say what ends a text.
+    /// the next turn; nil if there is none, and only the model's files define the end of a text.
     static func endOfTurn(under layout: TemplateLayout, _ tokenizer: BPETokenizer) -> Int32? {
         for parts in [layout.endOfAnswer, layout.parts(ofFollowUp: "And then?")] {
             let tokens = tokenizer.encode(parts, isContinuation: true)
@@ -217,14 +217,14 @@ extension ConversationEncoder {
         return nil
     }
 
-    /// The first token, if it is a mark; white space may stand before it.
+    /// The first token, if it is a mark; white space may precede it.
     private static func placeOfMark(in tokens: [Int32], of tokenizer: BPETokenizer) -> Int? {
         let place = tokens.firstIndex { id in tokenizer.addedTokens.contains { $0.id == id } }
         guard let place, tokenizer.decode(tokens[..<place]).unicodeScalars.allSatisfy(\.properties.isWhitespace) else { return nil }
         return place
     }
 
-    /// What is said in the tokens between two answers under a template: what stands where another text would.
+    /// The message in the tokens between two answers under a template: the part that differs from the output for another text.
     func observation(in tokens: [Int32], under layout: TemplateLayout) throws(ConversationError) -> String {
         let other = "another text"
         let spelled = tokenizer.decode(tokens, skipSpecial: false)
@@ -235,7 +235,7 @@ extension ConversationEncoder {
             else { continue }
             return spelled.dropping(bytesAtStart: frame[0].utf8.count, atEnd: frame[1].utf8.count)
         }
-        throw .unexpectedTokens(at: 0, format: format.name, reason: "one turn must stand between two of the assistant")
+        throw .unexpectedTokens(at: 0, format: format.name, reason: "exactly one turn is expected between two assistant turns")
     }
 }
 
@@ -243,9 +243,9 @@ extension ConversationEncoder {
 public struct ParsedTurn: Hashable, Sendable {
     /// The messages in it: one, or several answers of tools that share a turn.
     public let messages: [Message]
-    /// Its tokens from the mark that begins it to what follows the mark that ends it.
+    /// Its tokens from the mark that begins it to the separator after the mark that ends it.
     public let tokens: Range<Int>
-    /// The tokens that hold any of what is said.
+    /// The tokens that hold any of the content.
     public let content: Range<Int>
     /// Whether the turn was ended; only the last may be open.
     public let isClosed: Bool
@@ -254,14 +254,14 @@ public struct ParsedTurn: Hashable, Sendable {
 extension ConversationEncoder {
     /// The turns that tokens consist of.
     ///
-    /// What the template adds to a message is taken away again where it cannot be mistaken: dates before the system's words, the
+    /// Text that the template adds to a message is removed if it is unambiguous: dates before the system message, the
     /// frames of tools' answers. White space that a template trimmed is not brought back. Plain text has no marks: it is read as one
     /// message of a user.
     /// - Throws: `ConversationError.unexpectedTokens`, always under a model's own template.
     public func turns(in tokens: [Int32]) throws(ConversationError) -> [ParsedTurn] {
         switch format.layout {
         case .template:
-            throw .unexpectedTokens(at: 0, format: format.name, reason: "what a model's own template wrote is not taken apart into turns")
+            throw .unexpectedTokens(at: 0, format: format.name, reason: "the output of a model's own template cannot be split into turns")
         case .plain:
             let start = tokens.starts(with: beginning) ? beginning.count : 0
             let message = Message(.user, tokenizer.decode(tokens[start...], skipSpecial: false))
@@ -321,8 +321,8 @@ extension ConversationEncoder {
                 frame = role.unicodeScalars.count + 1
             }
             let content = String(String.UnicodeScalarView(body.dropFirst(frame)))
-            guard let said = messages(role, content) else { throw failure(first, "“\(role)” is no role") }
-            // Only behind a known role, which is short: the search decodes what it has walked over again and again.
+            guard let said = messages(role, content) else { throw failure(first, "“\(role)” is not a role") }
+            // Only after a known role, which is short: the search decodes the same prefix repeatedly.
             let contentStart = firstToken(in: bodyStart..<end, afterScalars: frame, of: tokens)
             index = end == tokens.count ? end : end + 1
             let following = tokens[index...].firstIndex { marks.contains($0) } ?? tokens.count
@@ -343,7 +343,7 @@ extension ConversationEncoder {
         return range.upperBound
     }
 
-    /// What tools answered, where a text consists of nothing else.
+    /// The tool results, if a text consists of nothing else.
     private static func toolAnswers(_ content: String) -> [String]? {
         let (opening, closing) = ("<tool_response>\n", "\n</tool_response>")
         let frame = (start: opening.utf8.count, end: closing.utf8.count)
@@ -352,26 +352,26 @@ extension ConversationEncoder {
     }
 
     private static func unquoted(_ text: String) -> String? {
-        (try? JSONValue.read(Array(text.utf8)))?.string  // what is no JSON stays as it is
+        (try? JSONValue.read(Array(text.utf8)))?.string  // invalid JSON stays as it is
     }
 }
 
 /// A conversation as tokens, which grows turn by turn and is never encoded anew.
 ///
-/// What was sampled is kept as it was sampled: decoding and encoding it again could give other tokens, and a model must be trained on what
-/// it said.
+/// Sampled tokens are kept as they are: decoding and encoding them again could give other tokens, and a model must be trained on the tokens
+/// that it produced.
 ///
-/// Under a model's own template, what is added is written when the next answer is opened, since the template may write a message by what
-/// follows it; it must be a conversation that the template takes.
+/// Under a model's own template, added messages are rendered when the next answer is opened, since a message's rendering may depend on
+/// later ones; the template must accept the conversation.
 public struct Dialogue: Sendable {
     /// A turn and its place.
     public struct Turn: Hashable, Sendable {
-        /// The messages in it: one; none where the template speaks by default; several where answers of tools share a turn, or the model's
-        /// own template wrote them together.
+        /// The messages in it: one; none for the template's default system message; several if answers of tools share a turn, or the
+        /// model's own template wrote them together.
         public let messages: [Message]
-        /// Its tokens, marks and what follows them included.
+        /// Its tokens, marks and separators included.
         public let tokens: Range<Int>
-        /// Of these the ones that were sampled; empty where none was.
+        /// Of these the ones that were sampled; empty if none was.
         public let sampled: Range<Int>
     }
 
@@ -416,9 +416,9 @@ public struct Dialogue: Sendable {
         append([.template(encoder.format.replyOpening)])
     }
 
-    /// Puts what was sampled into the open turn, token by token, and closes it.
+    /// Puts sampled tokens into the open turn, token by token, and closes it.
     ///
-    /// The mark that ends a turn is added where the sample does not end in it.
+    /// The mark that ends a turn is added if the sample does not end in it.
     public mutating func reply(_ sampled: [Int32]) {
         guard let start = replyStart else { preconditionFailure("open the assistant's turn first") }
         let first = tokens.count
@@ -437,7 +437,7 @@ public struct Dialogue: Sendable {
         replyStart = nil
     }
 
-    /// Writes what was added since the last answer, and opens the next.
+    /// Writes the messages added since the last answer, and opens the next.
     private mutating func write(by layout: TemplateLayout) {
         let first = tokens.count, new = Array(messages[(lastAnswer.map { $0.index + 1 } ?? 0)...])
         if let (index, isClosed) = lastAnswer {

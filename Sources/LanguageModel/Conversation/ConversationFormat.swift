@@ -1,15 +1,15 @@
 import Texts
 
-/// How the messages of a conversation are laid out as one text.
+/// A chat format: the layout of a conversation's messages as one text.
 ///
-/// That is a matter of the model's own chat template, which is run; or of a format that is chosen by name and does what the templates of a
-/// family do. Either way the result equals that of transformers' `apply_chat_template` for messages of plain text, with three departures:
+/// It is either the model's own chat template, which is run, or a format that is chosen by name and imitates the templates of a
+/// family. Either way the result equals that of transformers' `apply_chat_template` for messages of plain text, with three departures:
 ///
-/// - A special token spelled in a message stays text, so that nobody can end a turn or open another by writing one.
+/// - A special token spelled in a message stays text, so that no message can end a turn or open another by writing one.
 /// - System messages and tools for which a format has no place are written into other messages (`ConversationEncoder`).
-/// - Where a template asks for today's date, a fixed one is written: equal runs must give equal tokens.
+/// - If a template asks for today's date, a fixed one is written: equal runs must give equal tokens.
 public struct ConversationFormat: Hashable, Sendable {
-    /// What it is called, such as `chatml`.
+    /// The format's name, such as `chatml`.
     public let name: String
     let layout: Layout
     /// Whether each message of plain text ends in a line break.
@@ -42,7 +42,7 @@ public struct ConversationFormat: Hashable, Sendable {
     /// Qwen 3, which thinks before it answers.
     public static let qwen3 = ConversationFormat(
         name: "qwen3", layout: .chatML(ChatMLLayout(groupsToolAnswers: true, thinking: .free)))
-    /// Qwen 3 told not to think (`enable_thinking=False`).
+    /// Qwen 3 with thinking disabled (`enable_thinking=False`).
     public static let qwen3WithoutThinking = ConversationFormat(
         name: "qwen3-no-think", layout: .chatML(ChatMLLayout(groupsToolAnswers: true, thinking: .skipped)))
     /// SmolLM 2: ChatML with a system message by default.
@@ -73,7 +73,7 @@ public struct ConversationFormat: Hashable, Sendable {
         [automatic, ownTemplate, name(thinking: true), name(thinking: false)] + all.map(\.name)
     }
 
-    /// What the model's own chat template is told beside the messages, as `apply_chat_template` takes it.
+    /// The arguments of the model's own chat template besides the messages, as `apply_chat_template` takes them.
     public var templateArguments: [String: Bool] {
         if self == .qwen3WithoutThinking { return ["enable_thinking": false] }
         guard case .template(let layout) = layout, let thinking = layout.thinking else { return [:] }
@@ -89,18 +89,18 @@ public struct ConversationFormat: Hashable, Sendable {
     /// The model's own chat template; nil for formats by name.
     public var template: ChatTemplate? { if case .template(let layout) = layout { layout.template } else { nil } }
 
-    /// Whether the model's own chat template uses a value of this name; formats by name are told of messages alone.
+    /// Whether the model's own chat template uses a value of this name; formats by name use only messages.
     public func reads(_ name: String) -> Bool {
         if case .template(let layout) = layout { layout.program.names.contains(name) } else { false }
     }
 
-    /// What is said for a conversation that has no system message of its own; nil where nothing is.
+    /// The system message for a conversation that has none of its own; nil if there is no default.
     public var defaultSystem: String? {
         if case .chatML(let layout) = layout { layout.defaultSystem } else { nil }
     }
 
-    /// The mark that ends a turn, which ends generation too; nil where turns have no marks, or the model's own template writes them, of
-    /// which `ConversationEncoder.endOfTurn` knows.
+    /// The mark that ends a turn, and so ends generation; nil if turns have no marks, or under the model's own template, for which see
+    /// `ConversationEncoder.endOfTurn`.
     public var endOfTurn: String? {
         switch layout {
         case .plain, .template: nil
@@ -118,12 +118,12 @@ public struct ConversationFormat: Hashable, Sendable {
         }
     }
 
-    /// What stands after the mark that ends a turn.
+    /// The separator after the mark that ends a turn.
     var afterTurn: String {
         if case .chatML = layout { "\n" } else { endsLines ? "\n" : "" }
     }
 
-    /// What opens the assistant's turn; under the model's own template that is a matter of the conversation.
+    /// The text that opens the assistant's turn; under the model's own template it depends on the conversation.
     var replyOpening: String {
         switch layout {
         case .plain, .template: ""
@@ -158,7 +158,7 @@ public struct ConversationFormat: Hashable, Sendable {
 }
 
 extension ConversationFormat {
-    /// The model's own chat template, told whether to think or left as it is.
+    /// The model's own chat template, with thinking switched on, off, or left at its default.
     /// - Throws: `ConversationError.unusableTemplate`, `.refusedByTemplate`, `.noThinkingSwitch`.
     public init(running template: ChatTemplate, thinking: Bool? = nil) throws(ConversationError) {
         self.init(
@@ -167,9 +167,9 @@ extension ConversationFormat {
     }
 }
 
-/// One turn as text: what the template writes, and what is said.
+/// One turn as text: the template's own parts and the messages' content.
 struct LaidOutTurn: Hashable, Sendable {
-    /// The messages that it holds; none for what the template says by default.
+    /// The messages that it holds; none for the template's default system message.
     let messages: Range<Int>
     let parts: [TextPart]
 }
@@ -183,17 +183,16 @@ extension TextPart {
 }
 
 extension ConversationFormat {
-    /// The format that a template writes, where it is one of the published templates of a known family; nil otherwise.
+    /// The format that a template writes, if it is one of the published templates of a known family; nil otherwise.
     ///
-    /// A run that names its format goes on with the same tokens by this. Templates are compared in the form of `JinjaText`, by a digest.
-    /// The words that a template of ChatML gives a system by default are not compared but taken over: fine-tuned models differ in them and
-    /// in nothing else.
+    /// This lets a run that names its format resume with the same tokens. Templates are compared in the form of `JinjaText`, by a digest. A
+    /// ChatML template's default system message is not compared but adopted: fine-tuned models differ in it and in nothing else.
     public init?(recognising template: String) {
         guard let text = JinjaText.normalized(template) else { return nil }
         let (form, said) = Self.takingDefaultSystem(from: text)
         guard let family = Self.families[Self.digest(form)] else { return nil }
         guard case .chatML(var layout) = family.layout, let said else {
-            // A template that says nothing by default must be of a family that does not either.
+            // A template without a default system message must be of a family that has none either.
             if family.defaultSystem != nil { return nil }
             self = family
             return
@@ -202,10 +201,10 @@ extension ConversationFormat {
         self.init(name: said == Self.smolLM2.defaultSystem ? Self.smolLM2.name : family.name, layout: .chatML(layout))
     }
 
-    /// The format called `name`; under `auto` the model's own template, or `plain` where it has none.
+    /// The format called `name`; under `auto` the model's own template, or `plain` if it has none.
     ///
-    /// The name of a family that the template belongs to gives the template's own variant, with its words for the system.
-    /// - Throws: `ConversationError.unknownFormat`, `.noTemplate`; where the template is to be run also as `init(running:thinking:)`.
+    /// The name of a family that the template belongs to gives the template's own variant, with its default system message.
+    /// - Throws: `ConversationError.unknownFormat`, `.noTemplate`; if the template is to be run also as `init(running:thinking:)`.
     public init(named name: String, template: ChatTemplate?) throws(ConversationError) {
         let thinking = [true, false].first { Self.name(thinking: $0) == name }
         if thinking != nil || [Self.automatic, Self.ownTemplate].contains(name) {
@@ -225,7 +224,7 @@ extension ConversationFormat {
         }
     }
 
-    /// Whether a model's template, told what this format stands for, writes a conversation as this format does.
+    /// Whether a model's template, given this format's arguments, writes a conversation as this format does.
     public func agrees(with template: ChatTemplate) -> Bool {
         if case .template = layout { return true }
         let messages = [Message(.user, "one"), Message(.assistant, "two"), Message(.user, "three")]
@@ -236,13 +235,13 @@ extension ConversationFormat {
         return parts.map(\.text).joined().utf8.elementsEqual(text(of: messages, opensReply: true).utf8)
     }
 
-    /// What tells the model's own template from others; nil for formats by name.
+    /// The digest of the model's own template; nil for formats by name.
     public var templateDigest: String? {
         guard case .template(let layout) = layout else { return nil }
         return String(Self.digest(layout.template.text), radix: 16)
     }
 
-    /// The published templates: each digest is that of a template in `Tests/Parity/templates.py`, where its source is named.
+    /// The published templates: each digest is that of a template in `Tests/Parity/templates.py`, which names its source.
     private static let families: [UInt64: ConversationFormat] = [
         0x91F2_3F71_1E68_DF08: chatML, 0xCE06_6A08_2D5D_38FF: chatML,
         0xFFAA_341E_077E_5071: qwen2,
@@ -252,7 +251,7 @@ extension ConversationFormat {
         0x31C9_BC49_3285_E877: llama31, 0x3598_8192_B0C4_10A8: llama31,
     ]
 
-    /// A template's form with a sign in the place of what it says for a system by default, and these words.
+    /// A template's form with a placeholder for its default system message, and that message.
     static func takingDefaultSystem(from text: String) -> (form: String, said: String?) {
         let (opening, closing) = ("'<|im_start|>system\n", "<|im_end|>\n'")
         var rest = text[...]
@@ -260,7 +259,7 @@ extension ConversationFormat {
             rest = text[start.upperBound...]
             guard let end = rest.firstRange(of: closing) else { break }
             let words = rest[..<end.lowerBound]
-            // A quote before the end: what follows is not one string.
+            // A quote before the end: the rest is not one string.
             if !words.isEmpty, !words.contains("'"), let said = unescaped(words) {
                 return (text.replacing(words, with: "\u{FFFC}"), said)
             }
@@ -268,7 +267,7 @@ extension ConversationFormat {
         return (text, nil)
     }
 
-    /// What a string in a template stands for; nil where it has escapes that are not known here.
+    /// The value of a template's string literal; nil if it has escapes that are not known here.
     private static func unescaped(_ text: Substring) -> String? {
         var result = ""
         var scalars = text.unicodeScalars.makeIterator()
@@ -283,11 +282,11 @@ extension ConversationFormat {
         return result
     }
 
-    /// What tells published templates apart.
+    /// The digest that identifies a published template.
     static func digest(_ text: String) -> UInt64 { FNV1a.sum(of: text.utf8) }
 }
 
-/// Turns as ChatML writes them: `<|im_start|>role`, a line break, what is said, `<|im_end|>`, a line break.
+/// Turns as ChatML writes them: `<|im_start|>role`, a line break, the content, `<|im_end|>`, a line break.
 struct ChatMLLayout: Hashable, Sendable {
     static let start = "<|im_start|>"
     static let end = "<|im_end|>"
@@ -302,9 +301,9 @@ struct ChatMLLayout: Hashable, Sendable {
         case skipped
     }
 
-    /// What is said where the first message is not the system's.
+    /// The default system message, used if the first message is not a system message.
     var defaultSystem: String?
-    /// Whether answers of tools stand inside a user's turn, those that follow each other in one.
+    /// Whether answers of tools are put inside a user's turn, those that follow each other in one.
     var groupsToolAnswers = false
     var thinking = Thinking.none
 
@@ -346,7 +345,7 @@ struct ChatMLLayout: Hashable, Sendable {
         return LaidOutTurn(messages: range, parts: [.template(start + "user")] + answers + [.template(end + "\n")])
     }
 
-    /// What an assistant said: thoughts are kept only after the last question of a user, and before it left out.
+    /// An assistant's message: thoughts are kept only after the user's last question, and omitted before it.
     private func reply(_ messages: [Message], at index: Int) -> [TextPart] {
         var (thoughts, answer) = ("", messages[index].content)
         if let (before, after) = Self.split(answer) { (thoughts, answer) = (before, after) }
@@ -371,7 +370,7 @@ struct ChatMLLayout: Hashable, Sendable {
     }
 }
 
-/// Turns as Llama 3 writes them: the role between marks, two line breaks, what is said, `<|eot_id|>`.
+/// Turns as Llama 3 writes them: the role between marks, two line breaks, the content, `<|eot_id|>`.
 struct HeaderLayout: Hashable, Sendable {
     static let beginning = "<|begin_of_text|>"
     static let start = "<|start_header_id|>"
@@ -380,12 +379,12 @@ struct HeaderLayout: Hashable, Sendable {
     /// The date that the published templates of Llama 3.1 and 3.2 fall back on.
     static let publishedDate = "26 Jul 2024"
 
-    /// The date in the system message, which then always stands first; nil where there are no dates (Llama 3).
+    /// The date in the system message, which then always comes first; nil if there are no dates (Llama 3).
     var date: String?
 
     var replyOpening: String { Self.header("assistant") }
 
-    /// What stands before the words of the system in the first turn.
+    /// The text before the system message in the first turn.
     var preamble: String? {
         date.map { "Cutting Knowledge Date: December 2023\nToday Date: \($0)\n\n" }
     }
@@ -423,20 +422,20 @@ struct HeaderLayout: Hashable, Sendable {
 
 /// One message of a conversation.
 public struct Message: Hashable, Sendable, Codable {
-    /// Who speaks.
+    /// The author of a message.
     public enum Role: String, Hashable, Sendable, Codable, CaseIterable {
         case system, user, assistant
-        /// What a tool answered.
+        /// A tool's result.
         case tool
     }
 
-    /// Who speaks.
+    /// The author.
     public let role: Role
-    /// What is said: always plain text, even where it spells a mark of the template.
+    /// The content: always plain text, even if it spells a special token of the template.
     public let content: String
-    /// The name of who speaks, among several of one role; written only by a model's own template.
+    /// The author's name, among several of one role; written only by a model's own template.
     public var name: String?
-    /// The tools that the assistant calls after what it says; written only by a model's own template.
+    /// The tools that the assistant calls after its text; written only by a model's own template.
     public var calls: [Call]?
     /// The `id` of the call that a tool answers; written only by a model's own template.
     public var callID: String?
@@ -449,7 +448,7 @@ public struct Message: Hashable, Sendable, Codable {
 
     /// A call of a tool.
     public struct Call: Hashable, Sendable, Codable {
-        /// What the tool's answer names it by.
+        /// The id by which the tool's result refers to the call.
         public let id: String
         /// The tool.
         public let name: String

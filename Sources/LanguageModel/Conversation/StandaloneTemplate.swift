@@ -145,7 +145,7 @@ enum PreludeTemplate {
 }
 
 extension ConversationFormat {
-    /// A format by name as Jinja; `beginning` spells the tokens that stand before plain text.
+    /// A format by name as Jinja; `beginning` spells the tokens that precede plain text.
     fileprivate func jinja(after beginning: String) -> String {
         let turns: String
         switch layout {

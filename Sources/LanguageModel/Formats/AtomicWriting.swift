@@ -8,7 +8,7 @@ import Foundation
     import Musl
 #endif
 
-/// Writing a file of any size, piece by piece, so that a reader sees either the old file or the whole new one.
+/// Atomic writing of a file of any size: a reader sees either the old file or the whole new one.
 enum AtomicWriting {
     /// Hands `body` a new file beside `url`, which takes its place once it is whole and on the disk; on an error nothing is left of it.
     static func write(to url: URL, _ body: (FileHandle) throws -> Void) throws {

@@ -65,7 +65,7 @@ extension ModelConfiguration: Codable {
         layers = try fields.required(family.field(.layers))
         attentionHeads = try fields.required(family.field(.attentionHeads))
         if family.learnsPositions {
-            // GPT-2's: four times the width unless told otherwise, and as many key heads as heads.
+            // GPT-2's: four times the width by default, and as many key heads as heads.
             intermediateSize = try fields.optional(family.field(.intermediateSize)) ?? 4 * max(0, min(hiddenSize, 1 << 30))
             keyValueHeads = attentionHeads
             headDimension = try Self.headDimension(hiddenSize: hiddenSize, heads: attentionHeads, family: family, file: fields.file)
@@ -132,7 +132,7 @@ extension ModelConfiguration: Codable {
         guard heads > 0, hiddenSize % heads == 0 else {
             throw .outOfRange(
                 file: file, field: family.field(.attentionHeads).rawValue, value: "\(heads)",
-                allowed: "a divisor of \(family.field(.hiddenSize).rawValue) \(hiddenSize), where there is no head_dim")
+                allowed: "a divisor of \(family.field(.hiddenSize).rawValue) \(hiddenSize), if there is no head_dim")
         }
         return hiddenSize / heads
     }
@@ -150,17 +150,17 @@ extension ModelConfiguration: Codable {
     }
 }
 
-/// What the blocks of some families do each in their own way: which positions they see, and how these are told.
+/// Per-block settings of some families: the attention window and the position encoding.
 extension ModelConfiguration {
     /// The rotary embeddings of a file.
     struct Rotations {
         var theta: Double
         var scaling = RotaryScaling.none
-        /// Of sliding blocks, where the family has them.
+        /// Of sliding blocks, if the family has them.
         var slidingTheta: Double?
     }
 
-    /// `rope_theta` and `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5; where both stand they must agree.
+    /// `rope_theta` and `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5; if both are present they must agree.
     ///
     /// With blocks that slide, `rope_parameters` holds the parameters of either kind by its name.
     static func rotations(
@@ -176,7 +176,7 @@ extension ModelConfiguration {
             guard let nested else { return }
             guard outside == nil || outside == nested else {
                 throw .malformed(
-                    file: fields.file, field: key.rawValue, reason: "its rope_theta is \(nested), but the one outside is \(outside ?? 0)")
+                    file: fields.file, field: key.rawValue, reason: "its rope_theta is \(nested), but the top-level one is \(outside ?? 0)")
             }
             outside = nested
         }
@@ -198,7 +198,7 @@ extension ModelConfiguration {
             let value = try found.scaling(maxPositions: originalPositions)
             guard scaling == nil || scaling?.value == value else {
                 throw .malformed(
-                    file: fields.file, field: key.rawValue, reason: "it asks for another position scaling than \(scaling?.field ?? "")")
+                    file: fields.file, field: key.rawValue, reason: "its position scaling differs from \(scaling?.field ?? "")")
             }
             scaling = (value, key.rawValue)
             try agree(found.theta, with: &theta, key: key)
@@ -273,9 +273,9 @@ extension ModelConfiguration {
 }
 
 extension ModelFamily {
-    /// How the blocks of a model with so many attend; empty where all do alike.
+    /// How the blocks of a model with so many attend; empty if all do alike.
     func blockKinds(layers: Int) -> [ModelConfiguration.BlockKind] {
-        // What a file says is checked later.
+        // The file's values are checked later.
         let layers = max(0, min(layers, ModelConfiguration.mostLayers))
         switch pattern {
         case .alike: return []
@@ -284,10 +284,10 @@ extension ModelFamily {
         }
     }
 
-    /// `sliding_window`, where blocks slide.
+    /// `sliding_window`, if blocks slide.
     var slidingWindow: Int? { if case .used(let width) = window { width } else { nil } }
 
-    /// `rope_local_base_freq`, where blocks slide.
+    /// `rope_local_base_freq`, if blocks slide.
     var slidingRopeTheta: Double? { slidingWindow == nil ? nil : 10_000 }
 
     /// `query_pre_attn_scalar`, in Gemma's files.
@@ -347,13 +347,13 @@ struct ConfigurationFields<Key: CodingKey> {
         }
     }
 
-    /// Whether the field is there, be it null.
+    /// Whether the field is there, even if it is null.
     func contains(_ key: Key) -> Bool { container.contains(key) }
 
-    /// The names of the fields that are no `Key`, sorted.
+    /// The names of the fields that are not a `Key`, sorted.
     func strangers() -> [String] { names.filter { Key(stringValue: $0) == nil } }
 
-    /// The value of a field; `nil` where it is absent or null.
+    /// The value of a field; `nil` if it is absent or null.
     func optional<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value? {
         do {
             return try container.decodeIfPresent(Value.self, forKey: key)

@@ -12,7 +12,7 @@ public struct ModelConfiguration: Hashable, Sendable {
 
     /// The family of the architecture.
     let family: ModelFamily
-    /// Rows of the embedding table; may exceed the tokenizer's vocabulary where a table is padded.
+    /// Rows of the embedding table; may exceed the tokenizer's vocabulary if a table is padded.
     public let vocabularySize: Int
     /// Width of the residual stream.
     public let hiddenSize: Int
@@ -32,13 +32,13 @@ public struct ModelConfiguration: Hashable, Sendable {
     public let ropeTheta: Double
     /// How the rotary frequencies are stretched.
     public let ropeScaling: RotaryScaling
-    /// How each block attends; empty where all see every position before them and rotate their heads.
+    /// How each block attends; empty if all see every position before them and rotate their heads.
     public let blockKinds: [BlockKind]
-    /// How many positions a sliding block sees; nil where no block slides.
+    /// How many positions a sliding block sees; nil if no block slides.
     public let slidingWindow: Int?
-    /// Base of the rotary wavelengths of sliding blocks, which are not stretched; nil where no block slides.
+    /// Base of the rotary wavelengths of sliding blocks, which are not stretched; nil if no block slides.
     public let slidingRopeTheta: Double?
-    /// Scores are divided by its root instead of that of the head's width; nil where the family has no such field.
+    /// Scores are divided by its root instead of that of the head's width; nil if the family has no such field.
     public let queryScalar: Double?
     /// The longest sequence that the model is meant for, in tokens.
     public let maxPositions: Int
@@ -48,11 +48,11 @@ public struct ModelConfiguration: Hashable, Sendable {
     public let attentionBias: Bool
     /// Whether the projections of the feed-forward layer add a bias.
     public let feedForwardBias: Bool
-    /// The token that starts a text, where the model has one.
+    /// The token that starts a text, if the model has one.
     public let bosTokenID: Int32?
     /// The tokens that end a text; may be empty.
     public internal(set) var eosTokenIDs: [Int32]
-    /// The token that fills unused places of a batch, where the model has one.
+    /// The token that fills unused places of a batch, if the model has one.
     public let padTokenID: Int32?
     /// The number format in which the weights are stored.
     public var dtype: SafetensorsDType
@@ -70,7 +70,7 @@ public struct ModelConfiguration: Hashable, Sendable {
     /// The family of the architecture; one of `supportedModelTypes`.
     public var modelType: String { family.modelType }
 
-    /// A configuration of a family; what belongs to some families alone is theirs where it is nil.
+    /// A configuration of a family; a family-specific parameter that is nil takes the family's default.
     /// - Throws: `ConfigurationError.outOfRange` or `.unsupported`, with the name of the field in `config.json`.
     public init(
         modelType: String = "qwen3", vocabularySize: Int, hiddenSize: Int, intermediateSize: Int, layers: Int, attentionHeads: Int,
@@ -157,9 +157,9 @@ extension ModelConfiguration {
             try check(
                 keyValueHeads == attentionHeads, .keyValueHeads, keyValueHeads, "\(attentionHeads), as many as heads, for \(modelType)")
             let width = hiddenSize / attentionHeads
-            try check(headDimension == width && hiddenSize % attentionHeads == 0, .headDimension, headDimension, "the width over the heads")
+            try check(headDimension == width && hiddenSize % attentionHeads == 0, .headDimension, headDimension, "hidden size / heads")
             let isSilent = ropeTheta == family.ropeTheta && ropeScaling == .none
-            try check(isSilent, .ropeTheta, ropeTheta, "\(family.ropeTheta), unscaled, for \(modelType), which does not rotate")
+            try check(isSilent, .ropeTheta, ropeTheta, "\(family.ropeTheta), unscaled, for \(modelType), which has no rotary embeddings")
         }
         try checkBlocks(file: file)
         try check(!attentionBias || family.mayBiasAttention, .attentionBias, "true", "false for \(modelType)")
@@ -174,7 +174,7 @@ extension ModelConfiguration {
         for id in eosTokenIDs { try checkID(id, .eosTokenID) }
     }
 
-    /// Checks what some families' blocks do each in their own way.
+    /// Checks the per-block settings of some families.
     private func checkBlocks(file: String) throws(ConfigurationError) {
         let allowed: Set<BlockKind> =
             switch family.pattern {
@@ -183,7 +183,7 @@ extension ModelConfiguration {
             case .sliding: [.full, .sliding]
             }
         guard blockKinds.count == (allowed.isEmpty ? 0 : layers), blockKinds.allSatisfy(allowed.contains) else {
-            throw .malformed(file: file, field: Key.layerTypes.rawValue, reason: "it must say how each of the \(layers) blocks attends")
+            throw .malformed(file: file, field: Key.layerTypes.rawValue, reason: "it must have a type for each of the \(layers) blocks")
         }
         let numbers: [(Key, Double?, usual: Double?)] = [
             (.slidingWindow, slidingWindow.map(Double.init), family.slidingWindow.map(Double.init)),
@@ -200,7 +200,7 @@ extension ModelConfiguration {
 }
 
 extension ModelConfiguration {
-    /// Refuses, by field and value, what would change a model's numbers and is not there.
+    /// Refuses, by field and value, unsupported features that would change a model's output.
     static func refuseUnsupported(_ fields: ConfigurationFields<Key>, family: ModelFamily) throws(ConfigurationError) {
         let key = family.field(.activation), names = family.activationNames, activation: String = try fields.optional(key) ?? names[0]
         guard names.contains(activation) else {
@@ -227,7 +227,7 @@ extension ModelConfiguration {
         }
     }
 
-    /// Attention of GPT-2 whose scores are scaled in another way, or that also reads what an encoder wrote.
+    /// Attention of GPT-2 whose scores are scaled in another way, or that also reads an encoder's output.
     private static func refuseScores(_ fields: ConfigurationFields<Key>) throws(ConfigurationError) {
         for (key, usual) in [(Key.scalesScores, true), (.scalesScoresByLayer, false), (.crossAttention, false)] {
             guard try fields.optional(key, as: Bool.self) ?? usual == usual else {
@@ -245,7 +245,7 @@ extension ModelConfiguration {
         switch family.window {
         case .used:  // `blockKinds` reads which blocks slide.
             guard window != nil || !fields.contains(.slidingWindow) else {
-                throw fields.refuse(.slidingWindow, found: "null", supported: "how many positions a sliding block sees")
+                throw fields.refuse(.slidingWindow, found: "null", supported: "the window size of the sliding blocks")
             }
             return
         case .switched: break
@@ -268,7 +268,7 @@ extension ModelConfiguration {
     private struct AnyObjectField: Decodable {}
 }
 
-/// Why a model's `config.json` or `generation_config.json` cannot be used.
+/// An error in a model's `config.json` or `generation_config.json`.
 public enum ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The file cannot be opened, or is not JSON.
     case unreadable(file: String, reason: String)
@@ -276,14 +276,14 @@ public enum ConfigurationError: Error, Hashable, Sendable, CustomStringConvertib
     case missing(file: String, field: String)
     /// A field has the wrong type, or contradicts another.
     case malformed(file: String, field: String, reason: String)
-    /// A number lies outside what makes sense.
+    /// A number is outside its valid range.
     case outOfRange(file: String, field: String, value: String, allowed: String)
     /// The model uses a feature that this engine does not have.
     case unsupported(file: String, field: String, found: String, supported: String)
     /// The file cannot be written.
     case unwritable(file: String, reason: String)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .unreadable(let file, let reason):
@@ -302,7 +302,7 @@ public enum ConfigurationError: Error, Hashable, Sendable, CustomStringConvertib
     }
 }
 
-/// How a model is meant to be sampled, as its `generation_config.json` states it; `nil` where the file is silent.
+/// A model's sampling defaults, as its `generation_config.json` states them; fields that the file omits are `nil`.
 public struct GenerationConfiguration: Hashable, Sendable {
     /// The tokens that end a completion; may be empty.
     public var eosTokenIDs: [Int32]

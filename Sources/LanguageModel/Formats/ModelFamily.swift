@@ -1,6 +1,6 @@
 import Tensors
 
-/// A family of open models: what sets its decoders apart, and what transformers assumes where its `config.json` is silent.
+/// A family of open models: the features of its decoders, and the defaults that transformers assumes for its `config.json`.
 struct ModelFamily: Hashable, Sendable {
     /// `model_type` in `config.json`.
     let modelType: String
@@ -10,12 +10,12 @@ struct ModelFamily: Hashable, Sendable {
     var normalizesHeads = false
     /// Whether the whole query and key rows do.
     var normalizesRows = false
-    /// What normalises the residual stream, and where.
+    /// The kind and the position of the residual stream's norms.
     var norm = Architecture.Norm.rms
     var normPlacement = Architecture.NormPlacement.before
-    /// What stands between the feed-forward block's projections.
+    /// The activation between the feed-forward block's projections.
     var activation = Architecture.Activation.swiGLU
-    /// Whether positions are learned instead of told by rotation.
+    /// Whether positions are learned instead of rotary.
     var learnsPositions = false
     /// Whether token embeddings are multiplied by the root of their width.
     var scalesEmbeddings = false
@@ -27,17 +27,17 @@ struct ModelFamily: Hashable, Sendable {
     var mayBiasAttention = false
     /// Whether `mlp_bias` may ask for biases of the feed-forward block.
     var mayBiasFeedForward = false
-    /// How its files say that attention sees the whole sequence, where that is the only kind that is supported.
+    /// How its files say that attention sees the whole sequence, if that is the only kind that is supported.
     var window = Window.absent
-    /// Which blocks attend otherwise than the rest, where the file does not say.
+    /// Which blocks attend otherwise than the rest, if the file does not say.
     var pattern = Pattern.alike
     /// `max_position_embeddings`.
     let maxPositions: Int
-    /// `num_key_value_heads` where the file has no such field; nil where there are as many as query heads.
+    /// `num_key_value_heads` if the file has no such field; nil if there are as many as query heads.
     ///
     /// A null in the file always means as many as query heads.
     var keyValueHeads: Int?
-    /// `head_dim`; nil where it is `hidden_size / num_attention_heads`.
+    /// `head_dim`; nil if it is `hidden_size / num_attention_heads`.
     var headDimension: Int?
     /// `rms_norm_eps`.
     var normEpsilon = 1e-6
@@ -51,13 +51,13 @@ struct ModelFamily: Hashable, Sendable {
     var eosTokenIDs: [Int32] = []
     /// `pad_token_id`.
     var padTokenID: Int32?
-    /// What its files call fields that have another name in most families.
+    /// The family's own names for fields that most families name differently.
     var fieldNames: [ModelConfiguration.Key: ModelConfiguration.Key] = [:]
 
     /// The name of a field in its files.
     func field(_ key: ModelConfiguration.Key) -> ModelConfiguration.Key { fieldNames[key] ?? key }
 
-    /// What its files call the activation; the first is written.
+    /// The names of the activation in its files; the first is written.
     var activationNames: [String] {
         switch activation {
         case .swiGLU: ["silu"]
@@ -66,15 +66,15 @@ struct ModelFamily: Hashable, Sendable {
         }
     }
 
-    /// Where a `config.json` could ask for attention to the last positions alone.
+    /// The way in which a `config.json` can ask for sliding-window attention.
     enum Window: Hashable {
-        /// Nowhere; `sliding_window`, should it be there, has to be null.
+        /// None; `sliding_window`, if present, has to be null.
         case absent
         /// `use_sliding_window` has to be false, then `sliding_window` means nothing.
         case switched
         /// `sliding_window` is the width of the blocks that `layer_types` calls sliding.
         case used(default: Int)
-        /// `sliding_window` has to be null; where the field is missing, transformers takes this many positions.
+        /// `sliding_window` has to be null; if the field is missing, transformers takes this many positions.
         case field(default: Int)
     }
 
@@ -91,7 +91,7 @@ struct ModelFamily: Hashable, Sendable {
     /// The families that can be read, with the defaults of their configuration classes in transformers.
     static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2]
 
-    /// The family of a `model_type`, where it is supported.
+    /// The family of a `model_type`, if it is supported.
     static func named(_ modelType: String) -> ModelFamily? { all.first { $0.modelType == modelType } }
 
     /// Qwen3, dense (arXiv:2505.09388).
@@ -138,14 +138,14 @@ struct ModelFamily: Hashable, Sendable {
 
 /// `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5.
 struct RopeParameters: Codable {
-    /// `rope_theta`, where it stands here.
+    /// `rope_theta`, if it is given here.
     let theta: Double?
     private let type: String
     private let factor: Double?
     private let lowFrequencyFactor: Double?
     private let highFrequencyFactor: Double?
     private let originalPositions: Int?
-    /// Where it was read, for messages.
+    /// The file and field that it was read from, for messages.
     private let file: String
     private let field: String
 
@@ -161,7 +161,7 @@ struct RopeParameters: Codable {
         case partialFactor = "partial_rotary_factor"
     }
 
-    /// Reads the entries; one that is not known is refused by name, because it would change what the positions mean.
+    /// Reads the entries; one that is not known is refused by name, because it would change the position encoding.
     init(from decoder: any Decoder) throws {
         let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
         file = fields.file
@@ -182,7 +182,7 @@ struct RopeParameters: Codable {
         originalPositions = try fields.optional(.originalPositions)
     }
 
-    /// The scaling that the entries ask for; `maxPositions` stands in for a missing `original_max_position_embeddings`.
+    /// The scaling that the entries ask for; `maxPositions` replaces a missing `original_max_position_embeddings`.
     func scaling(maxPositions: Int) throws(ConfigurationError) -> RotaryScaling {
         func required(_ value: Double?, _ key: Key) throws(ConfigurationError) -> Double {
             guard let value else { throw .missing(file: file, field: "\(field).\(key.rawValue)") }
@@ -208,7 +208,7 @@ struct RopeParameters: Codable {
 }
 
 extension RopeParameters {
-    /// The entries for a scaling; `theta` is left out where it is nil.
+    /// The entries for a scaling; `theta` is left out if it is nil.
     init(theta: Double?, scaling: RotaryScaling) {
         self.theta = theta
         file = "config.json"

@@ -1,25 +1,25 @@
 package import Foundation
 import Texts
 
-/// Why a file of a model is not read.
+/// An error in reading a file of a model.
 package struct ModelFileFault: Error, Hashable {
     package let reason: String
 }
 
 /// Reads the files of a model's folder, which may be of any origin.
 ///
-/// What a file is, where it lies and how large it is are looked at before anything of it is read. A link must not lead out of the folder,
-/// but for those of Hugging Face's cache, where each file of `snapshots/REVISION` is a link to one of `blobs`, and that may be one to the
-/// `blobs` that all models of the cache share.
+/// A file's type, location and size are checked before it is read. A link must not lead out of the folder, but for those of Hugging Face's
+/// cache, where each file of `snapshots/REVISION` is a link to one of `blobs`, and that may be one to the `blobs` that all models of the
+/// cache share.
 package enum ModelFile {
-    /// The most bytes of a file that is read whole: the largest published tokenizers have half as many.
+    /// The size limit of a file that is read whole: the largest published tokenizers are half as large.
     static let mostTextBytes = 64 << 20
 
     /// The text of a file that is read whole, in UTF-8: editors save some in UTF-16 or UTF-32, or put a byte order mark before them.
     static func text(at url: URL) throws(ModelFileFault) -> Data {
         let size = try size(of: url)
         guard size <= mostTextBytes else {
-            throw ModelFileFault(reason: "it has \(size) bytes, more than the \(mostTextBytes) that are read")
+            throw ModelFileFault(reason: "it has \(size) bytes, but the limit is \(mostTextBytes)")
         }
         let bytes: Data
         do { bytes = try Data(contentsOf: url) } catch { throw ModelFileFault(reason: error.localizedDescription) }
@@ -29,7 +29,7 @@ package enum ModelFile {
         return codePage == nil ? Data(text) : bytes
     }
 
-    /// The first bytes of a file of any size, at most so many: of texts in which nothing is looked for far from their beginning.
+    /// At most so many bytes from the start of a file of any size, for texts of which only the beginning matters.
     package static func head(of url: URL, most: Int) throws(ModelFileFault) -> Data {
         _ = try size(of: url)
         do {
@@ -60,12 +60,12 @@ package enum ModelFile {
         }
         let folder = url.deletingLastPathComponent().resolvingSymlinksInPath()
         guard homes(of: folder).contains(where: { real.path.hasPrefix($0.path + "/") }) else {
-            throw ModelFileFault(reason: "it is a link to \(real.path), out of the model's folder; put a copy of the file in its place")
+            throw ModelFileFault(reason: "it is a link to \(real.path), outside the model's folder; put a copy of the file in its place")
         }
         return size
     }
 
-    /// Where the files of a model's folder may lie.
+    /// The folders in which a model's files may be.
     private static func homes(of folder: URL) -> [URL] {
         let revisions = folder.deletingLastPathComponent()
         guard revisions.lastPathComponent == "snapshots" else { return [folder] }

@@ -39,7 +39,7 @@ public struct SafetensorsFile: Sendable {
         header.entries.keys.sorted()
     }
 
-    /// The strings that the writer of the file left in `__metadata__`; empty where there are none.
+    /// The strings that the writer of the file left in `__metadata__`; empty if there are none.
     public var metadata: [String: String] {
         header.metadata
     }
@@ -66,7 +66,7 @@ public struct SafetensorsFile: Sendable {
         let entry = try entry(tensor)
         precondition(
             start >= 0 && start + floats.count <= entry.count,
-            "“\(tensor)” has \(entry.count) numbers, asked for are \(floats.count) from \(start) on")
+            "“\(tensor)” has \(entry.count) numbers, but \(floats.count) are requested from \(start) on")
         let place = header.dataStart + entry.bytes.lowerBound + start * entry.dtype.bytes
         TensorBytes.decode(data, at: place, as: entry.dtype, into: &floats)
         if isMapped { TensorBytes.letGo(data, from: place, count: floats.count * entry.dtype.bytes) }
@@ -88,7 +88,7 @@ public struct SafetensorsFile: Sendable {
 
 /// The checked header of a safetensors file: nothing in it points outside the file, and no byte of data is unclaimed.
 struct SafetensorsHeader: Sendable {
-    /// One tensor: how its numbers are stored and where.
+    /// One tensor: its number format and position.
     struct Entry: Hashable, Sendable {
         let dtype: SafetensorsDType
         let shape: [Int]
@@ -102,7 +102,7 @@ struct SafetensorsHeader: Sendable {
 
     let entries: [String: Entry]
     let metadata: [String: String]
-    /// Where the data part starts in the file.
+    /// The offset of the data part in the file.
     let dataStart: Int
 
     /// Reads the header of `data`, the whole file; `file` is its name in messages.
@@ -177,7 +177,7 @@ struct SafetensorsHeader: Sendable {
         return numbers.count == list.count ? numbers : nil
     }
 
-    /// The size of a tensor in bytes; `nil` where it overflows, also where a later zero would hide the overflow.
+    /// The size of a tensor in bytes; `nil` on overflow, even if a later zero would hide the overflow.
     static func byteCount(shape: [Int], dtype: SafetensorsDType) -> Int? {
         var bytes = dtype.bytes
         for size in shape {
@@ -216,8 +216,8 @@ public struct SafetensorsCollection: Sendable {
     private let shards: [SafetensorsFile]
     private let shardOfTensor: [String: Int]
 
-    /// Opens every shard that the index of `directory` names, or its single file where there is no index.
-    /// - Throws: `SafetensorsError`; also where index and shards disagree about which tensor is where.
+    /// Opens every shard that the index of `directory` names, or its single file if there is no index.
+    /// - Throws: `SafetensorsError`; also if index and shards disagree about a tensor's shard.
     public init(directory: URL) throws(SafetensorsError) {
         let indexURL = directory.appendingPathComponent(Self.indexName)
         guard FileManager.default.fileExists(atPath: indexURL.path) else {
@@ -280,7 +280,7 @@ public struct SafetensorsCollection: Sendable {
         shardOfTensor.keys.sorted()
     }
 
-    /// The metadata of all shards; where two shards differ, the earlier one in the index counts.
+    /// The metadata of all shards; if two shards differ, the earlier one in the index counts.
     public var metadata: [String: String] {
         shards.reduce(into: [:]) { $0.merge($1.metadata) { first, _ in first } }
     }
@@ -344,7 +344,7 @@ public enum SafetensorsDType: String, Hashable, Sendable, Codable, CaseIterable 
     }
 }
 
-/// Why a safetensors file, or the index of a sharded checkpoint, cannot be read or written.
+/// An error in reading or writing a safetensors file or the index of a sharded checkpoint.
 public enum SafetensorsError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The file cannot be opened or read.
     case unreadable(file: String, reason: String)
@@ -354,11 +354,11 @@ public enum SafetensorsError: Error, Hashable, Sendable, CustomStringConvertible
     case headerTooLong(file: String, declared: UInt64, limit: Int)
     /// The header is not the JSON object that the format asks for.
     case malformedHeader(file: String, reason: String)
-    /// The file is sound, but of another model or adapter.
+    /// The file is valid, but belongs to another model or adapter.
     case foreign(file: String, reason: String)
     /// The entry of one tensor is incomplete or contradicts itself.
     case malformedTensor(file: String, tensor: String, reason: String)
-    /// A tensor that the model of config.json would not use: it would be computed without.
+    /// The file has a tensor that the model of config.json would not use.
     case unused(file: String, tensor: String, reason: String)
     /// A tensor has a number format that this engine does not read.
     case unsupportedType(file: String, tensor: String, found: String)
@@ -373,16 +373,16 @@ public enum SafetensorsError: Error, Hashable, Sendable, CustomStringConvertible
     /// The task was cancelled while weights were read or written; of a file that was to be written nothing is left.
     case cancelled(file: String)
 
-    /// Why weights that nothing could be computed with are refused.
+    /// The reason for rejecting weights that are not finite.
     static let notFinite = "it holds numbers that are infinite or NaN"
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .unreadable(let file, let reason):
             "\(file) cannot be read (\(reason.shown)); check the path and its permissions."
         case .truncated(let file, let bytes, let needed):
-            "\(file) has \(bytes) bytes, but its header needs \(needed); the file is cut short, download or copy it again."
+            "\(file) has \(bytes) bytes, but its header needs \(needed); the file is truncated; download or copy it again."
         case .headerTooLong(let file, let declared, let limit):
             "\(file) declares a header of \(declared) bytes, but at most \(limit) are allowed; this is not a safetensors file."
         case .malformedHeader(let file, let reason):
@@ -402,7 +402,7 @@ public enum SafetensorsError: Error, Hashable, Sendable, CustomStringConvertible
             "the checkpoint index \(file) is not valid: \(reason.shown). Download the checkpoint again."
         case .unwritable(let file, let reason):
             "\(file) cannot be written (\(reason.shown)); check the folder, its permissions and the free space."
-        case .cancelled(let file): "the work on \(file) was cancelled; begin it again."
+        case .cancelled(let file): "the work on \(file) was cancelled; start it again."
         }
     }
 }

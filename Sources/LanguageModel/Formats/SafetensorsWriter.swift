@@ -1,7 +1,7 @@
 public import Foundation
 import Texts
 
-/// Writes safetensors files, byte for byte as the reference library does: equal tensors give an equal file.
+/// A writer of safetensors files that matches the reference library byte for byte: equal tensors give an equal file.
 public enum SafetensorsWriter {
     /// The number formats that can be written.
     public enum Format: String, Hashable, Sendable, Codable {
@@ -47,7 +47,7 @@ public enum SafetensorsWriter {
     /// Writes the same file in pieces, for weights of which no second copy fits in memory.
     ///
     /// `floats` is asked for a range of the numbers of the tensor at an index of `tensors`, a million at most.
-    /// - Throws: `SafetensorsError.unwritable`, or `.cancelled` where the task is cancelled before the end; the old file stays then.
+    /// - Throws: `SafetensorsError.unwritable`, or `.cancelled` if the task is cancelled before the end; the old file stays then.
     public static func write(
         _ tensors: [Entry], dtype: Format = .float32, metadata: [String: String] = [:], to url: URL,
         floats: (_ index: Int, _ range: Range<Int>) -> [Float]
@@ -135,8 +135,8 @@ public enum SafetensorsWriter {
 ///
 /// They run Python with the packages that they import. `ConversionTests` runs them under `Scripts/parity`.
 package enum Conversion {
-    /// What a converted model's folder is called, beside the one that it was made of: files of a hub's cache are links to what other
-    /// programs read, and must not be written to.
+    /// The folder for a converted model, beside the original: files of a hub's cache are links to blobs that other programs read, and must
+    /// not be written to.
     static func converted(_ folder: URL) -> String { folder.path + "-converted" }
 
     /// Writes weights in PyTorch's form, of one file or of many, as safetensors, and the tokenizer as `tokenizer.json`, into a new folder.
@@ -165,7 +165,7 @@ package enum Conversion {
     ///
     /// - Parameters:
     ///   - model: Folder or name of the model.
-    ///   - rows: The tokens of the embedding table that the adapter brings along, where it has another number of them.
+    ///   - rows: The tokens of the embedding table that the adapter brings along, if it has another number of them.
     static func merging(_ adapter: String, into model: String, rows: Int? = nil) -> String {
         python(
             "from peft import PeftModel as P; from transformers import AutoModelForCausalLM as M, AutoTokenizer as T",

@@ -54,7 +54,7 @@ enum TensorBytes {
         return unsafe Data(bytesNoCopy: base, count: count, deallocator: .custom { _ = unsafe munmap($0, $1) })
     }
 
-    /// Lets go of memory that mapped bytes took when they were read: they stay readable, from the file.
+    /// Releases the memory that mapped bytes took when they were read: they stay readable, from the file.
     ///
     /// `data` must come from `mapped`: memory of the process itself would lose its contents.
     static func letGo(_ data: Data, from start: Int, count: Int) {

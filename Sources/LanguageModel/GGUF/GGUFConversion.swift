@@ -139,14 +139,14 @@ package struct GGUFConversion: Sendable {
     }
 }
 
-/// Why a model is not written as a GGUF file.
+/// An error in writing a model as a GGUF file.
 public enum GGUFWritingError: Error, Hashable, Sendable, CustomStringConvertible {
     /// llama.cpp would not load the model, or would compute something else.
     case unsupported(String)
     /// The file cannot be written.
     case unwritable(file: String, reason: String)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .unsupported(let reason): "the model cannot be written as GGUF: \(reason); export it as a folder instead."

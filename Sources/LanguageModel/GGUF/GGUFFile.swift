@@ -1,9 +1,9 @@
 import Foundation
 import Texts
 
-/// A GGUF file, memory-mapped: its metadata, and where its tensors lie.
+/// A GGUF file, memory-mapped: its metadata, and the positions of its tensors.
 ///
-/// Every count and length that the file states is held against its size before anything is allocated for it.
+/// Every count and length that the file states is checked against its size before anything is allocated for it.
 struct GGUFFile: Sendable {
     /// The path, for messages.
     let name: String
@@ -11,7 +11,7 @@ struct GGUFFile: Sendable {
     let tensors: [String: Tensor]
     private let data: Data
 
-    /// Where a tensor lies and what it holds.
+    /// A tensor's shape, format and position.
     struct Tensor: Hashable {
         /// Outermost first, as elsewhere here; the file states them the other way round.
         let shape: [Int]
@@ -40,9 +40,9 @@ struct GGUFFile: Sendable {
         let tensorCount = try reader.count("tensor_count", bytesEach: 32), fieldCount = try reader.count("kv_count", bytesEach: 13)
         var metadata: [String: GGUFValue] = [:]
         for _ in 0..<fieldCount {
-            let key = try reader.string("a name of the metadata")
+            let key = try reader.string("a metadata key")
             guard metadata.updateValue(try reader.value(key), forKey: key) == nil else {
-                throw .malformed(file: name, field: key, reason: "it stands twice")
+                throw .malformed(file: name, field: key, reason: "it occurs twice")
             }
         }
         self.name = name
@@ -65,7 +65,7 @@ struct GGUFFile: Sendable {
             let name = try reader.string("the name of a tensor"), field = "tensor \(name)"
             func bad(_ reason: String) -> GGUFError { .malformed(file: reader.file, field: field, reason: reason) }
             let axes = try reader.integer(UInt32.self, field)
-            guard 1...4 ~= axes else { throw bad("it has \(axes) axes") }
+            guard 1...4 ~= axes else { throw bad("it has \(axes) dimensions") }
             var shape: [Int] = [], numbers = 1
             for _ in 0..<axes {
                 let size = Int(exactly: try reader.integer(UInt64.self, field)) ?? 0
@@ -77,14 +77,14 @@ struct GGUFFile: Sendable {
             let type = try reader.integer(UInt32.self, field)
             guard let format = GGUFFormat(rawValue: type) else {
                 throw .unsupported(
-                    file: reader.file, field: field, found: "the number format \(type) of GGML",
+                    file: reader.file, field: field, found: "the GGML type \(type)",
                     supported: GGUFFormat.allCases.map(\.name).joined(separator: ", "))
             }
             guard let offset = Int(exactly: try reader.integer(UInt64.self, field)), offset < 1 << 48, offset % alignment == 0 else {
-                throw bad("its place is no multiple of \(alignment), or too far")
+                throw bad("its offset is not a multiple of \(alignment), or is too large")
             }
             guard shape[shape.count - 1] % format.block.numbers == 0 else {
-                throw bad("its rows of \(shape[shape.count - 1]) numbers are no whole blocks of \(format.name)")
+                throw bad("its rows of \(shape[shape.count - 1]) numbers are not a whole number of \(format.name) blocks")
             }
             entries.append((name, shape, format, offset, numbers / format.block.numbers * format.block.bytes))
         }
@@ -92,12 +92,12 @@ struct GGUFFile: Sendable {
         var tensors: [String: Tensor] = [:], end = 0
         for entry in entries.sorted(by: { ($0.offset, $0.name) < ($1.offset, $1.name) }) {
             func bad(_ reason: String) -> GGUFError { .malformed(file: reader.file, field: "tensor \(entry.name)", reason: reason) }
-            guard entry.offset >= end else { throw bad("it lies on another tensor") }
-            guard entry.bytes <= reader.size - start - entry.offset else { throw bad("the file ends before it does") }
+            guard entry.offset >= end else { throw bad("it overlaps another tensor") }
+            guard entry.bytes <= reader.size - start - entry.offset else { throw bad("it extends past the end of the file") }
             end = entry.offset + entry.bytes
             let tensor = Tensor(
                 shape: entry.shape, format: entry.format, bytes: start + entry.offset..<start + entry.offset + entry.bytes)
-            guard tensors.updateValue(tensor, forKey: entry.name) == nil else { throw bad("it stands twice") }
+            guard tensors.updateValue(tensor, forKey: entry.name) == nil else { throw bad("it occurs twice") }
         }
         return tensors
     }
@@ -157,7 +157,7 @@ struct GGUFReader {
     }
 
     private func require(_ bytes: Int, _ field: String) throws(GGUFError) {
-        guard bytes <= size - offset else { throw .malformed(file: file, field: field, reason: "the file ends before it does") }
+        guard bytes <= size - offset else { throw .malformed(file: file, field: field, reason: "it extends past the end of the file") }
     }
 
     /// A little-endian number.
@@ -171,7 +171,7 @@ struct GGUFReader {
         return Number(truncatingIfNeeded: bits)
     }
 
-    /// How many things follow, each of which takes so many bytes at least.
+    /// The count of the items that follow, each of which takes at least so many bytes.
     mutating func count(_ field: String, bytesEach: Int) throws(GGUFError) -> Int {
         let count = try integer(UInt64.self, field)
         guard count <= UInt64((size - offset) / bytesEach) else {
@@ -180,7 +180,7 @@ struct GGUFReader {
         return Int(count)
     }
 
-    /// A text, its length before it.
+    /// A length-prefixed string.
     mutating func string(_ field: String) throws(GGUFError) -> String {
         let length = try count(field, bytesEach: 1), end = offset + length
         guard let text = String(validating: data[offset..<end], as: UTF8.self) else {
@@ -239,7 +239,7 @@ struct GGUFReader {
             return .integer(integer)
         case 11: return .integer(Int(try integer(Int64.self, field)))
         case 12: return .number(Double(bitPattern: try integer(UInt64.self, field)))
-        default: throw refuse(field, found: "a value of type \(type)", supported: "numbers, flags, texts and lists of them")
+        default: throw refuse(field, found: "a value of type \(type)", supported: "numbers, booleans, strings and arrays of them")
         }
     }
 }
@@ -288,7 +288,7 @@ enum GGUFFormat: UInt32, CaseIterable, Sendable {
         default: break
         }
         let bytes = data.span, (size, width) = block
-        precondition(floats.count % size == 0, "\(floats.count) numbers are no whole blocks of \(size)")
+        precondition(floats.count % size == 0, "\(floats.count) numbers are not whole blocks of \(size)")
         for block in 0..<floats.count / size {
             let at = start + block * width, first = block * size
             switch self {
@@ -365,19 +365,19 @@ enum GGUFFormat: UInt32, CaseIterable, Sendable {
     }
 }
 
-/// Why a GGUF file cannot be used as a model.
+/// An error in reading a GGUF file as a model.
 public enum GGUFError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The file cannot be opened, or is no GGUF file.
+    /// The file cannot be opened, or is not a GGUF file.
     case unreadable(file: String, reason: String)
     /// A field or tensor is absent, has the wrong type, or contradicts the rest of the file.
     case malformed(file: String, field: String, reason: String)
     /// The model uses a feature that this engine does not have.
     case unsupported(file: String, field: String, found: String, supported: String)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
-        case .unreadable(let file, let reason): "\(file) cannot be read (\(reason.shown)); check that it is a whole GGUF file."
+        case .unreadable(let file, let reason): "\(file) cannot be read (\(reason.shown)); check that it is a complete GGUF file."
         case .malformed(let file, let field, let reason):
             "\(file), field \(field.shown): \(reason.shown); download or convert the model again."
         case .unsupported(let file, let field, let found, let supported):

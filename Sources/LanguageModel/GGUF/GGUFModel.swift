@@ -3,7 +3,7 @@ import Tensors
 import Texts
 
 extension GGUFFile {
-    /// The families by what `general.architecture` calls them.
+    /// The families by their names in `general.architecture`.
     static let families: [String: ModelFamily] = [
         "llama": .llama, "qwen2": .qwen2, "qwen3": .qwen3, "gpt2": .gpt2, "gemma3": .gemma3, "smollm3": .smolLM3, "olmo2": .olmo2,
     ]
@@ -30,7 +30,7 @@ extension GGUFFile {
         return zip(plain, scaling.frequencies(theta: theta, headWidth: headWidth)).map { $0 / $1 }
     }
 
-    /// What the file calls its architecture.
+    /// The file's `general.architecture`.
     var architecture: String {
         get throws(GGUFError) {
             guard let name = try string("general.architecture") else {
@@ -129,7 +129,7 @@ extension GGUFFile {
         return ends.filter { known.insert($0).inserted }
     }
 
-    /// How rotary frequencies are stretched: by one factor, or by one for each pair of a head, which are Llama 3's.
+    /// How rotary frequencies are scaled: by one factor, or by one for each pair of a head, which are Llama 3's.
     private func scaling(_ architecture: String, headWidth: Int, theta: Double) throws(GGUFError) -> RotaryScaling {
         let field = "\(architecture).rope.scaling"
         // As in llama.cpp, a factor without a type is linear, older files call it scale_linear, and 0 means none.
@@ -141,7 +141,7 @@ extension GGUFFile {
             if factor == 0 || factor == 1 { break }
             guard tensors["rope_freqs.weight"] == nil else {
                 throw .unsupported(
-                    file: name, field: field, found: "a linear factor beside the tensor rope_freqs", supported: "one of them")
+                    file: name, field: field, found: "a linear factor together with the tensor rope_freqs", supported: "one of them")
             }
             return .linear(factor: factor)
         case let other: throw .unsupported(file: name, field: "\(field).type", found: other, supported: "none, linear")
@@ -161,7 +161,7 @@ extension GGUFFile {
         let expected = Self.divisors(of: scaling, theta: theta, headWidth: headWidth)
         guard zip(factors, expected).allSatisfy({ abs($0 / $1 - 1) < 1e-3 }) else {
             throw .unsupported(
-                file: name, field: "tensor rope_freqs.weight", found: "a stretching of positions by other factors", supported: "Llama 3's")
+                file: name, field: "tensor rope_freqs.weight", found: "RoPE scaling with other factors", supported: "Llama 3's")
         }
         return scaling
     }
@@ -174,7 +174,7 @@ extension GGUFFile {
 
     func string(_ field: String) throws(GGUFError) -> String? {
         guard let value = metadata[field] else { return nil }
-        guard case .string(let text) = value else { throw wrong(field, "a text") }
+        guard case .string(let text) = value else { throw wrong(field, "a string") }
         return text
     }
 
@@ -205,7 +205,7 @@ extension GGUFFile {
         guard let value = metadata[field] else { return nil }
         switch value {
         case .strings(let strings): return strings
-        default: throw wrong(field, "a list of texts")
+        default: throw wrong(field, "a list of strings")
         }
     }
 
@@ -229,10 +229,10 @@ extension ConfigurationError {
 }
 
 extension ModelDirectory {
-    /// The GGUF file that a path means: itself, or the only one in a folder without a `config.json`; nil where it means none.
+    /// The GGUF file that a path means: itself, or the only one in a folder without a `config.json`; nil if it means none.
     public static func ggufFile(at url: URL) -> URL? {
         if url.pathExtension.lowercased() == "gguf" { return FileManager.default.fileExists(atPath: url.path + "/") ? nil : url }
-        // A folder that cannot be listed says why when it is read.
+        // A folder that cannot be listed gives its error when it is read.
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: url.path), !names.contains("config.json") else { return nil }
         let files = names.filter { $0.lowercased().hasSuffix(".gguf") }
         return files.count == 1 ? url.appendingPathComponent(files[0]) : nil
@@ -273,7 +273,7 @@ extension Transformer {
         parameters.didChange()
     }
 
-    /// Where each array of a model lies in a file, which must hold nothing else.
+    /// The file's tensor for each array of a model; the file must hold no others.
     static func sources(of architecture: Architecture, in file: GGUFFile) throws(GGUFError) -> [(name: String, tensor: GGUFFile.Tensor)] {
         let names = namesInGGUF(architecture)
         var sources: [(name: String, tensor: GGUFFile.Tensor)] = []
@@ -282,15 +282,15 @@ extension Transformer {
             guard tensor.shape == specification.shape else {
                 throw .malformed(
                     file: file.name, field: "tensor \(name)",
-                    reason: "it has shape \(tensor.shape), but the metadata asks for \(specification.shape)")
+                    reason: "it has shape \(tensor.shape), but the metadata requires \(specification.shape)")
             }
             sources.append((name, tensor))
         }
-        // The stretching of positions is read with the metadata, and a tied head repeats the table.
+        // The RoPE scaling is read with the metadata, and a tied head repeats the table.
         let used = Set(names.values).union(["rope_freqs.weight"] + (architecture.tiesHead ? ["output.weight"] : []))
         if let stranger = file.tensors.keys.sorted().first(where: { !used.contains($0) }) {
             throw .unsupported(
-                file: file.name, field: "tensor \(stranger)", found: "what the model would not use", supported: "models without it")
+                file: file.name, field: "tensor \(stranger)", found: "an unused tensor", supported: "models without it")
         }
         return sources
     }
@@ -307,7 +307,7 @@ extension Transformer {
         return separated
     }
 
-    /// What GGUF files call each array.
+    /// The GGUF name of each array.
     static func namesInGGUF(_ a: Architecture) -> [String: String] {
         let style = a.checkpointStyle, norms = style.norms(a.normPlacement)
         var bases = [style.embedding: "token_embd", style.positions: "position_embd", style.finalNorm: "output_norm", "lm_head": "output"]

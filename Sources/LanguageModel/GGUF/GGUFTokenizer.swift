@@ -1,7 +1,7 @@
 import Foundation
 import Texts
 
-/// The tokenizer in the metadata, as the `tokenizer.json` that would say the same.
+/// The tokenizer in the metadata, as the `tokenizer.json` that is equivalent to it.
 extension GGUFFile {
     /// The kinds of tokens in `tokenizer.ggml.token_type`.
     enum TokenKind: Int {
@@ -109,7 +109,7 @@ extension GGUFFile {
         }
         let unknown = try token("unknown_token_id").map { Int($0) } ?? 0
         guard tokens.indices ~= unknown else {
-            throw .malformed(file: name, field: "tokenizer.ggml.unknown_token_id", reason: "\(unknown) is no token")
+            throw .malformed(file: name, field: "tokenizer.ggml.unknown_token_id", reason: "\(unknown) is not a token id")
         }
         let marksFront = try flag("tokenizer.ggml.add_space_prefix") ?? true
         func replace(_ old: String, by new: String) -> JSONValue {

@@ -6,7 +6,7 @@ struct GGUFVocabulary: Sendable {
     /// The token that llama.cpp puts before every prompt; nil if it puts none.
     let addedBeginning: String?
 
-    /// Some of the tokens at which llama.cpp stops because of their spelling, whatever the file says.
+    /// Some of the tokens at which llama.cpp stops because of their spelling, regardless of the file's fields.
     private static let knownEnds: Set = [
         "<|endoftext|>", "<|im_end|>", "<|eot_id|>", "<|eom_id|>", "<|end_of_text|>", "<end_of_turn>", "<|end|>",
     ]
@@ -51,7 +51,7 @@ struct GGUFVocabulary: Sendable {
         for case (let name, let id?) in ids { add("\(name)_token_id", .integer(Int(id))) }
         for (name, id) in zip(["eos", "eot", "eom"], stops) { add("\(name)_token_id", .integer(Int(id))) }
         if let template = model.chatTemplate {
-            // llama.cpp tells a template of these two tokens alone.
+            // llama.cpp passes only these two tokens to a template.
             let marks = ["bos_token": tokens[Int(bos)], "eos_token": tokens[Int(stops[0])]]
             // It also always sets enable_thinking, which a run leaves undefined unless the template sets it.
             let prelude = template.text.contains("enable_thinking") ? "{%- set enable_thinking = autodidact_undefined %}\n" : ""
@@ -82,7 +82,7 @@ struct GGUFVocabulary: Sendable {
 
     private static func preTokenizerName(of tokenizer: BPETokenizer) throws(GGUFWritingError) -> String {
         guard tokenizer.parts.normalizer.steps.allSatisfy({ $0 == .compose }) else {
-            throw .unsupported("llama.cpp does not have the normalizer of its tokenizer.json")
+            throw .unsupported("llama.cpp does not support the normalizer of its tokenizer.json")
         }
         switch (tokenizer.preTokenizer, tokenizer.parts.ignoresMerges) {
         case (.gpt2, false): return "gpt-2"
@@ -92,7 +92,7 @@ struct GGUFVocabulary: Sendable {
         case (.llama3, false): return "dbrx"
         // Without merges every byte is a token, however the text is cut into words.
         case (_, false) where tokenizer.merges.isEmpty: return "gpt-2"
-        default: throw .unsupported("llama.cpp does not have the pre_tokenizer of its tokenizer.json")
+        default: throw .unsupported("llama.cpp does not support the pre_tokenizer of its tokenizer.json")
         }
     }
 
@@ -106,7 +106,7 @@ struct GGUFVocabulary: Sendable {
             return marking.front == .always || marking.front == .first && !promptBeginsWithMark
         }
         guard tokenizer.preTokenizer.marking == nil, steps == [replace] || steps == [.prepend(spaceMark), replace] else {
-            throw .unsupported("llama.cpp does not have the normalizer of its tokenizer.json")
+            throw .unsupported("llama.cpp does not support the normalizer of its tokenizer.json")
         }
         return steps.count == 2
     }

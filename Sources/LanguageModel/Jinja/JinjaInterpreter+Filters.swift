@@ -4,7 +4,7 @@ extension JinjaInterpreter {
         func given(_ names: String...) throws(JinjaFault) -> [JinjaValue?] {
             var ordered: [JinjaValue?] = []
             guard arguments.positional.count <= names.count else {
-                throw failure("the filter “\(name)” takes at most \(names.count) values and is given \(arguments.positional.count)")
+                throw failure("the filter “\(name)” takes at most \(names.count) arguments, but got \(arguments.positional.count)")
             }
             if let stranger = arguments.named.first(where: { !names.contains($0.name) }) {
                 throw failure("the filter “\(name)” with “\(stranger.name)” is not supported")
@@ -42,7 +42,7 @@ extension JinjaInterpreter {
             return try made(Self.cased(try written(value), name))
         case "replace":
             let given = try given("s", "new", "count")
-            guard let old = given[0], let new = given[1] else { throw failure("the filter “replace” needs an old and a new text") }
+            guard let old = given[0], let new = given[1] else { throw failure("the filter “replace” needs an old and a new string") }
             var text = try written(value)
             text.isMarkup = false
             return try replace(try written(old), by: try written(new), in: text, most: given[2])
@@ -78,9 +78,9 @@ extension JinjaInterpreter {
             return .sequence(mapping.entries.map { .sequence([$0.key, $0.value], .tuple) }, .stream)
         case "first", "last":
             _ = try given()
-            if case .sequence(_, .stream) = value, name == "last" { throw failure("a list that is only gone through has no end") }
+            if case .sequence(_, .stream) = value, name == "last" { throw failure("the filter “last” cannot be applied to a generator") }
             let items = try items(of: value)
-            return (name == "first" ? items.first : items.last) ?? .undefined("the \(name) of nothing")
+            return (name == "first" ? items.first : items.last) ?? .undefined("the \(name) item of an empty sequence")
         case "reverse":
             _ = try given()
             if case .text(let text) = value { return .text(TracedText(text.units.reversed(), isMarkup: text.isMarkup)) }
@@ -102,7 +102,7 @@ extension JinjaInterpreter {
         switch value {
         case nil, .some(.none): return nil
         case .text(let text): return text
-        case .some(let value): throw failure("a text is expected, and there is \(value.kind)")
+        case .some(let value): throw failure("expected a string, but got \(value.kind)")
         }
     }
 
@@ -130,7 +130,7 @@ extension JinjaInterpreter {
     ) throws(JinjaFault) -> JinjaValue {
         let most = most?.integer ?? -1
         try spendSearch(for: old, in: text)
-        // What could grow is counted before it is made.
+        // A result that could grow is counted before it is made.
         if new.count > old.count {
             try spend((old.isEmpty ? text.count + 1 : text.count / old.count) / 4 * (new.count + 1))
         }
@@ -143,7 +143,7 @@ extension JinjaInterpreter {
             margin = text
         } else {
             let width = given[0]?.integer ?? 4
-            guard 0...1000 ~= width else { throw failure("lines are indented by \(width)") }
+            guard 0...1000 ~= width else { throw failure("the indentation must be 0 to 1000, not \(width)") }
             margin = TracedText(String(repeating: " ", count: width))
         }
         var ended = text
@@ -163,10 +163,10 @@ extension JinjaInterpreter {
         switch given[1] {
         case nil, .some(.none): break
         case .text(let text):
-            guard text.count <= 16 else { throw failure("JSON is indented by \(text.count) characters, not by up to 16") }
+            guard text.count <= 16 else { throw failure("the JSON indent must be at most 16 characters, not \(text.count)") }
             indent = text
         case .some(let value):
-            guard let width = value.integer, 0...16 ~= width else { throw failure("JSON is indented by \(value.kind), not by up to 16") }
+            guard let width = value.integer, 0...16 ~= width else { throw failure("the JSON indent must be 0 to 16, but is \(value.kind)") }
             indent = TracedText(String(repeating: " ", count: width))
         }
         var style = JinjaValue.JSONStyle(
@@ -179,11 +179,11 @@ extension JinjaInterpreter {
         }
         // A line for each value, indented by as many levels as there may be.
         try spend(try measure(value) * (indent?.count ?? 0) * 12)
-        guard let json = value.json(style) else { throw failure("\(value.kind), or what is in it, cannot be written as JSON") }
+        guard let json = value.json(style) else { throw failure("\(value.kind), or a value in it, cannot be written as JSON") }
         return json
     }
 
-    /// Python's `int` and `float`; nil for what is no number.
+    /// Python's `int` and `float`; nil if the value is not a number.
     private func number(_ value: JinjaValue, isWhole: Bool) -> JinjaValue? {
         var number = value.number
         if case .text(let text) = value {
@@ -196,7 +196,7 @@ extension JinjaInterpreter {
         return value.integer.map { .integer($0) } ?? Int(exactly: number.rounded(.towardZero)).map { .integer($0) }
     }
 
-    /// The part of an item that `attribute=…` names: a key, a place, or several with dots between them.
+    /// The part of an item that `attribute=…` names: a key, an index, or several with dots between them.
     func part(_ path: JinjaValue?, of item: JinjaValue) throws(JinjaFault) -> JinjaValue {
         guard case .text(let path)? = path else { return try path.map { (key) throws(JinjaFault) in try self.item(key, of: item) } ?? item }
         var value = item
@@ -219,14 +219,14 @@ extension JinjaInterpreter {
                 }
                 return result
             }
-            guard case .text(let filter)? = rest.positional.first else { throw failure("the filter “map” needs another’s name") }
+            guard case .text(let filter)? = rest.positional.first else { throw failure("the filter “map” needs a filter’s name") }
             rest.positional.removeFirst()
             for item in try items(of: value) { result.append(try apply(filter.string, to: item, rest)) }
             return result
         }
         var attribute: JinjaValue?
         if name.hasSuffix("attr") {
-            guard let first = rest.positional.first else { throw failure("the filter “\(name)” needs the name of a part") }
+            guard let first = rest.positional.first else { throw failure("the filter “\(name)” needs an attribute’s name") }
             attribute = first
             rest.positional.removeFirst()
         }
@@ -250,7 +250,7 @@ extension JinjaInterpreter {
         var options: [String: JinjaValue] = [:]
         let order = name == "dictsort" ? ["case_sensitive", "by", "reverse"] : names + ["attribute"]
         for (index, value) in arguments.positional.enumerated() {
-            guard index < order.count else { throw failure("the filter “\(name)” is given too many values") }
+            guard index < order.count else { throw failure("the filter “\(name)” got too many arguments") }
             options[order[index]] = value
         }
         for (option, value) in arguments.named {
@@ -268,7 +268,7 @@ extension JinjaInterpreter {
             }
         }
         if name == "dictsort" {
-            guard case .mapping(let mapping) = value else { throw failure("\(value.kind) is sorted by its keys") }
+            guard case .mapping(let mapping) = value else { throw failure("\(value.kind) cannot be sorted by keys") }
             let byValue = try text(options["by"])?.string == "value"
             for entry in mapping.entries {
                 try add(.sequence([entry.key, entry.value], .tuple), by: byValue ? entry.value : entry.key)
@@ -287,7 +287,7 @@ extension JinjaInterpreter {
         }
         try spend(entries.count * (Int.bitWidth - entries.count.leadingZeroBitCount))
         for (first, second) in zip(entries, entries.dropFirst()) where JinjaValue.isLess(first.key, second.key) == nil {
-            throw failure("\(first.key.kind) and \(second.key.kind) have no order")
+            throw failure("\(first.key.kind) and \(second.key.kind) cannot be compared")
         }
         let isReversed = options["reverse"]?.isTrue == true
         // Of equals the first comes first, reversed or not.
@@ -297,12 +297,12 @@ extension JinjaInterpreter {
             return JinjaValue.isLess(second.element.key, first.element.key) != true && a.offset < b.offset
         }.map(\.element.item)
         switch name {
-        case "min": return sorted.first ?? .undefined("the least of nothing")
+        case "min": return sorted.first ?? .undefined("the minimum of an empty sequence")
         case "max":
             let greatest = entries.reduce(entries.first) { greatest, entry in
                 greatest.flatMap { JinjaValue.isLess($0.key, entry.key) } == true ? entry : greatest
             }
-            return greatest?.item ?? .undefined("the greatest of nothing")
+            return greatest?.item ?? .undefined("the maximum of an empty sequence")
         default: return .list(sorted)
         }
     }
@@ -316,7 +316,7 @@ extension JinjaInterpreter {
         ]
         let takesOne = relations[test] != nil || test == "sameas" || test == "divisibleby"
         guard arguments.named.isEmpty, arguments.positional.count == (takesOne ? 1 : 0) else {
-            throw failure("the test “\(test)” is given \(arguments.positional.count + arguments.named.count) values")
+            throw failure("the test “\(test)” cannot take \(arguments.positional.count + arguments.named.count) arguments")
         }
         if let relation = relations[test] { return try holds(relation, value, arguments.positional[0]) }
         switch (test, value) {
@@ -347,7 +347,7 @@ extension JinjaInterpreter {
             case (.none, .none): return true
             case (.bool(let first), .bool(let second)): return first == second
             case (.none, _), (_, .none), (.bool, _), (_, .bool): return false
-            default: throw failure("the test “sameas” is supported for none, true and false alone")
+            default: throw failure("the test “sameas” is supported only for none, true and false")
             }
         default: throw failure("the test “\(test)” is not supported")
         }

@@ -1,5 +1,5 @@
 extension JinjaInterpreter {
-    /// What a template can call by name.
+    /// The global functions of a template.
     static let globals: Set = ["range", "dict", "namespace", "raise_exception", "strftime_now", "joiner", "cycler", "lipsum"]
 
     func callGlobal(_ name: String, _ arguments: JinjaArguments) throws(JinjaFault) -> JinjaValue {
@@ -9,10 +9,10 @@ extension JinjaInterpreter {
         case "range":
             var bounds: [Int] = []
             for value in arguments.positional {
-                guard let bound = value.integer else { throw failure("a range of \(value.kind) has no meaning") }
+                guard let bound = value.integer else { throw failure("“range” takes integers, not \(value.kind)") }
                 bounds.append(bound)
             }
-            guard 1...3 ~= bounds.count, arguments.named.isEmpty else { throw failure("“range” takes one to three whole numbers") }
+            guard 1...3 ~= bounds.count, arguments.named.isEmpty else { throw failure("“range” takes one to three integers") }
             let step = bounds.count == 3 ? bounds[2] : 1
             let (start, end) = bounds.count == 1 ? (0, bounds[0]) : (bounds[0], bounds[1])
             guard step != 0, (-1_000_000_000...1_000_000_000).contains(start), (-1_000_000_000...1_000_000_000).contains(end) else {
@@ -26,7 +26,7 @@ extension JinjaInterpreter {
             var mapping = JinjaMapping()
             if let first = arguments.positional.first {
                 guard arguments.positional.count == 1, case .mapping(let given) = first else {
-                    throw failure("“\(name)” takes a mapping and values with names")
+                    throw failure("“\(name)” takes a mapping and keyword arguments")
                 }
                 mapping = given
             }
@@ -40,7 +40,7 @@ extension JinjaInterpreter {
             return .namespace(namespace)
         case "strftime_now":
             guard arguments.positional.count == 1, case .text(let form) = arguments.positional[0] else {
-                throw failure("“strftime_now” takes the form of a date")
+                throw failure("“strftime_now” takes a date format")
             }
             return .text(try date(form))
         default: throw failure("“\(name)” is not supported")
@@ -67,7 +67,7 @@ extension JinjaInterpreter {
             let isUnpadded = index + 1 < form.count && form.scalar(index + 1) == "-"
             index += isUnpadded ? 2 : 1
             guard index < form.count, let part = (isUnpadded ? unpadded : parts)[form.scalar(index)] else {
-                throw failure("a date in the form “\(form.string)” is not supported")
+                throw failure("the date format “\(form.string)” is not supported")
             }
             result.append(part, as: 0)
             index += 1
@@ -75,7 +75,7 @@ extension JinjaInterpreter {
         return result
     }
 
-    // Python's methods: those that are not in `callMethod` are refused when they are called, not taken for missing parts.
+    // Python's methods: those that are not in `callMethod` are refused when they are called, not taken for missing attributes.
     static let methodsOfTexts: Set = [
         "strip", "lstrip", "rstrip", "split", "rsplit", "splitlines", "startswith", "endswith", "upper", "lower", "capitalize", "title",
         "replace", "find", "rfind", "index", "rindex", "count", "join", "format", "isdigit", "isalpha", "isalnum", "isspace", "isupper",
@@ -92,11 +92,11 @@ extension JinjaInterpreter {
 
     func callMethod(_ name: String, of owner: JinjaValue, _ arguments: JinjaArguments) throws(JinjaFault) -> JinjaValue {
         guard arguments.named.isEmpty || name == "format" || name == "split" else {
-            throw failure("“\(name)” with named values is not supported")
+            throw failure("“\(name)” with keyword arguments is not supported")
         }
         let given = arguments.positional
         func check(_ counts: ClosedRange<Int>) throws(JinjaFault) {
-            guard counts.contains(given.count) else { throw failure("“\(name)” is given \(given.count) values") }
+            guard counts.contains(given.count) else { throw failure("“\(name)” cannot take \(given.count) arguments") }
         }
         switch (owner, name) {
         case (.text(let text), _): return try callMethod(name, of: text, arguments)
@@ -120,12 +120,12 @@ extension JinjaInterpreter {
             try check(1...1)
             try measure(owner)
             guard let index = items.firstIndex(where: { JinjaValue.isEqual($0, given[0]) }) else {
-                throw failure("a value is not in a list")
+                throw failure("the value is not in the list")
             }
             return .integer(index)
         case (.loop(let loop), "cycle") where !given.isEmpty: return given[loop.index % given.count]
         case (.mapping, _), (.sequence, _):
-            throw failure("“\(name)” would change \(owner.kind), which a template must not, or is not supported")
+            throw failure("“\(name)” would modify \(owner.kind), which is forbidden, or is not supported")
         default: throw failure("“\(name)” of \(owner.kind) is not supported")
         }
     }
@@ -135,15 +135,15 @@ extension JinjaInterpreter {
         func argument(_ index: Int) throws(JinjaFault) -> TracedText? {
             guard index < given.count else { return nil }
             if case .none = given[index] { return nil }
-            guard case .text(let text) = given[index] else { throw failure("“\(name)” is given \(given[index].kind) for a text") }
+            guard case .text(let text) = given[index] else { throw failure("“\(name)” expected a string, but got \(given[index].kind)") }
             return text
         }
         func needed(_ index: Int) throws(JinjaFault) -> TracedText {
-            guard let text = try argument(index) else { throw failure("“\(name)” needs a text") }
+            guard let text = try argument(index) else { throw failure("“\(name)” needs a string") }
             return text
         }
         func check(_ most: Int) throws(JinjaFault) {
-            guard given.count <= most else { throw failure("“\(name)” is given \(given.count) values, of which \(most) are supported") }
+            guard given.count <= most else { throw failure("“\(name)” supports at most \(most) arguments, but got \(given.count)") }
         }
         if case .text(let part)? = given.first { try spendSearch(for: part, in: text) } else { try spend(text.count / 4) }
         switch name {
@@ -160,7 +160,7 @@ extension JinjaInterpreter {
             try check(2)
             let most = (given.count > 1 ? given[1] : arguments["maxsplit"])?.integer ?? -1
             let separator = try argument(0)
-            guard separator?.isEmpty != true else { throw failure("a text is split at nothing") }
+            guard separator?.isEmpty != true else { throw failure("a string cannot be split at an empty separator") }
             let last = separator.flatMap { $0.units.last }
             // At most so many pieces: each takes more than the characters in it.
             try spend(
@@ -176,7 +176,7 @@ extension JinjaInterpreter {
             var parts = given
             if case .sequence(let several, .tuple)? = given.first { parts = several }
             for part in parts {
-                guard case .text(let part) = part else { throw failure("“\(name)” is given \(part.kind) for a text") }
+                guard case .text(let part) = part else { throw failure("“\(name)” expected a string, but got \(part.kind)") }
                 if text.has(part, at: name == "startswith" ? 0 : text.count - part.count) { return .bool(true) }
             }
             return .bool(false)
@@ -217,11 +217,11 @@ extension JinjaInterpreter {
             try check(0)
             return .bool(try holds(name == "isupper" ? "upper" : "lower", of: .text(text), JinjaArguments()))
         case "format": return try made(try formatted(text, arguments))
-        default: throw failure("the method “\(name)” of texts is not supported")
+        default: throw failure("the string method “\(name)” is not supported")
         }
     }
 
-    /// Python's `format` with plain places: `{}`, `{0}`, `{name}`.
+    /// Python's `format` with plain replacement fields: `{}`, `{0}`, `{name}`.
     private func formatted(_ text: TracedText, _ arguments: JinjaArguments) throws(JinjaFault) -> TracedText {
         var result = TracedText(isMarkup: text.isMarkup)
         var (index, next) = (0, 0)
@@ -238,7 +238,7 @@ extension JinjaInterpreter {
                 continue
             }
             guard scalar == "{", let end = text.firstIndex(of: TracedText("}"), from: index) else {
-                throw failure("a brace in “format” has no other")
+                throw failure("“format” has an unmatched brace")
             }
             let name = text[(index + 1)..<end].string
             let place = name.isEmpty ? next : Int(name)
@@ -254,7 +254,7 @@ extension JinjaInterpreter {
     }
 }
 
-// Operators and parts of values, as in Python.
+// Operators, attributes and subscripts, as in Python.
 extension JinjaInterpreter {
     func calculate(_ operation: JinjaOperation, _ a: JinjaValue, _ b: JinjaValue) throws(JinjaFault) -> JinjaValue {
         switch (operation, a, b) {
@@ -274,7 +274,7 @@ extension JinjaInterpreter {
             return .integer(try calculate(operation, first, second))
         }
         guard let first = a.number, let second = b.number else { throw refusal() }
-        if second == 0, [.divide, .divideDown, .remainder].contains(operation) { throw failure("a number is divided by zero") }
+        if second == 0, [.divide, .divideDown, .remainder].contains(operation) { throw failure("division by zero") }
         switch operation {
         case .add: return .number(first + second)
         case .subtract: return .number(first - second)
@@ -295,10 +295,10 @@ extension JinjaInterpreter {
         case .subtract: result = a.subtractingReportingOverflow(b)
         case .multiply: result = a.multipliedReportingOverflow(by: b)
         case .divide, .divideDown, .remainder:
-            guard b != 0 else { throw failure("a number is divided by zero") }
+            guard b != 0 else { throw failure("division by zero") }
             let (quotient, overflows) = a.dividedReportingOverflow(by: b)
             let rest = b == -1 ? 0 : a % b
-            // Python rounds down, and the rest has the sign of the divisor.
+            // Python rounds down, and the remainder has the sign of the divisor.
             let isBelow = rest != 0 && (rest < 0) != (b < 0)
             result = operation == .remainder ? (isBelow ? rest + b : rest, false) : (isBelow ? quotient - 1 : quotient, overflows)
         case .power:
@@ -311,7 +311,7 @@ extension JinjaInterpreter {
             }
             result = power
         }
-        guard !result.overflow else { throw failure("a number becomes too large") }
+        guard !result.overflow else { throw failure("integer overflow") }
         return result.partialValue
     }
 
@@ -325,7 +325,7 @@ extension JinjaInterpreter {
             try measure(a)
             let isTurned = relation == .greater || relation == .lessOrEqual
             guard let isLess = isTurned ? JinjaValue.isLess(b, a) : JinjaValue.isLess(a, b) else {
-                throw failure("\(a.kind) and \(b.kind) have no order")
+                throw failure("\(a.kind) and \(b.kind) cannot be compared")
             }
             let isStrict = relation == .less || relation == .greater
             return isLess == isStrict
@@ -342,7 +342,7 @@ extension JinjaInterpreter {
         return JinjaValue.isEqual(a, b)
     }
 
-    /// The value under a key; nil where there is none.
+    /// The value under a key; nil if there is none.
     func part(under key: JinjaValue, of mapping: JinjaMapping) throws(JinjaFault) -> JinjaValue? {
         try spend(mapping.entries.count / 8)
         try measure(key)
@@ -352,7 +352,7 @@ extension JinjaInterpreter {
     private func contains(_ whole: JinjaValue, _ part: JinjaValue) throws(JinjaFault) -> Bool {
         switch whole {
         case .text(let text):
-            guard case .text(let part) = part else { throw failure("\(part.kind) is looked for in a text") }
+            guard case .text(let part) = part else { throw failure("“in” on a string needs a string, not \(part.kind)") }
             try spendSearch(for: part, in: text)
             return text.firstIndex(of: part) != nil
         case .mapping(let mapping): return try self.part(under: part, of: mapping) != nil
@@ -368,9 +368,9 @@ extension JinjaInterpreter {
         switch value {
         case .text(let text): count = text.count
         case .sequence(let items, let kind) where kind == .list || kind == .tuple: count = items.count
-        default: throw failure("a part is cut out of \(value.kind)")
+        default: throw failure("\(value.kind) cannot be sliced")
         }
-        guard step != 0 else { throw failure("a part is cut out in steps of 0") }
+        guard step != 0 else { throw failure("a slice’s step cannot be 0") }
         try spend(count / 4)
         let (lowest, highest) = step > 0 ? (0, count) : (-1, count - 1)
         func place(_ index: Int?, _ standard: Int) -> Int {
@@ -419,16 +419,16 @@ extension JinjaInterpreter {
         default: break
         }
         guard case .text(let name) = key else {
-            if case .undefined = value { throw failure("\(value.kind) has no parts") }
+            if case .undefined = value { throw failure("\(value.kind) cannot be subscripted") }
             return .undefined("[…]")
         }
         return try ownAttribute(name.string, of: value) ?? .undefined(name.string)
     }
 
-    /// What a value has by its kind, whatever it holds; nil where that is nothing of this name.
+    /// A built-in attribute of the value's type; nil if there is none of this name.
     private func ownAttribute(_ name: String, of value: JinjaValue) throws(JinjaFault) -> JinjaValue? {
         switch value {
-        case .undefined: throw failure("\(value.kind) has no part “\(name)”")
+        case .undefined: throw failure("\(value.kind) has no attribute “\(name)”")
         case .namespace(let namespace): return namespace.values[name]
         case .loop(let loop): return loop[name]
         case .text where Self.methodsOfTexts.contains(name), .mapping where Self.methodsOfMappings.contains(name),

@@ -6,7 +6,7 @@ final class JinjaInterpreter {
     ///
     /// Making a text costs a step for four characters, so that what is held in memory is bounded too.
     private static let mostSteps = 10_000_000
-    /// Tags, values and calls that may be under way within each other, on one stack.
+    /// The maximum nesting depth of tags, values and calls, on one stack.
     private static let deepest = 400
 
     private var scope: JinjaScope
@@ -14,10 +14,10 @@ final class JinjaInterpreter {
     private var steps = 0
     private var depth = 0
     private var loopDepth = 0
-    /// What can hold itself, through a macro or another namespace; emptied at the end, or it would stay in memory.
+    /// Scopes that can form reference cycles, through a macro or another namespace; emptied at the end, or they would leak.
     private var scopesOfMacros: [JinjaScope] = []
     private var namespaces: [JinjaNamespace] = []
-    /// Where the template is.
+    /// The current line of the template.
     private var line = 1
 
     init(_ values: [String: JinjaValue]) {
@@ -43,12 +43,12 @@ final class JinjaInterpreter {
         steps += count
     }
 
-    /// Counts what looking for a text within another takes at worst.
+    /// Counts the worst-case cost of a substring search.
     func spendSearch(for part: TracedText, in text: TracedText) throws(JinjaFault) {
         try spend(text.count / 4 + (text.count / 16) * (part.count / 16))
     }
 
-    /// Counts all that lies in a value, as writing or comparing it does; values may lie in each other to a depth.
+    /// Counts all values nested in a value, as writing or comparing it does, up to a maximum depth.
     ///
     /// - Returns: How many values there are.
     @discardableResult
@@ -64,7 +64,7 @@ final class JinjaInterpreter {
         case .function(.method(let owner, _)): parts = [owner]
         default: return 1
         }
-        guard levels > 0 else { throw failure("values lie too deep within each other") }
+        guard levels > 0 else { throw failure("values are nested too deeply") }
         try spend(parts.count)
         var count = 1
         for part in parts { count += try measure(part, levels: levels - 1) }
@@ -84,9 +84,9 @@ final class JinjaInterpreter {
         return .text(text)
     }
 
-    /// Counts a step that others may lie in.
+    /// Counts a step that may contain others.
     private func enter() throws(JinjaFault) {
-        guard depth < Self.deepest else { throw failure("tags, values and calls lie more than \(Self.deepest) deep within each other") }
+        guard depth < Self.deepest else { throw failure("tags, values and calls are nested more than \(Self.deepest) deep") }
         depth += 1
         try spend()
     }
@@ -178,7 +178,7 @@ final class JinjaInterpreter {
         case .name(let name): scope.values[name] = value
         case .names(let names):
             let parts = try items(of: value)
-            guard parts.count == names.count else { throw failure("\(parts.count) values are given to \(names.count) names") }
+            guard parts.count == names.count else { throw failure("cannot unpack \(parts.count) values into \(names.count) names") }
             for (name, part) in zip(names, parts) { scope.values[name] = part }
         case .attribute(let name, let attribute):
             guard case .namespace(let namespace)? = scope.value(of: name) else {
@@ -242,7 +242,7 @@ final class JinjaInterpreter {
         }
     }
 
-    // Apart, so that the function above, which lies on the stack many times, stays small.
+    // Separate, so that the function above, which is on the stack many times, stays small.
     private func computed(_ expression: JinjaExpression) throws(JinjaFault) -> JinjaValue {
         switch expression {
         case .mapping(let entries):
@@ -255,7 +255,7 @@ final class JinjaInterpreter {
             return .mapping(mapping)
         case .sign(let isMinus, let operand):
             let value = try value(of: operand)
-            guard let number = value.number else { throw failure("a sign stands before \(value.kind)") }
+            guard let number = value.number else { throw failure("a unary sign cannot be applied to \(value.kind)") }
             if let integer = value.integer {
                 guard isMinus else { return .integer(integer) }
                 return try calculate(.subtract, .integer(0), .integer(integer))
@@ -285,7 +285,7 @@ final class JinjaInterpreter {
                 guard let expression else { return nil }
                 let value = try value(of: expression)
                 if case .none = value { return nil }
-                guard let integer = value.integer else { throw failure("a part is cut out by \(value.kind)") }
+                guard let integer = value.integer else { throw failure("a slice index must be an integer, not \(value.kind)") }
                 return integer
             }
             return try slice(try value(of: owner), try bound(start), try bound(end), try bound(step) ?? 1)
@@ -314,7 +314,7 @@ final class JinjaInterpreter {
         if let list = call.list { arguments.positional += try items(of: try value(of: list)) }
         if let mapping = call.mapping {
             let value = try value(of: mapping)
-            guard case .mapping(let mapping) = value else { throw failure("\(value.kind) is handed over as values with names") }
+            guard case .mapping(let mapping) = value else { throw failure("\(value.kind) cannot be passed as keyword arguments") }
             for entry in mapping.entries { arguments.named.append((try written(entry.key).string, entry.value)) }
         }
         return arguments
@@ -324,11 +324,11 @@ final class JinjaInterpreter {
     func written(_ value: JinjaValue) throws(JinjaFault) -> TracedText {
         if case .text(let text) = value { return text }
         try measure(value)
-        guard let text = value.written() else { throw failure("\(value.kind) cannot be written") }
+        guard let text = value.written() else { throw failure("\(value.kind) cannot be rendered") }
         return text
     }
 
-    /// What a loop goes through.
+    /// The items that a loop iterates over.
     func items(of value: JinjaValue) throws(JinjaFault) -> [JinjaValue] {
         switch value {
         case .undefined: return []
@@ -337,11 +337,11 @@ final class JinjaInterpreter {
         case .text(let text):
             try spend(text.count * 8)
             return (0..<text.count).map { .text(text[$0..<($0 + 1)]) }
-        default: throw failure("\(value.kind) cannot be gone through")
+        default: throw failure("\(value.kind) is not iterable")
         }
     }
 
-    /// Calls what is called.
+    /// Calls a function, macro or method.
     func call(_ function: JinjaValue, _ arguments: JinjaArguments) throws(JinjaFault) -> JinjaValue {
         guard case .function(let function) = function else { throw failure("\(function.kind) cannot be called") }
         switch function {
@@ -349,7 +349,7 @@ final class JinjaInterpreter {
         case .method(let owner, let name): return try callMethod(name, of: owner, arguments)
         case .macro(let macro, let outer):
             guard arguments.positional.count <= macro.parameters.count else {
-                throw failure("“\(macro.name)” takes \(macro.parameters.count) values and is given \(arguments.positional.count)")
+                throw failure("“\(macro.name)” takes \(macro.parameters.count) arguments, but got \(arguments.positional.count)")
             }
             if let stranger = arguments.named.first(where: { named in !macro.parameters.contains { $0.name == named.name } }) {
                 throw failure("“\(macro.name)” has no parameter called “\(stranger.name)”")
@@ -374,7 +374,7 @@ final class JinjaInterpreter {
     }
 }
 
-/// The values that a function, filter or test is given.
+/// The arguments of a function, filter or test.
 struct JinjaArguments {
     var positional: [JinjaValue] = []
     var named: [(name: String, value: JinjaValue)] = []

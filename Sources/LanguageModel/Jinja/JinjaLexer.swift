@@ -1,11 +1,11 @@
-/// A template that was read, ready to be run any number of times.
+/// A parsed Jinja template, ready to be run any number of times.
 ///
-/// The language is Jinja's as `transformers` sets it up for chat templates, and no more: what this engine lacks is a fault with its line,
+/// The language is Jinja's as `transformers` sets it up for chat templates, and no more: an unsupported feature is an error with its line,
 /// never a guess. A template reaches nothing but the values that it is given; the time is one fixed day, so that equal runs give equal
 /// texts. Steps, sizes and nesting are bounded.
 struct JinjaTemplate: Sendable {
     private let statements: [JinjaStatement]
-    /// The names that it uses: of values that it is given, of its own, and of what lies in them.
+    /// The names that it uses: variables that it is given, its own, and their attributes.
     let names: Set<String>
 
     /// The largest published templates have a third of this.
@@ -15,20 +15,20 @@ struct JinjaTemplate: Sendable {
     init(_ template: String) throws(JinjaFault) {
         let bytes = template.utf8.count
         guard bytes <= Self.mostBytes else {
-            throw JinjaFault(kind: .unreadable, line: 1, reason: "it has \(bytes) bytes, more than the \(Self.mostBytes) that are read")
+            throw JinjaFault(kind: .unreadable, line: 1, reason: "it has \(bytes) bytes, but the limit is \(Self.mostBytes)")
         }
         statements = try JinjaParser.statements(of: template)
         names = Set(try JinjaLexer.tokens(of: template).compactMap { if case .name(let name) = $0.kind { name } else { nil } })
     }
 
-    /// What the template writes with these values.
+    /// The template's output for these variables.
     func render(_ values: [String: JinjaValue]) throws(JinjaFault) -> TracedText {
         let interpreter = JinjaInterpreter(values)
         return try interpreter.run(statements)
     }
 }
 
-/// A piece of a template: text that is written as it stands, or a part of a tag.
+/// A token of a template: literal text, or a part of a tag.
 struct JinjaToken: Sendable {
     enum Kind: Hashable, Sendable {
         case text(TracedText)
@@ -45,13 +45,13 @@ struct JinjaToken: Sendable {
     let line: Int
 }
 
-/// Cuts a template into pieces, with white space as transformers sets Jinja up: `trim_blocks` and `lstrip_blocks`.
+/// Splits a template into tokens, with white space as transformers sets Jinja up: `trim_blocks` and `lstrip_blocks`.
 struct JinjaLexer {
     private let text: [UInt32]
     private var position = 0
     private var line = 1
     private var tokens: [JinjaToken] = []
-    /// Whether what was read last ended a line, or nothing was read.
+    /// Whether the last token ended a line, or nothing was read.
     private var isLineStart = true
     private var openBrackets: [UInt32] = []
 
@@ -100,7 +100,7 @@ struct JinjaLexer {
         skip(end - position)
     }
 
-    /// What stands up to the next tag, and that tag.
+    /// Reads the text up to the next tag, and that tag.
     private mutating func readTextAndTag() throws(JinjaFault) {
         let start = position, startsLine = isLineStart
         var end = start
@@ -141,12 +141,12 @@ struct JinjaLexer {
         trim(after: sign)
     }
 
-    /// What goes after a tag that ended with this sign before its mark.
+    /// Strips the white space after a tag, as the sign before its closing delimiter asks.
     private mutating func trim(after sign: UInt32) {
         if sign == 0x2D { skipSpace() } else if sign != 0x2B, position < text.count, text[position] == 0x0A { skip(1) }
     }
 
-    /// `{% raw %}…{% endraw %}`, of which the beginning was read; false where it is another tag.
+    /// `{% raw %}…{% endraw %}`, of which the beginning was read; false if it is another tag.
     private mutating func readRaw() throws(JinjaFault) -> Bool {
         let begin = self
         skipSpace()
@@ -238,12 +238,12 @@ struct JinjaLexer {
             return skip(end - position)
         }
         guard let symbol = Self.symbols.first(where: { isNext($0) })?.description else {
-            throw failure("“\(first)” has no meaning in a tag")
+            throw failure("unexpected character “\(first)” in a tag")
         }
         switch first {
         case "(", "[", "{": openBrackets.append(first == "(" ? 0x29 : first.value + 2)
         case ")", "]", "}":
-            guard openBrackets.popLast() == first.value else { throw failure("“\(first)” closes nothing that is open") }
+            guard openBrackets.popLast() == first.value else { throw failure("unmatched “\(first)”") }
         default: break
         }
         add(.symbol(symbol))
@@ -272,7 +272,7 @@ struct JinjaLexer {
         let written = TracedText(Array(text[position..<end].filter { $0 != 0x5F })).string
         let isPlain = written == "0" || !written.hasPrefix("0") || !isWhole
         if end < text.count, TracedText.scalar(text[end]).properties.isXIDStart || !isPlain {
-            throw failure("the number beginning with \(written) is not a plain decimal one, which is all that is supported")
+            throw failure("the number beginning with \(written) is not supported; only plain decimal numbers are")
         }
         if isWhole {
             guard let integer = Int(written) else { throw failure("the number \(written) is too large") }
@@ -295,7 +295,7 @@ struct JinjaLexer {
                 skip(1)
             }
         }
-        guard position < text.count else { throw JinjaFault(kind: .unreadable, line: begin, reason: "a string does not end") }
+        guard position < text.count else { throw JinjaFault(kind: .unreadable, line: begin, reason: "unterminated string") }
         skip(1)
         tokens.append(JinjaToken(kind: .string(string), line: begin))
     }
@@ -306,7 +306,7 @@ struct JinjaLexer {
 
     /// An escape as in Python's strings.
     private mutating func readEscape(into string: inout TracedText) throws(JinjaFault) {
-        guard position + 1 < text.count else { throw failure("a string does not end") }
+        guard position + 1 < text.count else { throw failure("unterminated string") }
         let kind = TracedText.scalar(text[position + 1])
         skip(2)
         if let value = Self.escapes[kind] { return string.append(value) }
@@ -329,7 +329,7 @@ struct JinjaLexer {
     }
 }
 
-/// What a tag of a template does.
+/// A statement of a template.
 indirect enum JinjaStatement: Sendable {
     case text(TracedText)
     case output(JinjaExpression, line: Int)
@@ -360,7 +360,7 @@ struct JinjaLoopNode: Sendable {
     let otherwise: [JinjaStatement]
 }
 
-/// What can be assigned to.
+/// The target of an assignment.
 enum JinjaTarget: Sendable {
     case name(String)
     case names([String])
@@ -378,7 +378,7 @@ struct JinjaFilter: Sendable {
     let arguments: JinjaCall
 }
 
-/// What stands between the parentheses of a call.
+/// The arguments of a call.
 struct JinjaCall: Sendable {
     var positional: [JinjaExpression] = []
     var named: [(name: String, value: JinjaExpression)] = []
@@ -398,7 +398,7 @@ indirect enum JinjaExpression: Sendable {
     case mapping([(key: JinjaExpression, value: JinjaExpression)])
     case not(JinjaExpression)
     case sign(isMinus: Bool, JinjaExpression)
-    /// Operators of one rank from left to right, as many as there are: nesting them would make a long sum deep.
+    /// Operators of one precedence from left to right, as many as there are: nesting them would make a long sum deep.
     case arithmetic(JinjaExpression, [(operation: JinjaOperation, operand: JinjaExpression)])
     case all([JinjaExpression])
     case any([JinjaExpression])
@@ -435,12 +435,12 @@ enum JinjaRelation: String, Sendable {
     case isNotIn = "not in"
 }
 
-/// Why a template cannot be read or run, and in which of its lines.
+/// An error in parsing or running a template, with its line.
 struct JinjaFault: Error, Hashable {
     enum Kind: Hashable {
-        /// It is no template, or uses what this engine does not have.
+        /// The template has a syntax error, or uses an unsupported feature.
         case unreadable
-        /// It came upon what cannot be computed, or took too much.
+        /// The template failed at run time, or exceeded a limit.
         case failed
         /// It refuses the conversation itself (`raise_exception`).
         case refused

@@ -1,12 +1,12 @@
 /// Reads the statements and expressions of a template.
 ///
-/// The grammar is Jinja's, without what reaches beyond one template (`include`, `import`, `extends`, blocks) or is of no use in a chat
-/// template: calls with a body, loops that call themselves.
+/// The grammar is Jinja's, without the tags that reach beyond one template (`include`, `import`, `extends`, blocks) or are of no use in a
+/// chat template: calls with a body, loops that call themselves.
 struct JinjaParser {
     private let tokens: [JinjaToken]
     private var position = 0
     private var depth = 0
-    /// Tags and brackets that may lie within each other: reading and running them nests as deep.
+    /// The maximum nesting depth of tags and brackets: parsing and running them recurses as deep.
     private static let deepest = 60
 
     static func statements(of template: String) throws(JinjaFault) -> [JinjaStatement] {
@@ -39,16 +39,16 @@ struct JinjaParser {
     mutating func take(word: String) -> Bool { take(.name(word)) }
 
     mutating func expect(_ kind: JinjaToken.Kind) throws(JinjaFault) {
-        guard take(kind) else { throw failure("\(kind.words) is expected, and there is \(next.kind.words)") }
+        guard take(kind) else { throw failure("expected \(kind.words), but found \(next.kind.words)") }
     }
 
     mutating func name() throws(JinjaFault) -> String {
-        guard case .name(let name) = next.kind else { throw failure("a name is expected, and there is \(next.kind.words)") }
+        guard case .name(let name) = next.kind else { throw failure("expected a name, but found \(next.kind.words)") }
         advance()
         return name
     }
 
-    /// Reads what may hold others of its kind, within bounds.
+    /// Parses a construct that can nest, within the depth limit.
     mutating func nested<Result>(_ read: (inout JinjaParser) throws(JinjaFault) -> Result) throws(JinjaFault) -> Result {
         guard depth < Self.deepest else { throw failure("it is nested deeper than \(Self.deepest) levels") }
         depth += 1
@@ -81,12 +81,12 @@ struct JinjaParser {
                 let tag = try name()
                 if ends.contains(tag) { return (statements, tag) }
                 statements.append(try nested { parser throws(JinjaFault) in try parser.statement(tag) })
-            default: throw failure("\(next.kind.words) is out of place")
+            default: throw failure("unexpected \(next.kind.words)")
             }
         }
     }
 
-    /// What stands between the end of this tag and the tag `end`, which is read whole.
+    /// The statements between the end of this tag and the tag `end`, which is consumed whole.
     private mutating func body(until end: String) throws(JinjaFault) -> [JinjaStatement] {
         try expect(.tagEnd)
         let (body, _) = try statements(until: [end])
@@ -144,7 +144,7 @@ struct JinjaParser {
         try expect(.name("in"))
         let items = try tuple(withChoice: false)
         let test = take(word: "if") ? try expression() : nil
-        if isNext(.name("recursive")) { throw failure("loops that call themselves (recursive) are not supported") }
+        if isNext(.name("recursive")) { throw failure("recursive loops are not supported") }
         try expect(.tagEnd)
         let (body, end) = try statements(until: ["else", "endfor"])
         var otherwise: [JinjaStatement] = []
@@ -198,7 +198,7 @@ struct JinjaParser {
 }
 
 extension JinjaToken.Kind {
-    /// What it is, for messages.
+    /// A description for messages.
     var words: String {
         switch self {
         case .text: "text"
@@ -215,7 +215,7 @@ extension JinjaToken.Kind {
     }
 }
 
-// From what binds least to what binds most, as Jinja ranks it.
+// From the lowest precedence to the highest, as in Jinja.
 extension JinjaParser {
     /// An expression, or several with commas between them as a tuple.
     mutating func tuple(withChoice: Bool = true) throws(JinjaFault) -> JinjaExpression {
@@ -366,11 +366,11 @@ extension JinjaParser {
                 items.append((key, try expression()))
             }
             return .mapping(items)
-        default: throw JinjaFault(kind: .unreadable, line: token.line, reason: "a value is expected, and there is \(token.kind.words)")
+        default: throw JinjaFault(kind: .unreadable, line: token.line, reason: "expected a value, but found \(token.kind.words)")
         }
     }
 
-    /// What follows a value: parts of it, and calls.
+    /// The suffixes of a value: attributes, subscripts and calls.
     private mutating func withSuffixes(_ value: JinjaExpression) throws(JinjaFault) -> JinjaExpression {
         var value = value
         while true {
@@ -419,7 +419,7 @@ extension JinjaParser {
                 call.named.append((name, try expression()))
             } else {
                 guard call.named.isEmpty, call.list == nil, call.mapping == nil else {
-                    throw failure("an argument without a name follows one with a name, or a list of them")
+                    throw failure("a positional argument follows a keyword argument or an unpacked list")
                 }
                 call.positional.append(try expression())
             }

@@ -1,6 +1,6 @@
 /// A value of a running template, which behaves as Python's does.
 enum JinjaValue {
-    /// What is not there: empty where it is written or looped over, a fault where more is done with it.
+    /// An undefined value: empty if it is written or looped over, an error in any other use.
     case undefined(String)
     case none
     case bool(Bool)
@@ -15,9 +15,9 @@ enum JinjaValue {
 
     enum SequenceKind: Hashable {
         case list, tuple
-        /// What a mapping's `items()`, `keys()` and `values()` give: it has a length and no places.
+        /// The result of a mapping's `items()`, `keys()` and `values()`: it has a length but cannot be indexed.
         case view
-        /// What filters such as `map` give: it can only be gone through.
+        /// The generator that filters such as `map` return: it can only be iterated.
         case stream
     }
 
@@ -25,14 +25,14 @@ enum JinjaValue {
 
     static func list(_ items: [JinjaValue]) -> JinjaValue { .sequence(items, .list) }
 
-    /// What it is, for messages.
+    /// The type's name, for messages.
     var kind: String {
         switch self {
         case .undefined(let name): "“\(name)”, which is undefined,"
         case .none: "none"
-        case .bool: "a truth value"
+        case .bool: "a boolean"
         case .integer, .number: "a number"
-        case .text: "a text"
+        case .text: "a string"
         case .sequence(_, .tuple): "a tuple"
         case .sequence: "a list"
         case .mapping: "a mapping"
@@ -92,7 +92,7 @@ enum JinjaValue {
         }
     }
 
-    /// Python's `<`; nil where the two have no order.
+    /// Python's `<`; nil if the two have no order.
     static func isLess(_ a: JinjaValue, _ b: JinjaValue) -> Bool? {
         if let first = a.integer, let second = b.integer { return first < second }
         if let first = a.number, let second = b.number { return first < second }
@@ -112,7 +112,7 @@ struct JinjaMapping {
 
     init(_ entries: [(key: JinjaValue, value: JinjaValue)] = []) { for entry in entries { self[entry.key] = entry.value } }
 
-    // Mappings of a conversation have few keys, so they are gone through.
+    // Mappings of a conversation have few keys, so they are searched linearly.
     subscript(key: JinjaValue) -> JinjaValue? {
         get { entries.first { JinjaValue.isEqual($0.key, key) }?.value }
         set {
@@ -126,7 +126,7 @@ struct JinjaMapping {
     }
 }
 
-/// What `namespace(…)` gives: the one thing that a template can change.
+/// The result of `namespace(…)`: the only value that a template can modify.
 final class JinjaNamespace {
     var values: [String: JinjaValue] = [:]
 }
@@ -158,7 +158,7 @@ final class JinjaLoop {
     }
 }
 
-/// What can be called.
+/// A callable value.
 enum JinjaFunction {
     case macro(JinjaMacro, JinjaScope)
     indirect case method(JinjaValue, String)
@@ -185,7 +185,7 @@ final class JinjaScope {
 // MARK: Values as text
 
 extension JinjaValue {
-    /// Python's `str`; nil for what only Python could write.
+    /// Python's `str`; nil for values that only Python could print.
     func written() -> TracedText? {
         switch self {
         case .undefined: TracedText()
@@ -270,7 +270,7 @@ extension JinjaValue {
         var sortsKeys = false
     }
 
-    /// This value as JSON; nil where it has none.
+    /// This value as JSON; nil if it has none.
     func json(_ style: JSONStyle, depth: Int = 0) -> TracedText? {
         guard depth < 60 else { return nil }
         func broken(_ result: inout TracedText, _ depth: Int) {

@@ -1,9 +1,9 @@
-/// A text that knows of each character who wrote it: the template, a message, or a stand-in for what a model will say.
+/// A text that records each character's origin: the template, a message, or a placeholder for a model's answer.
 ///
-/// Whatever a template does with a message (cuts, joins, trims, replaces), its characters stay the message's. So a mark spelled in a
-/// message never becomes a token of the template, and what follows an answer can be found by the answer's own characters.
+/// A message's characters keep their origin when a template slices, joins, trims or replaces them. So a mark spelled in a
+/// message never becomes a token of the template, and the text after an answer can be found by the answer's own characters.
 struct TracedText: Sendable {
-    /// Who wrote a character.
+    /// The origin of a character.
     enum Origin: UInt32, Sendable {
         case template = 0
         case message = 0x8000_0000
@@ -12,7 +12,7 @@ struct TracedText: Sendable {
 
     /// Scalars, their origin in the bits above.
     private(set) var units: [UInt32]
-    /// Whether it was declared safe (`|safe`): what is joined to it is escaped for HTML, as in Python, though nothing else ever is.
+    /// Whether it was declared safe (`|safe`): text that is joined to it is escaped for HTML, as in Python, though nothing else ever is.
     var isMarkup = false
 
     private static let scalarBits: UInt32 = 0x1F_FFFF
@@ -53,14 +53,14 @@ struct TracedText: Sendable {
         for scalar in text.unicodeScalars { units.append(scalar.value | Self.origin(unit).rawValue) }
     }
 
-    /// Whether `other` stands at an index.
+    /// Whether `other` occurs at an index.
     func has(_ other: TracedText, at start: Int) -> Bool {
         guard start >= 0, start + other.count <= count else { return false }
         for index in 0..<other.count where value(start + index) != other.value(index) { return false }
         return true
     }
 
-    /// Where `other` first stands from an index on; nil where it does not.
+    /// The first index of `other` from an index on; nil if it does not occur.
     func firstIndex(of other: TracedText, from start: Int = 0) -> Int? {
         guard other.count <= count else { return nil }
         return (start..<max(start, count - other.count + 1)).first { has(other, at: $0) }
@@ -79,7 +79,7 @@ extension TracedText: Hashable, Comparable {
     }
 }
 
-// What Python's strings can do.
+// Python's string methods.
 extension TracedText {
     /// Python's `isspace`.
     static func isSpace(_ unit: UInt32) -> Bool {
@@ -88,7 +88,7 @@ extension TracedText {
         return scalar(unit).properties.isWhitespace
     }
 
-    /// Without the given characters at its ends; without white space where none are given.
+    /// Without the given characters at its ends; without white space if none are given.
     func trimmed(_ characters: TracedText? = nil, start: Bool = true, end: Bool = true) -> TracedText {
         func goes(_ index: Int) -> Bool {
             guard let characters else { return Self.isSpace(units[index]) }
@@ -125,7 +125,7 @@ extension TracedText {
         }
     }
 
-    /// The lines, without what ends them.
+    /// The lines, without their terminators.
     func lines() -> [TracedText] {
         var lines: [TracedText] = []
         var (start, index) = (0, 0)
@@ -194,7 +194,7 @@ extension TracedText {
         }
     }
 
-    /// With what HTML takes for marks written as entities.
+    /// The text with HTML's special characters written as entities.
     func escaped() -> TracedText {
         if isMarkup { return self }
         var result = TracedText(isMarkup: true)

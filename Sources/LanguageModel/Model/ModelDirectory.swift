@@ -12,15 +12,15 @@ import Texts
 /// try model.save(to: folder.appendingPathComponent("copy"), format: .bfloat16)
 /// ```
 public struct ModelDirectory: Sendable {
-    /// What `config.json` says.
+    /// The contents of `config.json`.
     public let configuration: ModelConfiguration
-    /// What `generation_config.json` says.
+    /// The contents of `generation_config.json`.
     public let generation: GenerationConfiguration
-    /// What `tokenizer.json` says.
+    /// The tokenizer of `tokenizer.json`.
     public let tokenizer: BPETokenizer
     /// The weights.
     public let transformer: Transformer
-    /// The chat template that the model brings along; nil where it has none.
+    /// The model's chat template; nil if it has none.
     public let chatTemplate: ChatTemplate?
 
     /// A model made of its parts.
@@ -36,7 +36,7 @@ public struct ModelDirectory: Sendable {
     }
 
     /// Reads a directory, a GGUF file, or a folder with one alone, the weights for a use; nothing is allocated before the files' sizes have
-    /// been held against each other.
+    /// been checked against each other.
     public init(_ directory: URL, weights use: WeightUse = .changing) throws(ModelDirectoryError) {
         if let file = Self.ggufFile(at: directory) {
             self = try Self(gguf: file) { (architecture, weights) throws(GGUFError) in
@@ -50,7 +50,7 @@ public struct ModelDirectory: Sendable {
     }
 
     /// Reads a directory, but not the weights of a model that has more than so many parameters: a smaller one of the same shapes, all
-    /// zeros, stands in its place.
+    /// zeros, takes its place.
     package init(
         _ directory: URL, weights use: WeightUse = .changing, orStandInBeyond parameters: Int, ofAbout size: Int
     ) throws(ModelDirectoryError) {
@@ -102,7 +102,7 @@ public struct ModelDirectory: Sendable {
         return needed.filter { !names.contains($0) }
     }
 
-    /// The refusal of a folder that holds what is missing in a form that other programs convert; nil where it does not.
+    /// The error for a folder that holds the missing files in a format that other programs convert; nil if it does not.
     private static func otherForm(of missing: [String], in directory: URL) -> ModelDirectoryError? {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory.path))?.sorted() ?? []
         let weights = names.first { $0.hasPrefix("pytorch_model") && $0.hasSuffix(".bin") }
@@ -114,8 +114,8 @@ public struct ModelDirectory: Sendable {
         return .otherForm(
             directory.path, found: found,
             remedy: missing.contains(SafetensorsCollection.fileName)
-                ? "have transformers write it anew, and name '\(Conversion.converted(directory))': \(Conversion.model(directory))"
-                : "have transformers write tokenizer.json beside it: \(Conversion.tokenizer(directory))")
+                ? "convert it with transformers, and use '\(Conversion.converted(directory))': \(Conversion.model(directory))"
+                : "create tokenizer.json with transformers: \(Conversion.tokenizer(directory))")
     }
 
     /// The tokens that end a text.
@@ -129,15 +129,15 @@ public struct ModelDirectory: Sendable {
     }
 }
 
-/// Why a model directory cannot be read or written.
+/// An error in reading or writing a model directory.
 public enum ModelDirectoryError: Error, Hashable, Sendable, CustomStringConvertible {
     /// There is no such directory.
     case notADirectory(String)
     /// Files that every model has are not there.
     case incomplete(String, missing: [String])
-    /// It holds what a model needs, but for these files in a form that is not read.
+    /// The directory holds a model, but these files are in an unsupported format.
     case otherForm(String, found: [String], remedy: String)
-    /// It holds an adapter of PEFT's; `base` is the model that it says it changes, empty where it names none.
+    /// The directory holds a PEFT adapter; `base` is its base model, empty if it names none.
     case adapter(String, base: String)
     /// `config.json` or `generation_config.json`.
     case configuration(ConfigurationError)
@@ -152,14 +152,14 @@ public enum ModelDirectoryError: Error, Hashable, Sendable, CustomStringConverti
     /// The tokenizer has tokens that the model does not know.
     case vocabularyMismatch(String, tokenizer: Int, configuration: Int)
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .notADirectory(let path): "\(path) is not a directory with a model; name one that holds \(Self.needs)."
         case .incomplete(let path, let missing):
             "\(path) has no \(missing.joined(separator: " and no ")); a model directory holds \(Self.needs)."
         case .otherForm(let path, let found, let remedy):
-            "\(path) has \(found.joined(separator: " and ")), a form that is not read here; \(remedy)"
+            "\(path) has \(found.joined(separator: " and ")), a format that is not supported; \(remedy)"
         case .adapter(let path, let base):
             "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; name its model, and the adapter "
                 + "beside it with --adapter, or " + AdapterMerging(folder: path).byPEFT(base.isEmpty ? nil : base)
@@ -174,7 +174,7 @@ public enum ModelDirectoryError: Error, Hashable, Sendable, CustomStringConverti
         }
     }
 
-    /// What makes a directory a model.
+    /// The files that a model directory needs.
     private static let needs =
         "config.json, tokenizer.json and \(SafetensorsCollection.fileName) (or its shards with \(SafetensorsCollection.indexName)), "
         + "or one GGUF file alone"

@@ -80,7 +80,7 @@ package struct ModelMetadata: Sendable {
             eosTokenIDs: stops, padTokenID: generation.padTokenID ?? configuration.padTokenID ?? stops.first,
             bosTokenID: generation.bosTokenID, doSample: temperature != nil)
         result.generation.maximumNewTokens = maximumTokens
-        // transformers keeps the 50 likeliest tokens unless told otherwise, and refuses to save sampling settings beside greedy decoding.
+        // transformers keeps the 50 likeliest tokens by default, and refuses to save sampling settings beside greedy decoding.
         if temperature != nil { (result.generation.temperature, result.generation.topK, result.generation.topP) = (temperature, 0, 1) }
         result.chatTemplate = template.map { template in
             var marks = (chatTemplate?.marks ?? [:]).merging(template.marks) { $1 }

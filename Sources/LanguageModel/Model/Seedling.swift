@@ -1,17 +1,17 @@
 import CSeedling
 public import Foundation
 
-/// The base model `seedling`, which every program that is linked with this library carries within itself.
+/// The base model `seedling`, which is embedded in every program that links this library.
 ///
 /// ```swift
 /// let model = try ModelDirectory(Seedling.folder())
 /// ```
 public enum Seedling {
-    /// The folder with its files, in the user's cache: written when it is first asked for, and again where a file was changed.
+    /// The folder with its files, in the user's cache: written when it is first asked for, and again if a file was changed.
     ///
     /// Its parent holds nothing else, so that it can be searched as a folder of named models. Two versions of the model have two folders.
     /// - Parameter caches: Another folder than the user's own for such files.
-    /// - Throws: Foundation's error where the cache cannot be written.
+    /// - Throws: Foundation's error if the cache cannot be written.
     public static func folder(in caches: URL? = nil) throws -> URL {
         let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: true)
         let files = files
@@ -19,7 +19,7 @@ public enum Seedling {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         for (name, content) in files {
             let file = folder.appendingPathComponent(name)
-            // What cannot be read is written anew, and that tells why where it fails.
+            // A file that cannot be read is written again, and a failure of that reports the cause.
             guard (try? Data(contentsOf: file)) != content else { continue }
             try AtomicWriting.write(to: file) { try $0.write(contentsOf: content) }
         }
@@ -34,7 +34,7 @@ public enum Seedling {
         }
     }
 
-    /// Tells versions of the model apart.
+    /// A digest that distinguishes versions of the model.
     private static func version(of files: [(name: String, content: Data)]) -> String {
         String(files.reduce(FNV1a.start) { FNV1a.sum(of: $1.content, after: $0) }, radix: 16)
     }

@@ -5,7 +5,7 @@ import Texts
 extension Transformer {
     /// The weights of a checkpoint, whose names and shapes must be those of the architecture.
     ///
-    /// - Throws: Also `SafetensorsError.cancelled`, where the task is cancelled while they are read.
+    /// - Throws: Also `SafetensorsError.cancelled`, if the task is cancelled while they are read.
     public convenience init(
         _ architecture: Architecture, loading weights: SafetensorsCollection, name: String, use: WeightUse = .changing
     ) throws(SafetensorsError) {
@@ -18,7 +18,7 @@ extension Transformer {
     /// Replaces all weights by those of a checkpoint, whose names and shapes must be this model's.
     public func load(_ weights: SafetensorsCollection, name: String) throws(SafetensorsError) {
         let names = try Self.check(weights, against: architecture, name: name)
-        // A model is not left half replaced, whoever has lost patience.
+        // Not cancellable, so that a model is never left half replaced.
         try read(weights, names: names, file: name, isCancellable: false)
     }
 
@@ -62,7 +62,7 @@ extension Transformer {
         try SafetensorsWriter.write(arrays.entries, dtype: format, metadata: ["format": "pt"], to: url, floats: arrays.floats)
     }
 
-    /// Name and form of every array in checkpoints, and what gives some numbers of one: for weights of which no copy is to be made.
+    /// Name and form of every array in checkpoints, and a function that returns a range of one: for weights of which no copy is to be made.
     package var storedArrays: (entries: [SafetensorsWriter.Entry], floats: (_ index: Int, _ range: Range<Int>) -> [Float]) {
         let specifications = parameters.specifications
         return (specifications.map { ($0.name, storedShape($0)) }, { self.stored(specifications[$0], in: $1) })
@@ -93,15 +93,15 @@ extension Transformer {
 
     /// Names and shapes are compared before anything is allocated, so a lying configuration cannot exhaust memory.
     ///
-    /// What the file holds and the model would not use is refused, but for arrays that follow from the configuration and a head that
+    /// Tensors that the model would not use are refused, except for arrays that follow from the configuration and a head that
     /// repeats the embedding table to which it is tied.
-    /// - Returns: What the file calls each array of the architecture.
+    /// - Returns: The file's name for each array of the architecture.
     @discardableResult
     static func check(
         _ weights: SafetensorsCollection, against architecture: Architecture, name: String
     ) throws(SafetensorsError) -> [String] {
         let style = architecture.checkpointStyle, head = "lm_head.weight", names = weights.tensorNames
-        // The checkpoint of a decoder without a head leaves out what all names begin with.
+        // The checkpoint of a decoder without a head omits the common prefix of names.
         let isBare = !names.contains { $0.hasPrefix(style.prefix) }
         func stored(_ name: String) -> String { isBare && name.hasPrefix(style.prefix) ? String(name.dropFirst(style.prefix.count)) : name }
         var known: [String] = []
@@ -111,7 +111,7 @@ extension Transformer {
             let expected = isTransposed ? specification.shape.reversed() : specification.shape
             guard found == expected else {
                 throw .malformedTensor(
-                    file: name, tensor: tensor, reason: "it has shape \(found), but config.json asks for \(expected)")
+                    file: name, tensor: tensor, reason: "it has shape \(found), but config.json requires \(expected)")
             }
             known.append(tensor)
         }
@@ -119,26 +119,26 @@ extension Transformer {
         for tensor in names where !used.contains(tensor) && !style.isDerived(tensor) {
             guard architecture.tiesHead && tensor == head else {
                 throw .unused(
-                    file: name, tensor: tensor, reason: "config.json describes a model without it; take the one that belongs to the weights"
+                    file: name, tensor: tensor, reason: "config.json describes a model without it; use the one that belongs to the weights"
                 )
             }
             guard try weights.areEqual(head, stored(style.embedding + ".weight")) else {
                 throw .unused(
                     file: name, tensor: tensor,
-                    reason: "it differs from the embedding table, which is the head by config.json; set its tie_word_embeddings to false")
+                    reason: "it differs from the embedding table, to which config.json ties it; set its tie_word_embeddings to false")
             }
         }
         return known
     }
 }
 
-/// What the weights of a model are wanted for, which decides how much memory they take.
+/// The intended use of a model's weights, which decides how much memory they take.
 public enum WeightUse: Sendable, Hashable {
     /// They may change: all of them are trained, or an adapter is merged into them.
     case changing
     /// They stay as they are: sampling, scoring, training of adapters. Held once, exactly as the checkpoint has them.
     ///
-    /// Results equal those of fp32 bit for bit, also where a checkpoint in bf16 stays in bf16.
+    /// Results equal those of fp32 bit for bit, even if a checkpoint in bf16 stays in bf16.
     case frozen
     /// The same, rounded to 8 bits with a scale for each 64 numbers of a row. Activations are rounded to 16 bits.
     case frozenIn8Bits
@@ -146,10 +146,10 @@ public enum WeightUse: Sendable, Hashable {
     /// From this many on weights are read from memory, not from a cache: fewer bytes are then faster too.
     package static let uncached = 1 << 24
 
-    /// How the matrices of a small model are held that stands in for another.
+    /// The storage form of matrices that are not read from safetensors, such as those of a stand-in model.
     var standInForm: FrozenForm? { self != .changing && MatrixProduct.usesKernels ? .float32 : nil }
 
-    /// How a checkpoint's matrices are held; nil where they may change.
+    /// How a checkpoint's matrices are held; nil if they may change.
     func form(of weights: SafetensorsCollection, _ arrays: [ParameterSpecification]) throws(SafetensorsError) -> FrozenForm? {
         switch self {
         case .changing: return nil

@@ -1,11 +1,11 @@
 import Synchronization
 public import Tensors
 
-/// A batch that sequences join and leave between any two tokens, spread over cores.
+/// A continuous batch: sequences join and leave between any two tokens, and are spread over cores.
 ///
 /// Each step draws one token for every sequence; those that have joined since the last one have their prompts read in it, and each has a
 /// rule, key and end of its own. A sequence is a function of weights, prompt, rule and key alone: on machines with our product kernels
-/// bit for bit what `Sampler` gives, whatever else is in the batch.
+/// bit for bit the same as from `Sampler`, regardless of the rest of the batch.
 public struct ContinuousBatch {
     /// The most positions that a sequence may take.
     public let capacity: Int
@@ -45,9 +45,9 @@ public struct ContinuousBatch {
     /// How many sequences can join before the next step.
     public var freeRows: Int { lanes.reduce(0) { $0 + $1.work.withLock(\.freeRows) } }
 
-    /// Takes a sequence in; there must be a free row, and room for its positions.
+    /// Adds a sequence; there must be a free row, and room for its positions.
     ///
-    /// Sequences of one prompt that join together share its reading, where they fit on one core.
+    /// Sequences of one prompt that join together share its prefill, if they fit on one core.
     public func join(_ entry: BatchEntry, id: Int) {
         precondition(
             !entry.prompt.isEmpty && entry.positions <= capacity, "a sequence of \(entry.positions) positions in a batch of \(capacity)")
@@ -57,12 +57,12 @@ public struct ContinuousBatch {
         lanes[place].work.withLock { $0.join(entry, id: id) }
     }
 
-    /// Lets a sequence go that nobody waits for any more; one that is not there is no mistake.
+    /// Removes a sequence that is no longer wanted; an unknown id is ignored.
     public func leave(_ id: Int) {
         for lane in lanes where lane.work.withLock({ $0.leave(id) }) { return }
     }
 
-    /// One token for every sequence; what ended has left the batch.
+    /// One token for every sequence; sequences that ended have left the batch.
     public func step() -> [BatchOutcome] {
         let results = Mutex<[[BatchOutcome]]>(Array(repeating: [], count: lanes.count))
         if isTogether {
@@ -92,13 +92,13 @@ public struct BatchEntry: Sendable {
     public let maximumTokens: Int
     /// The tokens that end it.
     public let stopTokens: Set<Int32>
-    /// How many of the most probable tokens are told at each place; 0 for none.
+    /// How many of the most probable tokens are reported at each position; 0 for none.
     public let alternatives: Int
     /// Whether the logprobs of the prompt's own tokens are wanted.
     public let scoresPrompt: Bool
-    /// What says which tokens may follow; nil where all may.
+    /// The constraint on the next token; nil if any token may follow.
     public let guide: (any TokenGuide)?
-    /// How much less probable tokens are that it has already.
+    /// The penalties for tokens that the sequence already contains.
     public let penalties: TokenPenalties
 
     /// A sequence of this prompt.
@@ -121,27 +121,27 @@ public struct BatchEntry: Sendable {
     public var positions: Int { prompt.count + maximumTokens }
 }
 
-/// A token that was read or drawn, with what else was probable there.
+/// A token of a prompt or completion, with the most probable alternatives.
 public struct BatchToken: Sendable, Hashable {
     /// Its index and its logprob under the model's own distribution.
     public let chosen: RankedToken
-    /// The most probable tokens at its place, the most probable first.
+    /// The most probable tokens at its position, the most probable first.
     public let alternatives: [RankedToken]
 }
 
-/// What a step did to one sequence.
+/// The result of one step for one sequence.
 public struct BatchOutcome: Sendable {
-    /// Whose it is.
+    /// The sequence's id.
     public let id: Int
     /// The prompt's tokens but the first, of which nothing is known; nil unless they were asked for and have just been read.
     public internal(set) var prompt: [BatchToken]?
-    /// What was drawn; nil where nothing was to be drawn.
+    /// The sampled token; nil if none was to be sampled.
     public internal(set) var drawn: BatchToken?
-    /// Why it ended, after which it has left the batch; nil where it goes on.
+    /// Why it ended, after which it has left the batch; nil if it continues.
     public internal(set) var end: ContinuationEnd?
 }
 
-/// What one core continues of a running batch.
+/// The part of a continuous batch that one core works on.
 struct BatchLane {
     private let passes: SlottedPasses
     private let pool: BufferPool
@@ -160,9 +160,9 @@ struct BatchLane {
         /// How many tokens were drawn, and the last of them.
         var count = 0
         var last: Int32 = 0
-        /// What says which tokens may follow by now.
+        /// The constraint on the next token, in its current state.
         var guide: (any TokenGuide)?
-        /// Its tokens, where those that it has are to be less probable.
+        /// Its tokens, if they are penalised.
         var penalized: PenalizedTokens?
 
         init(id: Int, entry: BatchEntry, slot: Int) {
@@ -173,7 +173,7 @@ struct BatchLane {
         /// The draw of its next token, from a row of logits.
         func draw(at row: Int) -> TokenDraw { TokenDraw(row: row, rule: entry.rule, key: entry.key, counter: count) }
 
-        /// Takes what was drawn from a row of logits, or another token where that one may not follow.
+        /// Accepts the token drawn from a row of logits, or draws another if that one is not allowed.
         mutating func take(_ first: DrawnToken, from logits: Tensor, at row: Int, pool: BufferPool, into outcome: inout BatchOutcome) {
             var (token, open) = (first.token, (logits: logits, row: row))
             if let penalized {
@@ -182,7 +182,7 @@ struct BatchLane {
             }
             if let guide, !guide.admits(token) {
                 let admitted = guide.admitted(insteadOf: token, from: open.logits, row: open.row) { logits, number in
-                    // No place of a sequence has such a number.
+                    // A counter that no position of a sequence uses.
                     logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: count + number << 32, pool: pool)
                 }
                 guard let admitted else {
@@ -193,7 +193,7 @@ struct BatchLane {
                 token = admitted
             }
             penalized?.append(token)
-            // Whatever it was drawn from, its logprob is the model's own.
+            // Its logprob is the model's own, whichever distribution it was drawn from.
             let drawn = RankedToken(token: token, logprob: token == first.token ? first.logprob : logits.logprob(row: row, of: token))
             outcome.drawn = BatchToken(chosen: drawn, alternatives: logits.mostProbable(entry.alternatives, row: row))
             (count, last) = (count + 1, token)
@@ -219,13 +219,13 @@ struct BatchLane {
     /// Whether a sequence of the same prompt has joined since the last step, with which it would be read.
     func reads(_ prompt: [Int32]) -> Bool { joining.contains { $0.entry.prompt == prompt } }
 
-    /// Takes a sequence in; its prompt is read in the next step.
+    /// Adds a sequence; its prompt is read in the next step.
     mutating func join(_ entry: BatchEntry, id: Int) {
         guard let slot = freeSlots.popLast() else { preconditionFailure("more sequences than free rows") }
         joining.append(Row(id: id, entry: entry, slot: slot))
     }
 
-    /// Lets a sequence go; false where it is not here.
+    /// Removes a sequence; returns false if it is not in this lane.
     mutating func leave(_ id: Int) -> Bool {
         for rows in [\BatchLane.joining, \BatchLane.active] {
             guard let place = self[keyPath: rows].firstIndex(where: { $0.id == id }) else { continue }
@@ -311,25 +311,25 @@ struct BatchLane {
     }
 }
 
-/// Says which tokens may follow in one sequence of a batch.
+/// A constraint on the next token of one sequence in a batch (constrained decoding).
 public protocol TokenGuide: Sendable {
     /// Whether a token may follow.
     func admits(_ token: Int32) -> Bool
-    /// Moves on by a token that may follow and does not end the sequence; false where nothing can follow it.
+    /// Moves on by a token that may follow and does not end the sequence; false if nothing can follow it.
     mutating func take(_ token: Int32) -> Bool
 }
 
 extension TokenGuide {
-    /// What is drawn where only some tokens may follow: each as probable as the model has it among them.
+    /// Samples among the allowed tokens, each in proportion to the model's probability.
     ///
-    /// What may not follow is taken out and drawn again, which gives that distribution and mostly asks for one token alone. Only where the
-    /// model keeps wanting what it cannot have are all tokens asked for.
+    /// A forbidden token is masked and the draw is repeated, which gives that distribution and usually tests only one token. All tokens are
+    /// tested only if the model keeps drawing forbidden ones.
     ///
     /// - Parameters:
-    ///   - first: What was drawn from all tokens, and may not follow.
+    ///   - first: The forbidden token that was drawn from the full vocabulary.
     ///   - row: Of the logits [n, V].
-    ///   - draw: Draws from the only row of other logits, each number from another place of the sequence's stream.
-    /// - Returns: Nil where no token may follow.
+    ///   - draw: Draws from the only row of other logits, each number from another position of the sequence's stream.
+    /// - Returns: Nil if no token may follow.
     func admitted(
         insteadOf first: Int32, from logits: Tensor, row: Int, draw: (_ logits: Tensor, _ number: Int) -> DrawnToken
     ) -> Int32? {

@@ -2,11 +2,12 @@ import Synchronization
 public import Tensors
 import Texts
 
-/// Continues prompts in batches over cores.
+/// A sampler that continues prompts in batches on several cores.
 ///
 /// Each core continues a shard of them; of a large model, whose weights come from memory, all cores continue one shard together. Within
 /// one, samples of one prompt share its prefill, finished ones leave the batch at once and waiting ones take their slots. A continuation is
-/// a function of weights, prompt, rule and key alone: on machines with our product kernels bit for bit, whatever it is batched with.
+/// a function of weights, prompt, rule and key alone: on machines with our product kernels bit for bit, regardless of the rest of its
+/// batch.
 public final class Sampler: Sendable {
     /// The model that is sampled from.
     public let transformer: Transformer
@@ -18,7 +19,7 @@ public final class Sampler: Sendable {
     let isTogether: Bool
     private let pools: [BufferPool]
 
-    /// Shards where the product's bits depend on its batch.
+    /// The number of shards if a product's bits depend on its batch.
     static let shards = 8
 
     /// A sampler of a model, or of a model with an adapter.
@@ -26,7 +27,7 @@ public final class Sampler: Sendable {
         self.init(transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights)
     }
 
-    /// A sampler whose cores work together or apart, whatever the model's size.
+    /// A sampler whose cores work together or apart, regardless of the model's size.
     package init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool) {
         precondition(
             adapter.map { $0.architecture == transformer.architecture } ?? true, "the adapter belongs to a model of other sizes")
@@ -74,7 +75,7 @@ public final class Sampler: Sendable {
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
             let most = transformer.rowsTogether(capacity: job.capacity, cores: cores)
-            // As many in the last batch as in the first, where they end together.
+            // As many in the last batch as in the first, if they end together.
             let batches = max(1, (entries.count + most - 1) / most), rows = (entries.count + batches - 1) / batches
             let queue = ContinuationQueue(entries[...])
             WorkerGroup.with(cores) { workers in
@@ -115,8 +116,8 @@ public final class Sampler: Sendable {
 
     /// The queue of each shard.
     ///
-    /// Where a row's bits do not depend on its batch, each core has one shard and all draw from one queue, so that batches are wide and
-    /// no core waits; elsewhere the cut must not depend on cores.
+    /// If a row's bits do not depend on its batch, each core has one shard and all draw from one queue, so that batches are wide and
+    /// no core waits; otherwise the split must not depend on cores.
     private func queues(_ entries: [ContinuationQueue.Entry]) -> [ContinuationQueue] {
         if MatrixProduct.usesKernels {
             return Array(repeating: ContinuationQueue(entries[...]), count: min(cores.count, entries.count))
@@ -140,7 +141,7 @@ public struct ContinuationRequest: Sendable, Hashable {
     }
 }
 
-/// Why a continuation ended.
+/// The reason why a continuation ended.
 public enum ContinuationEnd: Sendable, Hashable {
     /// A stop token was drawn; it is the last token.
     case stopToken
@@ -152,17 +153,17 @@ public enum ContinuationEnd: Sendable, Hashable {
 
 /// A sampled continuation.
 public struct SampledSequence: Sendable, Hashable {
-    /// What was drawn.
+    /// The sampled tokens.
     public internal(set) var tokens: [Int32] = []
     /// [T], nats, under the model's own distribution.
     public internal(set) var logprobs: [Float] = []
-    /// [T], nats, under the distribution that was drawn from; zeros where greedy.
+    /// [T], nats, under the distribution that was drawn from; zeros if greedy.
     public internal(set) var drawnLogprobs: [Float] = []
     /// Why it ended.
     public internal(set) var end = ContinuationEnd.length
 }
 
-/// What all shards of one sampling call have in common.
+/// The data that all shards of one sampling call share.
 struct SamplingJob: Sendable {
     let transformer: Transformer
     let adapter: LowRankAdapter?
@@ -178,16 +179,16 @@ struct SamplingJob: Sendable {
     let lastIsGreedy: Bool
     /// The tokens that all prompts begin with, which a shard reads once; nil if the model cannot share prefixes.
     let prefix: [Int32]?
-    /// Counts each continuation as a unit, by its tokens; nil where nobody watches.
+    /// Counts each continuation as a unit, by its tokens; nil if progress is not reported.
     let work: LongWork?
 
-    /// What a token is of a continuation that takes all that it may.
+    /// One token's share of the progress of a continuation of maximum length.
     private var partsOfToken: Int { LongWork.partsOfUnit / max(1, maximumTokens) }
 
     /// Counts a token of each of some continuations.
     func count(tokensOf rows: Int) { work?.advance(byParts: rows * partsOfToken) }
 
-    /// Counts what is missing of a continuation that has ended after so many tokens.
+    /// Counts the remaining progress of a continuation that has ended after so many tokens.
     func count(endAfter tokens: Int) { work?.advance(byParts: LongWork.partsOfUnit - tokens * partsOfToken) }
 }
 
@@ -212,7 +213,7 @@ struct SamplingShard {
         /// Its row in the last pass, shared by all samples of its prompt that had drawn the same tokens; nil after the prefill.
         var passRow: Int?
 
-        /// Takes the next token, and ends where it is the last.
+        /// Takes the next token, and ends if it is the last.
         mutating func take(_ drawn: DrawnToken, _ job: SamplingJob) {
             sequence.tokens.append(drawn.token)
             sequence.logprobs.append(drawn.logprob)
@@ -253,7 +254,7 @@ struct SamplingShard {
         freeSlots = Array((0..<slots).reversed())
     }
 
-    /// Works the queue off; `finish` is called once for each continuation, unless the computation is cancelled before.
+    /// Drains the queue; `finish` is called once for each continuation, unless the computation is cancelled before.
     mutating func run(finish: (ContinuationQueue.Entry, SampledSequence) -> Void) {
         guard job.maximumTokens > 0 else {
             for entry in queue.take(queue.count) { finish(entry, SampledSequence()) }
@@ -289,7 +290,7 @@ struct SamplingShard {
             prompts[prompts.count - 1].slots.append(slot)
             rows.append((prompts.count - 1, Row(entry: entry, slot: slot)))
         }
-        // Those that are read together are so few that what a pass holds of them stays small.
+        // Prompts are read in groups small enough to bound a pass's memory.
         let skipped = job.prefix?.count ?? 0
         let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) {
             job.requests[prompts[$0].request].prompt.count - skipped
@@ -346,7 +347,7 @@ struct SamplingShard {
     private static let promptTokens = 2048
 }
 
-/// Continuations that wait for a place in a batch, handed out in order to whoever asks.
+/// A queue of continuations that wait for a slot in a batch, handed out in order to any shard that asks.
 final class ContinuationQueue: Sendable {
     /// One sample of one request.
     typealias Entry = (request: Int, member: Int)
@@ -360,7 +361,7 @@ final class ContinuationQueue: Sendable {
         waiting = Mutex(entries)
     }
 
-    /// Takes the next ones, at most `limit`; none where nothing waits.
+    /// Takes the next ones, at most `limit`; none if the queue is empty.
     func take(_ limit: Int) -> ArraySlice<Entry> {
         waiting.withLock { waiting in
             let next = waiting.prefix(limit)

@@ -1,6 +1,6 @@
 import Tensors
 
-/// The passes through a model that fill the slots of a cache with prompts, and that continue them by a token each.
+/// The prefill and decode passes that fill the slots of a KV cache with prompts, and continue them by one token each.
 struct SlottedPasses {
     private let transformer: Transformer
     private let adapter: LowRankAdapter?
@@ -27,7 +27,7 @@ struct SlottedPasses {
         return PromptReading(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
     }
 
-    /// The same where only the logits [n, V] of what follows each prompt are wanted, which spares most of the last block.
+    /// The same if only the next-token logits [n, V] of each prompt are needed, which saves most of the last block.
     func logits(after prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup?) -> Tensor {
         let packed = PackedSequences(lengths: prompts.map(\.tokens.count)), tape = Tape(pool: pool, workers: workers)
         let hidden = hiddenStates(tape, of: prompts, packed, rows: packed.ranges.map { $0.upperBound - 1 })
@@ -83,7 +83,7 @@ struct SlottedPasses {
         }
     }
 
-    /// Takes one token for each of some slots, at its position there; returns the logits [n, V] of what follows.
+    /// Takes one token for each of some slots, at its position there; returns the next-token logits [n, V].
     ///
     /// - Parameter copies: Further slots that hold the same sequence as a row's, and get its key and value too.
     func advance(
@@ -105,7 +105,7 @@ struct SlottedPasses {
     }
 }
 
-/// What came of prompts that passed through a model.
+/// The result of a prefill.
 struct PromptReading {
     fileprivate let transformer: Transformer
     fileprivate let adapter: LowRankAdapter?
@@ -115,7 +115,7 @@ struct PromptReading {
     /// The rows of each prompt.
     fileprivate let ranges: [Range<Int>]
 
-    /// The logits [n, V] of what follows each of the prompts.
+    /// The next-token logits [n, V] of each prompt.
     func logitsOfNext() -> Tensor { logits(ranges.map { $0.upperBound - 1 }) }
 
     /// The logits [n, V] at some positions of one prompt.

@@ -1,12 +1,12 @@
 import Tensors
 
-/// By how much tokens become less probable once they have been written or read; small models need it against endless repetition.
+/// Frequency, presence and repetition penalties for tokens that have occurred; small models need them against endless repetition.
 public struct TokenPenalties: Sendable, Hashable {
     /// Taken from a token's logit for each time that it was written.
     public let frequency: Float
     /// Taken from the logit of each token that was written.
     public let presence: Float
-    /// Divides the logit of each token that was read or written, and multiplies it where that is negative (arXiv:1909.05858); above 0.
+    /// Divides the logit of each token that was read or written, and multiplies it if that is negative (arXiv:1909.05858); above 0.
     public let repetition: Float
 
     /// Penalties; with 0, 0 and 1 every token stays as probable as it is.
@@ -25,14 +25,14 @@ struct PenalizedTokens {
     private let read: Set<Int32>
     private var written: [Int32: Int] = [:]
 
-    /// Nil where nothing is penalized.
+    /// Nil if nothing is penalized.
     init?(_ penalties: TokenPenalties, prompt: [Int32]) {
         if penalties == .none { return nil }
         self.penalties = penalties
         read = penalties.repetition == 1 ? [] : Set(prompt)
     }
 
-    /// Takes in a token that was written.
+    /// Records a sampled token.
     mutating func append(_ token: Int32) { written[token, default: 0] += 1 }
 
     /// The logits [1, V] of the next token, from a row of logits [n, V].

@@ -1,23 +1,23 @@
 import Texts
 
-/// A token that stands for one fixed text and is never the result of a merge.
+/// An added token: one that represents a fixed text and is never the result of a merge.
 public struct AddedToken: Hashable, Sendable {
-    /// Its place in the vocabulary.
+    /// Its id.
     public let id: Int32
     /// Its text.
     public let content: String
     /// Whether it is a mark for the model rather than text: decoding leaves it out by default.
     public let isSpecial: Bool
-    /// Whether it is recognised only where no word character stands beside it (`single_word`).
+    /// Whether it is recognised only if no word character is next to it (`single_word`).
     public let isSingleWord: Bool
-    /// Whether it takes in the white space before it (`lstrip`).
+    /// Whether it absorbs the white space before it (`lstrip`).
     public let takesSpaceBefore: Bool
-    /// Whether it takes in the white space after it (`rstrip`).
+    /// Whether it absorbs the white space after it (`rstrip`).
     public let takesSpaceAfter: Bool
     /// Whether it is looked for in the normalised text (`normalized`).
     public let isNormalized: Bool
 
-    /// A token with its place, text and kind.
+    /// A token with its id, text and kind.
     public init(
         id: Int32, content: String, isSpecial: Bool, isSingleWord: Bool = false, takesSpaceBefore: Bool = false,
         takesSpaceAfter: Bool = false, isNormalized: Bool = false
@@ -31,13 +31,13 @@ public struct AddedToken: Hashable, Sendable {
         self.isNormalized = isNormalized
     }
 
-    /// Whether it may stand in anybody's text: it is not special, nor spelled as the marks of turns are, which some files forget to flag.
+    /// Whether it may occur in a user's text: it is not special, nor spelled as the marks of turns are, which some files forget to flag.
     var isText: Bool { !isSpecial && !content.hasPrefix("<|") && !content.hasPrefix("<｜") && !content.hasSuffix("_of_turn>") }
 }
 
 /// Finds added tokens in text: the leftmost first, of those that start together the longest.
 ///
-/// White space that a token takes in, and neighbours that forbid it, are treated as the `tokenizers` library does.
+/// White space that a token absorbs, and neighbours that forbid it, are treated as the `tokenizers` library does.
 struct AddedTokenMatcher: Sendable {
     private struct Candidate {
         let content: [UInt8]
@@ -83,14 +83,14 @@ struct AddedTokenMatcher: Sendable {
         return pieces
     }
 
-    /// Where the white space that ends at `end` begins.
+    /// The start of the white space that ends at `end`.
     private static func spaceStart(before end: Int, in text: [UInt8]) -> Int {
         var start = end
         while let scalar = character(before: start, in: text), scalar.properties.isWhitespace { start -= UTF8.width(scalar) }
         return start
     }
 
-    /// Where the white space that begins at `start` ends.
+    /// The end of the white space that begins at `start`.
     private static func spaceEnd(from start: Int, in text: [UInt8]) -> Int {
         var end = start
         while let scalar = character(at: end, in: text), scalar.properties.isWhitespace { end += UTF8.width(scalar) }
@@ -124,11 +124,11 @@ struct AddedTokenMatcher: Sendable {
 
 /// The tokens that a tokenizer's own files put around a text, such as a mark for its beginning.
 ///
-/// `encode` never adds them; who renders a prompt decides.
+/// `encode` never adds them; the code that renders a prompt decides.
 public struct TextFraming: Hashable, Sendable {
-    /// What stands before a text; Llama's tokenizers name their beginning-of-text token here.
+    /// The tokens before a text; Llama's tokenizers name their beginning-of-text token here.
     public let before: [Int32]
-    /// What stands after it.
+    /// The tokens after it.
     public let after: [Int32]
 
     /// Nothing around a text.
@@ -179,7 +179,7 @@ extension TextFraming {
     }
 }
 
-/// A stretch of a text that a program and its users write together.
+/// A segment of a prompt: either template text or message content.
 public enum TextPart: Hashable, Sendable {
     /// Written by the program: added tokens in it are recognised.
     case template(String)

@@ -1,11 +1,11 @@
 public import Foundation
 import Texts
 
-/// A byte-pair tokenizer: over bytes, as GPT-2, Llama 3, SmolLM and Qwen use, or over characters with bytes to fall back to, as Llama 2
-/// and Mistral do.
+/// A byte-pair encoding (BPE) tokenizer: over bytes, as GPT-2, Llama 3, SmolLM and Qwen use, or over characters with bytes to fall back to,
+/// as Llama 2 and Mistral do.
 ///
-/// Every text can be encoded. A tokenizer over bytes decodes it to itself (to its composed form where the tokenizer composes
-/// characters; without the bytes that its vocabulary lacks, some control characters in SmolLM 2); what one over characters does to
+/// Every text can be encoded. A tokenizer over bytes decodes it to itself (to its composed form if the tokenizer composes
+/// characters; without the bytes that its vocabulary lacks, some control characters in SmolLM 2); how one over characters treats
 /// spaces is up to its file. Token ids agree with the Hugging Face `tokenizers` library.
 /// A value may be used from many threads at once; a cache of words makes it fast and never changes a result.
 ///
@@ -23,7 +23,7 @@ public struct BPETokenizer: Sendable {
     private let ids: [Spelling: Int32]
     private let specialIDs: Set<Int32>
     private let encoder: PlainTextEncoder
-    /// For all added tokens, and for those that may stand in anybody's text.
+    /// For all added tokens, and for those that may occur in a user's text.
     private let matchers: (all: Matchers, text: Matchers)
     private let allMatcher: AddedTokenMatcher
 
@@ -59,7 +59,7 @@ public struct BPETokenizer: Sendable {
     /// How text is cut into words.
     public var preTokenizer: PreTokenizer { parts.preTokenizer }
 
-    /// What the tokenizer's files put around a text; `encode` does not add it.
+    /// The tokens that the tokenizer's files put around a text; `encode` does not add them.
     public var framing: TextFraming { parts.framing }
 
     /// One more than the largest id; every id below it has a token.
@@ -71,7 +71,7 @@ public struct BPETokenizer: Sendable {
     /// Whether a token is a mark rather than text.
     public func isSpecial(_ id: Int32) -> Bool { specialIDs.contains(id) }
 
-    /// The id of a token as spelled in `tokenizer.json`: "<|im_end|>", or "Ġthe" for " the"; `nil` where there is none.
+    /// The id of a token as spelled in `tokenizer.json`: "<|im_end|>", or "Ġthe" for " the"; `nil` if there is none.
     public func id(ofToken token: String) -> Int32? { ids[Spelling(token)] }
 
     /// A token as spelled in `tokenizer.json`; nil for an id outside the vocabulary.
@@ -118,7 +118,7 @@ public struct BPETokenizer: Sendable {
     /// Special tokens are recognised in the stretches that the program wrote, and only there: a user's text stays text, even if it
     /// spells one. Plain stretches that touch are encoded together, as if one hand had written them.
     ///
-    /// - Parameter isContinuation: Whether other tokens stand before these.
+    /// - Parameter isContinuation: Whether other tokens precede these.
     public func encode(_ stretches: [TextPart], isContinuation: Bool = false) -> [Int32] {
         var tokens: [Int32] = []
         var plain = ""
@@ -279,7 +279,7 @@ extension BPETokenizer {
             else {
                 throw .malformed(
                     file: file, field: "model.vocab",
-                    reason: "\(ids.count) tokens need the ids 0 to \(ids.count - 1), but that of “\(spelling)” is outside or stands twice"
+                    reason: "\(ids.count) tokens need the ids 0 to \(ids.count - 1), but that of “\(spelling)” is out of range or repeated"
                 )
             }
             spellings[Int(id)] = spelling
@@ -345,7 +345,7 @@ extension BPETokenizer {
     ///
     /// Both tokens must be special tokens of this tokenizer.
     ///
-    /// - Parameter beginningOfText: What templates call `bos_token`; without it what stands before a text, if anything does.
+    /// - Parameter beginningOfText: The `bos_token` of templates; by default the token that precedes a text, if there is one.
     /// - Throws: `TokenizerError.unwritable`.
     public func save(to directory: URL, endOfText: String?, padding: String?, beginningOfText: String? = nil, modelMaxLength: Int = 32_768)
         throws(TokenizerError)
@@ -354,7 +354,8 @@ extension BPETokenizer {
         try save(to: directory, endOfText: endOfText, padding: padding, marks: marks, modelMaxLength: modelMaxLength)
     }
 
-    /// Writes the same with all tokens that a chat template can name, which go before what is given for the end of a text and for padding.
+    /// Writes the same with all tokens that a chat template can name, which take precedence over the tokens given for the end of a text and
+    /// for padding.
     func save(
         to directory: URL, endOfText: String?, padding: String?, marks named: [String: String], modelMaxLength: Int
     ) throws(TokenizerError) {
@@ -410,7 +411,7 @@ struct TokenizerParts: Sendable {
     var unknownToken: String?
     /// Whether a run of such characters is one token.
     var fusesUnknown = false
-    /// Whether a word that is a token is that token, whatever the merges say (Llama 3).
+    /// Whether a word that is a token is that token, regardless of the merges (Llama 3).
     var ignoresMerges = false
     /// The four parts as they stood in the file, by which they are written again.
     var documents: [String: JSONValue] = [:]
@@ -455,7 +456,7 @@ struct TokenizerParts: Sendable {
     }
 }
 
-/// Why a tokenizer cannot be read, trained or written.
+/// An error in reading, training or writing a tokenizer.
 public enum TokenizerError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The file cannot be opened, or is not JSON.
     case unreadable(file: String, reason: String)
@@ -465,7 +466,7 @@ public enum TokenizerError: Error, Hashable, Sendable, CustomStringConvertible {
     case unsupported(file: String, field: String, found: String, supported: String)
     /// A trainer was asked for fewer tokens than there must be.
     case vocabularyTooSmall(requested: Int, least: Int)
-    /// A special token for training is empty or stands twice.
+    /// A special token for training is empty or occurs twice.
     case invalidSpecialToken(String, reason: String)
     /// A file cannot be written.
     case unwritable(file: String, reason: String)
@@ -480,7 +481,7 @@ public enum TokenizerError: Error, Hashable, Sendable, CustomStringConvertible {
             supported: "at most \(mostGrowth) times")
     }
 
-    /// One sentence for people: what, where, and what to do.
+    /// A one-sentence message with the fault, the place and the remedy.
     public var description: String {
         switch self {
         case .unreadable(let file, let reason):

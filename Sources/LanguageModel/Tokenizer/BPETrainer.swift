@@ -1,4 +1,4 @@
-/// Learns the merges of a byte-level tokenizer from texts.
+/// A trainer that learns the merges of a byte-level BPE tokenizer from texts.
 ///
 /// The same texts, in any order, give the same tokenizer.
 ///
@@ -23,14 +23,14 @@ public struct BPETrainer: Sendable {
         for token in specialTokens {
             guard !token.isEmpty else { throw .invalidSpecialToken(token, reason: "it is empty") }
             guard token.unicodeScalars.count > 1 else { throw .invalidSpecialToken(token, reason: "one character can stand for a byte") }
-            guard seen.insert(token).inserted else { throw .invalidSpecialToken(token, reason: "it stands twice") }
+            guard seen.insert(token).inserted else { throw .invalidSpecialToken(token, reason: "it occurs twice") }
         }
         self.vocabularySize = vocabularySize
         self.specialTokens = specialTokens
         self.preTokenizer = preTokenizer
     }
 
-    /// The tokenizer for `texts`; smaller than asked where the texts have too few different pairs.
+    /// The tokenizer for `texts`; smaller than asked if the texts have too few different pairs.
     public func train(on texts: some Sequence<String>) -> BPETokenizer {
         var spellings = specialTokens + ByteAlphabet.sortedBytes.map { ByteAlphabet.spelling(of: [$0]) }
         var ids = Dictionary(spellings.enumerated().map { ($1, Int32($0)) }) { first, _ in first }
@@ -94,12 +94,12 @@ struct PairCounts {
         for (pair, count) in counts { queue.push(Candidate(count: count, pair: pair)) }
     }
 
-    /// The pair that occurs most often, of equals the one with the lowest ids; `nil` where no word has two tokens left.
+    /// The pair that occurs most often, of equals the one with the lowest ids; `nil` if no word has two tokens left.
     mutating func mostFrequent() -> UInt64? {
         while let candidate = queue.popLeast() {
             let count = counts[candidate.pair] ?? 0
             if count == candidate.count { return candidate.pair }
-            // Counts fall while a pair waits: put it back where it belongs now. Where they rise it is queued again at once.
+            // Counts fall while a pair waits: queue it again with its current count. If they rise it is queued again at once.
             if count > 0, count < candidate.count { queue.push(Candidate(count: count, pair: candidate.pair)) }
         }
         return nil

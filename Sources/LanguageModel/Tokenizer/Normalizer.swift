@@ -1,7 +1,7 @@
 import Foundation
 import Texts
 
-/// What is done to a text before it is cut into words.
+/// The normalisation of a text before it is split into words.
 struct Normalizer: Hashable, Sendable {
     /// One change of the text.
     enum Step: Hashable, Sendable {
@@ -22,7 +22,7 @@ struct Normalizer: Hashable, Sendable {
         for step in steps {
             switch step {
             case .compose:
-                // Characters below U+0300 are composed as they stand; the first byte of a later one is 0xCC or more.
+                // Characters below U+0300 are already composed; the first byte of a later one is 0xCC or more.
                 guard bytes.contains(where: { $0 >= 0xCC }) else { continue }
                 bytes = Array(String(decoding: bytes, as: UTF8.self).precomposedStringWithCanonicalMapping.utf8)
             case .prepend(let front): if !bytes.isEmpty { bytes = Array(front.utf8) + bytes }
@@ -89,7 +89,7 @@ extension Normalizer {
     static func replacement(_ part: JSONValue, field: String, file: String) throws(TokenizerError) -> (old: String, new: String) {
         guard let old = part["pattern"]?["String"]?.string, !old.isEmpty else {
             throw .unsupported(
-                file: file, field: "\(field).pattern", found: part["pattern"]?["Regex"]?.string ?? "a pattern that is no String",
+                file: file, field: "\(field).pattern", found: part["pattern"]?["Regex"]?.string ?? "a pattern that is not a String",
                 supported: "a String that is not empty")
         }
         guard let new = part["content"]?.string else {
@@ -120,7 +120,7 @@ extension [UInt8] {
 
 /// How sentencepiece tokenizers cut text: spaces become a visible mark, and words begin with it (`Metaspace`).
 struct SpaceMarking: Hashable, Sendable {
-    /// Which texts get a mark in front where they do not begin with one.
+    /// Which texts get a mark in front if they do not begin with one.
     enum Front: String, Hashable, Sendable { case first, always, never }
 
     /// The mark, "▁".
@@ -173,11 +173,11 @@ struct Spelling: Hashable, Sendable {
     }
 }
 
-/// A quick sum of 64 bits that tells texts and files apart, and guards against nothing else.
+/// The 64-bit FNV-1a hash: quick and not cryptographic, enough to distinguish texts and files.
 enum FNV1a {
     static let start: UInt64 = 0xCBF2_9CE4_8422_2325
 
-    /// The sum of some bytes; `before` is that of what precedes them.
+    /// The hash of some bytes; `before` is the hash of the bytes that precede them.
     static func sum(of bytes: some Sequence<UInt8>, after before: UInt64 = start) -> UInt64 {
         var sum = before
         for byte in bytes { sum = (sum ^ UInt64(byte)) &* 0x100_0000_01B3 }
@@ -207,7 +207,7 @@ enum ByteAlphabet {
 
     private static let byteOfCharacter = Dictionary(uniqueKeysWithValues: zip(characters, 0...UInt8.max))
 
-    /// The bytes that a token's spelling stands for; `nil` where a character is not in the alphabet.
+    /// The bytes that a token's spelling stands for; `nil` if a character is not in the alphabet.
     static func bytes(of spelling: String) -> [UInt8]? {
         var bytes: [UInt8] = []
         for scalar in spelling.unicodeScalars {

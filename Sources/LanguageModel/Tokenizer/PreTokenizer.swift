@@ -1,23 +1,23 @@
 import Texts
 
-/// How text is cut into words before pairs are merged: digits set apart first, then a pattern on each piece between them.
+/// A pre-tokenizer, which splits text into words before pairs are merged: digits first, then a pattern on each piece between them.
 ///
-/// Or, for sentencepiece tokenizers, not at all or at marks that stand for spaces.
+/// Sentencepiece tokenizers split at the marks that replace spaces, or not at all.
 public struct PreTokenizer: Hashable, Sendable {
-    /// What happens to numbers before the pattern is applied.
+    /// The splitting of digits before the pattern is applied.
     enum Digits: Hashable, Sendable { case untouched, runs, individual }
 
     let digits: Digits
     /// Without a pattern each piece is one word.
     let pattern: WordPattern?
-    /// What becomes of spaces in a tokenizer over characters; a tokenizer over bytes leaves them alone.
+    /// The marking of spaces in a tokenizer over characters; a tokenizer over bytes leaves them alone.
     var marking: SpaceMarking?
     /// Whether words are spelled in the alphabet of bytes.
     var isByteLevel = true
 
     /// GPT-2: its pattern alone.
     public static let gpt2 = PreTokenizer(digits: .untouched, pattern: .gpt2)
-    /// SmolLM, and this project's own models: every digit is a word, then GPT-2's pattern on what lies between.
+    /// SmolLM, and this project's own models: every digit is a word, then GPT-2's pattern on the text between them.
     public static let individualDigits = PreTokenizer(digits: .individual, pattern: .gpt2)
     /// Qwen 2 and 3.
     public static let qwen2 = PreTokenizer(digits: .untouched, pattern: .qwen2)
@@ -79,7 +79,7 @@ extension PreTokenizer {
     ///
     /// - Parameters:
     ///   - isByteLevel: Whether the model's vocabulary is spelled in the alphabet of bytes.
-    ///   - normalizer: What is done to a text before.
+    ///   - normalizer: The normalizer that runs before it.
     init(json: JSONValue, isByteLevel: Bool, normalizer: Normalizer, file: String) throws(TokenizerError) {
         guard isByteLevel else {
             self = try Self.overCharacters(json, normalizer: normalizer, file: file)
@@ -145,7 +145,7 @@ extension PreTokenizer {
         }
         guard let text = part["pattern"]?["Regex"]?.string, let pattern = WordPattern(rawValue: text) else {
             throw .unsupported(
-                file: file, field: "pre_tokenizer.Split.pattern", found: part["pattern"]?["Regex"]?.string ?? "a pattern that is no Regex",
+                file: file, field: "pre_tokenizer.Split.pattern", found: part["pattern"]?["Regex"]?.string ?? "a non-Regex pattern",
                 supported: WordPattern.allCases.map(\.rawValue).joined(separator: "   and   "))
         }
         return pattern
@@ -178,7 +178,7 @@ extension PreTokenizer {
 
 /// A pattern that cuts text into words, within which byte pairs are merged.
 ///
-/// Hand-written over UTF-8: each answers where the leftmost match that starts at a position ends. Every position has a match.
+/// Hand-written over UTF-8: each returns the end of the leftmost match that starts at a position. Every position has a match.
 enum WordPattern: String, CaseIterable, Sendable {
     /// GPT-2's pattern; also what `ByteLevel` means by `use_regex`.
     case gpt2 = #"'s|'t|'re|'ve|'m|'ll|'d| ?\p{L}+| ?\p{N}+| ?[^\s\p{L}\p{N}]+|\s+(?!\S)|\s+"#
@@ -282,7 +282,7 @@ enum WordPattern: String, CaseIterable, Sendable {
         return index
     }
 
-    /// The end of `'s`, `'t`, `'re`, `'ve`, `'m`, `'ll` or `'d` at `start`; `nil` where none stands there.
+    /// The end of `'s`, `'t`, `'re`, `'ve`, `'m`, `'ll` or `'d` at `start`; `nil` if there is none.
     @inline(__always)
     private static func contractionEnd(_ text: [UInt8], _ start: Int, _ end: Int, ignoringCase: Bool) -> Int? {
         guard text[start] == UInt8(ascii: "'"), start + 1 < end else { return nil }
@@ -295,7 +295,7 @@ enum WordPattern: String, CaseIterable, Sendable {
         case (UInt8(ascii: "l"), UInt8(ascii: "l")): return start + 3
         default: break
         }
-        // U+017F, the long s, is an s where case is ignored.
+        // U+017F, the long s, is an s if case is ignored.
         let isLongS = ignoringCase && start + 2 < end && text[start + 1] == 0xC5 && text[start + 2] == 0xBF
         return isLongS ? start + 3 : nil
     }
@@ -335,7 +335,7 @@ enum CharacterClass: UInt8 {
     }
 }
 
-/// Where a text of a tokenizer over characters can be cut into words that give the same tokens as the whole.
+/// The positions at which a tokenizer over characters can split a text into words that give the same tokens as the whole.
 ///
 /// Such tokenizers merge a text as one word, which is slow. But a merge crosses two neighbouring characters only if some token has both
 /// beside each other; between all others a text can be cut.
@@ -348,7 +348,7 @@ struct CharacterSeams: Sendable {
     /// Whether a token has characters of these classes beside each other.
     private let joins: [Bool]
 
-    /// The seams of a tokenizer; nil where merges are not all that joins characters.
+    /// The seams of a tokenizer; nil if merges are not all that joins characters.
     init?(spellings: [String], merges: [(left: Int32, right: Int32, joined: Int32)], parts: TokenizerParts) {
         guard !parts.preTokenizer.isByteLevel, !parts.ignoresMerges, parts.byteFallback || !parts.fusesUnknown else { return nil }
         mark = Array((parts.preTokenizer.marking?.mark ?? "▁").utf8)

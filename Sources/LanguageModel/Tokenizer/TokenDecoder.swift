@@ -1,10 +1,10 @@
 import Texts
 
-/// How tokens become text again.
+/// The decoder of a tokenizer, which turns tokens back into text.
 enum TokenDecoder: Hashable, Sendable {
     /// Every token is bytes.
     case bytes
-    /// The tokens' spellings pass through these steps, and what comes out is joined.
+    /// The tokens' spellings pass through these steps, and the results are joined.
     case steps([Step])
 
     /// One change of a list of spellings.
@@ -17,7 +17,7 @@ enum TokenDecoder: Hashable, Sendable {
         case fuse
         /// At most so many of a character are taken away from either end of each.
         case strip(Unicode.Scalar, start: Int, end: Int)
-        /// Space marks become spaces; in the first token they vanish where `dropsFirst`.
+        /// Space marks become spaces; in the first token they vanish if `dropsFirst`.
         case spaceMarks(String, dropsFirst: Bool)
     }
 
@@ -93,7 +93,7 @@ extension TokenDecoder {
         var steps: [Step] = []
         for part in parts { steps.append(try Self.step(part, file: file)) }
         let growth = steps.reduce(1) { growth, step in
-            // Bytes that are no text become three bytes each, of six that spell them.
+            // Bytes that are not valid UTF-8 become three bytes each, of six that spell them.
             guard case .replace(let old, let new) = step else { return growth }
             return min(growth * Normalizer.growth(replacing: old, by: new), TokenizerError.mostGrowth + 1)
         }
@@ -152,15 +152,15 @@ struct TokenText: Sendable {
     }
 }
 
-/// The text of tokens that come one by one: each piece is given once later tokens cannot change it any more.
+/// An incremental detokenizer: it returns each piece of text once later tokens cannot change it.
 ///
-/// All pieces together are what `decode` makes of the tokens; after a context, what it adds to the text of the context. Special tokens
+/// The pieces together equal the result of `decode`; after a context, the text that it adds to the context's. Special tokens
 /// have no text.
 public struct TokenTextStream: Sendable {
     private let tokenizer: BPETokenizer
-    /// Bytes of a character that is not complete, where tokens are bytes.
+    /// Bytes of a character that is not complete, if tokens are bytes.
     private var bytes: [UInt8] = []
-    /// Tokens whose text is not all given yet, behind those that decide how it begins, where tokens pass through steps.
+    /// Tokens whose text is not all given yet, behind those that decide how it begins, if tokens pass through steps.
     private var window: [Int32] = []
     /// How many bytes of the window's text were given before.
     private var given = 0
@@ -168,12 +168,12 @@ public struct TokenTextStream: Sendable {
     /// So many tokens of a context decide how the text after it begins.
     private static let contextTokens = 8
 
-    /// A stream of the tokens after `context`, which is part of the same text; empty where the text begins with them.
+    /// A stream of the tokens after `context`, which is part of the same text; empty if the text begins with them.
     public init(_ tokenizer: BPETokenizer, after context: some Sequence<Int32> = [Int32]()) {
         self.tokenizer = tokenizer
         isIncremental = tokenizer.parts.decoder.isIncremental
         guard case .steps = tokenizer.parts.decoder else { return }
-        // What begins a text concerns its first tokens alone, and a character that the context leaves incomplete stays so.
+        // Rules for the start of a text concern only its first tokens, and a character that the context leaves incomplete stays so.
         let plain = context.filter { !tokenizer.isSpecial($0) }
         window = Array(plain[..<(plain.lastIndex { !tokenizer.isByte($0) }.map { $0 + 1 } ?? 0)].suffix(Self.contextTokens))
         given = tokenizer.decode(window).utf8.count
@@ -193,12 +193,12 @@ public struct TokenTextStream: Sendable {
         guard isIncremental, !tokenizer.isByte(token) else { return "" }
         let piece = rest()
         let alone = tokenizer.decode([token])
-        // Behind a token with a text of its own nothing depends on what stands before it.
+        // After a token with a text of its own, nothing depends on earlier tokens.
         if alone.isEmpty { given += piece.utf8.count } else { (window, given) = ([token], alone.utf8.count) }
         return piece
     }
 
-    /// The rest, with U+FFFD for what was left incomplete.
+    /// The rest, with U+FFFD for an incomplete character.
     public mutating func finish() -> String {
         defer { (bytes, window, given) = ([], [], 0) }
         guard case .steps = tokenizer.parts.decoder else { return String(decoding: bytes, as: UTF8.self) }

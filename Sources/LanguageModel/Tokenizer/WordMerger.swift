@@ -6,9 +6,9 @@ struct PlainTextEncoder: Sendable {
     private let symbols: SymbolTable
     private let table: MergeTable
     private let cache = WordCache()
-    /// The tokens by what they spell, for tokenizers that take whole words first.
+    /// The tokens by their spelling, for tokenizers that take whole words first.
     private let wholeWords: [[UInt8]: Int32]
-    /// Where texts over characters can be cut; nil where they cannot.
+    /// The split points of texts over characters; nil if there are none.
     private let seams: CharacterSeams?
 
     init(
@@ -139,7 +139,7 @@ enum WordMerger {
 
 /// Remembers how short words were merged.
 ///
-/// Only saves work: a result never depends on what is in it.
+/// Only saves work: a result never depends on its contents.
 final class WordCache: Sendable {
     /// Words longer than this are rare and merged anew each time.
     static let longestWord = 15
@@ -161,7 +161,7 @@ final class WordCache: Sendable {
         return UInt128(high) << 64 | UInt128(low) | UInt128(word.count) << 120
     }
 
-    /// The tokens of a word; `nil` where it is not known, or another thread is busy with the cache.
+    /// The tokens of a word; `nil` if it is not cached, or another thread is busy with the cache.
     @inline(__always)
     subscript(_ key: UInt128) -> [Int32]? {
         words.withLockIfAvailable { $0[key] } ?? nil
@@ -180,7 +180,7 @@ final class WordCache: Sendable {
 struct MergeTable: Sendable {
     /// The rank in the upper half, the joined token in the lower: comparing two compares their ranks.
     typealias Merge = UInt64
-    /// What `subscript` answers for a pair that does not join; later than every merge.
+    /// The result of `subscript` for a pair that does not join; later than every merge.
     static let none: Merge = .max
 
     private var keys: [UInt64]
@@ -228,11 +228,10 @@ struct MergeTable: Sendable {
     }
 }
 
-/// What a word's bytes or characters become before pairs are merged.
+/// The initial symbols of a word's bytes or characters, before pairs are merged.
 struct SymbolTable: Sendable {
     private let isByteLevel: Bool
-    /// The token of each byte, -1 where it has none; in a tokenizer over characters, what a byte of a character without a token falls
-    /// back to.
+    /// The token of each byte, -1 if it has none; in a tokenizer over characters, the byte fallback for a character without a token.
     private let ofByte: [Int32]
     /// Whether some bytes have no token, as in SmolLM 2.
     private let hasGaps: Bool
@@ -274,7 +273,7 @@ struct SymbolTable: Sendable {
         if isByteLevel {
             for byte in text[word] {
                 let known = ofByte[Int(byte)]
-                // Without a token for the unknown, the byte is passed over: its neighbours stand side by side and may merge.
+                // Without a token for the unknown, the byte is skipped: its neighbours become adjacent and may merge.
                 if let symbol = known >= 0 ? known : unknown, known >= 0 || !(fusesUnknown && isAfterUnknown) { symbols.append(symbol) }
                 isAfterUnknown = known < 0
             }

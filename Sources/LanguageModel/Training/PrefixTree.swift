@@ -3,15 +3,15 @@ import Tensors
 /// Sequences to be scored, arranged so that each common beginning passes through the model once.
 ///
 /// Responses share their prompt, and the labels of a probe share the response too. In lexicographic order a sequence has most in common
-/// with the one before it, so one slot of a cache is enough: each sequence overwrites the keys and values from where it differs. On
-/// machines with our product kernels a logprob is bit for bit that of the sequence alone.
+/// with the one before it, so one slot of a cache is enough: each sequence overwrites the keys and values from the first position at which
+/// it differs. On machines with our product kernels a logprob is bit for bit that of the sequence alone.
 struct PrefixTree {
-    /// What a sequence adds to the one before it.
+    /// The tokens that a sequence adds to the one before it.
     struct Branch {
         /// The position of its first token.
         let start: Int
         let tokens: [Int32]
-        /// What its rows predict, of its own sequence and of later ones.
+        /// The targets that its rows predict, of its own sequence and of later ones.
         var targets: [Target] = []
     }
 
@@ -20,13 +20,13 @@ struct PrefixTree {
         /// The row of its branch that predicts it.
         let row: Int
         let token: Int32
-        /// Where its sequence stands in the batch.
+        /// The index of its sequence in the batch.
         let member: Int
-        /// Where it stands among the targets of its sequence.
+        /// Its index among the targets of its sequence.
         let offset: Int
     }
 
-    /// One for each sequence; without tokens where the sequence repeats the one before.
+    /// One for each sequence; without tokens if the sequence repeats the one before.
     private(set) var branches: [Branch] = []
 
     /// The sequences that have targets, in at most `limit` trees of about equal work.
@@ -39,7 +39,7 @@ struct PrefixTree {
         var (trees, path, done) = ([PrefixTree](), [(branch: Int, row: Int)](), 0)
         for (member, common) in zip(order, shared) {
             let (sequence, added) = (sequences[member], inputs[member].count - common)
-            // A new tree reads the common beginning again, so it begins only where that costs little.
+            // A new tree reads the common beginning again, so it begins only if that costs little.
             let begins = trees.count < limit && done + added / 2 >= trees.count * quota && common <= max(added, quota / 4)
             if begins { trees.append(PrefixTree()) }
             let (tree, start) = (trees.count - 1, begins ? 0 : common)

@@ -2,25 +2,25 @@ import Synchronization
 public import Tensors
 import Texts
 
-/// Logprobs, gradients and optimiser steps of one transformer, sharded over cores.
+/// A trainer of one transformer: logprobs, gradients and optimiser steps, sharded over cores.
 ///
 /// The shards of a batch are a function of its lengths alone, each is computed by one thread, and their gradients are added in
 /// order: the result is the same on any number of cores. Not for concurrent calls.
 public final class Trainer: Sendable {
     /// The model that learns.
     public let transformer: Transformer
-    /// The adapter through which it learns, the transformer's own weights staying as they are; nil where they learn.
+    /// The adapter that is trained while the transformer's own weights stay frozen; nil if those are trained.
     public let adapter: LowRankAdapter?
-    /// What learns.
+    /// The parameters that are trained.
     public let parameters: Parameters
     /// How many cores to use.
     public let cores: Cores
     let activationLimit: Int
     /// The optimiser and its moments.
     public let optimizer: AdamW
-    /// One for each group of shards whose backward passes follow each other; the first also holds what is accumulated over batches.
+    /// One for each group of shards whose backward passes follow each other; the first also holds the gradients accumulated over batches.
     let lanes: [ParameterGradients]
-    /// What its passes work in.
+    /// The buffer pools of its passes.
     package let pools = PoolStack()
     private let steps = Mutex(0)
 
@@ -55,7 +55,7 @@ public final class Trainer: Sendable {
         set { steps.withLock { $0 = newValue } }
     }
 
-    /// One AdamW step along what was accumulated, which is then cleared.
+    /// One AdamW step along the accumulated gradient, which is then cleared.
     ///
     /// A gradient that is not finite changes nothing.
     public func step(_ settings: AdamW.Settings) -> AdamW.Outcome {
@@ -65,7 +65,7 @@ public final class Trainer: Sendable {
         return outcome
     }
 
-    /// Forgets what was accumulated.
+    /// Clears the accumulated gradient.
     public func clearGradients() {
         for lane in lanes { lane.clear() }
     }
@@ -137,7 +137,7 @@ extension Trainer {
         }
     }
 
-    /// Shard by shard, those of a lane in turn; all together where there are more cores than lanes, which would else have nothing to do.
+    /// Shard by shard, those of a lane in turn; all together if there are more cores than lanes, since some would otherwise be idle.
     private func pass(_ sequences: [ScoringSequence], evaluate: SlopesOfSome) -> [[Float]] {
         guard lanes.count >= min(cores.count, Self.shards) else {
             var shown: [[Float]] = []
@@ -279,7 +279,7 @@ extension Trainer {
         }
     }
 
-    /// Items in order, cut where a group would pass so many tokens; an item may pass them alone.
+    /// Items in order, in groups of at most so many tokens; a longer item is a group of its own.
     static func groups(_ items: [Int], tokens: Int, count: (Int) -> Int) -> [[Int]] {
         var groups: [[Int]] = []
         var load = 0
@@ -297,7 +297,7 @@ extension Trainer {
 
 extension Trainer {
     /// The bytes of activations that a step over so many tokens holds at once: of each shard that is between its forward and its backward
-    /// pass, where the objective's slopes are separable.
+    /// pass, if the objective's slopes are separable.
     ///
     /// A batch beyond `activationLimit` goes through in parts, so that the limit is the most.
     public func activationBytes(ofStepOver tokens: Int) -> Int {

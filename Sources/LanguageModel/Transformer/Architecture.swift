@@ -2,8 +2,8 @@ public import Tensors
 
 /// The sizes and parts of a decoder with grouped-query attention.
 ///
-/// What sets one family of open models apart from another is data: its norms and where they stand, which projections add a bias, how a
-/// token is told its position. The defaults are those of Qwen3.
+/// The differences between families of open models are data: the norms and their placement, which projections add a bias, and the position
+/// encoding. The defaults are those of Qwen3.
 public struct Architecture: Sendable, Hashable {
     /// V: tokens in the vocabulary.
     public var vocabulary: Int
@@ -23,7 +23,7 @@ public struct Architecture: Sendable, Hashable {
     public var normEpsilon: Float
     /// θ of the rotary embedding.
     public var rotaryTheta: Double
-    /// How the rotary frequencies are stretched.
+    /// How the rotary frequencies are scaled.
     public var rotaryScaling: RotaryScaling
     /// The most positions a sequence may have.
     public var contextLength: Int
@@ -35,11 +35,11 @@ public struct Architecture: Sendable, Hashable {
     public var biases: Biases
     /// Whether the query and key rows pass through an RMS norm as wholes, before heads are rotated.
     public var normalizesRows = false
-    /// What normalises the residual stream.
+    /// The kind of norm of the residual stream.
     public var norm = Norm.rms
-    /// Where in a block the norms stand.
+    /// The placement of the norms in a block.
     public var normPlacement = NormPlacement.before
-    /// What stands between the feed-forward block's projections.
+    /// The activation between the feed-forward block's projections.
     public var activation = Activation.swiGLU
     /// Whether each position has a row of parameters, which is added to the token's; heads are then not rotated.
     public var learnsPositions = false
@@ -47,32 +47,32 @@ public struct Architecture: Sendable, Hashable {
     public var embeddingScale: Float = 1
     /// The factor of queries, beyond the 1/√D of all scores.
     public var queryScale: Float = 1
-    /// How each block attends, where blocks differ; else empty.
+    /// How each block attends, if blocks differ; else empty.
     public var blockAttention: [BlockAttention] = []
     /// How checkpoints name and store the arrays.
     public var checkpointStyle = CheckpointStyle.llama
 
-    /// What normalises the residual stream.
+    /// A kind of norm of the residual stream.
     public enum Norm: Sendable, Hashable {
         /// Root-mean-square norms.
         case rms
-        /// The same, whose parameters are what their gains exceed 1 by.
+        /// RMS norms whose parameters are the gains minus 1.
         case rmsAroundOne
         /// Layer norms, which subtract the mean and add a bias.
         case layer
     }
 
-    /// Where in a block the norms stand.
+    /// A placement of the norms in a block.
     public enum NormPlacement: Sendable, Hashable {
         /// Before attention and before the feed-forward block.
         case before
-        /// After each of them, before what they give is added to the residual stream.
+        /// After each of them, before their output is added to the residual stream.
         case after
         /// Both.
         case around
     }
 
-    /// What stands between the feed-forward block's projections.
+    /// An activation between the feed-forward block's projections.
     public enum Activation: Sendable, Hashable {
         /// silu(gate) · up.
         case swiGLU
@@ -85,9 +85,9 @@ public struct Architecture: Sendable, Hashable {
         var isGated: Bool { self != .gelu }
     }
 
-    /// How a block attends.
+    /// The attention settings of a block.
     public struct BlockAttention: Sendable, Hashable {
-        /// θ of the block's rotary embedding and how its frequencies are stretched; nil where heads are not rotated.
+        /// θ of the block's rotary embedding and how its frequencies are scaled; nil if heads are not rotated.
         public var rotation: Rotation?
         /// How many positions a token attends over, its own among them; nil for all up to its own.
         public var window: Int?
@@ -103,7 +103,7 @@ public struct Architecture: Sendable, Hashable {
     public struct Rotation: Sendable, Hashable {
         /// θ.
         public var theta: Double
-        /// How the frequencies are stretched.
+        /// How the frequencies are scaled.
         public var scaling: RotaryScaling
 
         /// A rotary embedding.
@@ -113,7 +113,7 @@ public struct Architecture: Sendable, Hashable {
         }
     }
 
-    /// Projections of a block.
+    /// A set of a block's projections that add a bias.
     public struct Biases: OptionSet, Sendable, Hashable {
         /// One bit for each.
         public let rawValue: Int
@@ -123,7 +123,7 @@ public struct Architecture: Sendable, Hashable {
 
         /// Queries, keys and values.
         public static let queryKeyValue = Biases(rawValue: 1)
-        /// What attention puts into the residual stream.
+        /// The output projection of attention.
         public static let attentionOutput = Biases(rawValue: 2)
         /// Gate, up and down projections of the feed-forward block.
         public static let feedForward = Biases(rawValue: 4)
@@ -157,7 +157,7 @@ public struct Architecture: Sendable, Hashable {
     var keyWidth: Int { keyHeads * headWidth }
 
     /// Floats that a forward pass keeps of each token for the backward pass: of each block its input, fused projections, attention, gates,
-    /// ups and what comes of them, and what is normalised after a part of the block; the rest is computed again.
+    /// ups and their activations, and the input of each norm after a part of the block; the rest is computed again.
     package var activationsPerToken: Int {
         let stream = normPlacement == .before ? 2 * width : 4 * width
         return layers * (stream + 2 * queryWidth + 2 * keyWidth + (activation.isGated ? 3 : 2) * feedForward) + 2 * width
@@ -190,7 +190,7 @@ extension Architecture {
     package var parameterCount: Int { Transformer.specifications(self).reduce(0) { $0 + $1.count } }
 
     /// A model of these shapes with at most about so many parameters, to see how fast they compute: fewer blocks and tokens, and narrower
-    /// ones where a single block has more.
+    /// ones if a single block has more.
     package func standIn(ofAbout limit: Int) -> Architecture {
         guard parameterCount > limit else { return self }
         var small = self
@@ -218,14 +218,14 @@ extension Architecture {
     }
 }
 
-/// How checkpoints name their arrays and store their matrices.
+/// A convention for the names of a checkpoint's arrays and the layout of its matrices.
 public enum CheckpointStyle: Sendable, Hashable {
     /// The names of Llama's checkpoints, which most families have taken over.
     case llama
     /// GPT-2's: queries, keys and values are one layer, and the matrices of blocks are stored as [inputs, outputs].
     case gpt2
 
-    /// What all names begin with, but for that of the head; checkpoints without a head may leave it out.
+    /// The prefix of all names but the head's; checkpoints without a head may omit it.
     var prefix: String { self == .gpt2 ? "transformer." : "model." }
 
     /// The embedding table.
@@ -237,10 +237,10 @@ public enum CheckpointStyle: Sendable, Hashable {
     /// The norm before the head.
     var finalNorm: String { prefix + (self == .gpt2 ? "ln_f" : "norm") }
 
-    /// What the names of a block's arrays begin with.
+    /// The prefix of the names of a block's arrays.
     func block(_ layer: Int) -> String { prefix + (self == .gpt2 ? "h.\(layer)." : "layers.\(layer).") }
 
-    /// The norms of a block; nil where there is none in a place.
+    /// The norms of a block; nil for those that it lacks.
     func norms(_ placement: Architecture.NormPlacement) -> BlockNorms<String> {
         switch (self, placement) {
         case (.gpt2, _): BlockNorms(beforeAttention: "ln_1", beforeFeedForward: "ln_2")
@@ -273,13 +273,13 @@ public enum CheckpointStyle: Sendable, Hashable {
         }
     }
 
-    /// The end of a layer's path that tells its kind from others, by which PEFT finds it.
+    /// The end of a layer's path that identifies its kind, by which PEFT finds it.
     func shortName(of layer: AdapterTarget) -> String { self == .gpt2 ? name(of: layer) : layer.rawValue }
 
     /// Whether a checkpoint stores the columns of a matrix as rows.
     func isTransposed(_ name: String, shape: [Int]) -> Bool { self == .gpt2 && shape.count == 2 && name.hasPrefix(prefix + "h.") }
 
-    /// Whether an array follows from the configuration, so that nothing is lost where it is passed over: the rotary frequencies of old
+    /// Whether an array follows from the configuration, so that nothing is lost if it is skipped: the rotary frequencies of old
     /// checkpoints, GPT-2's masks.
     func isDerived(_ name: String) -> Bool {
         switch self {
@@ -296,7 +296,7 @@ struct BlockNorms<Value> {
     var beforeFeedForward: Value?
     var afterFeedForward: Value?
 
-    /// The same places with what `transform` makes of each.
+    /// The same norms with `transform` applied to each value.
     func map<Other>(_ transform: (Value) -> Other) -> BlockNorms<Other> {
         BlockNorms<Other>(
             beforeAttention: beforeAttention.map(transform), afterAttention: afterAttention.map(transform),

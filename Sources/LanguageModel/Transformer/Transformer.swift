@@ -1,7 +1,7 @@
 public import Randomness
 public import Tensors
 
-/// A decoder over flat parameters with the names of Hugging Face checkpoints.
+/// A decoder-only transformer over flat parameters with the names of Hugging Face checkpoints.
 ///
 /// There is one forward: training, prefill and sampling differ only in how a block attends, which is handed in.
 public final class Transformer: Sendable {
@@ -11,10 +11,10 @@ public final class Transformer: Sendable {
     public let parameters: Parameters
     let blocks: [Block]
     let embedding: Tensor
-    /// [positions, C], where they are learned.
+    /// [positions, C], if they are learned.
     let positions: Tensor?
     let finalNorm: Norm
-    /// [V, C]: the embedding table again where the head is tied.
+    /// [V, C]: the embedding table again if the head is tied.
     let head: Tensor
 
     /// One decoder block's parameters.
@@ -24,7 +24,7 @@ public final class Transformer: Sendable {
     struct Block: Sendable {
         let norms: BlockNorms<Norm>
         let queryKeyValue: Projection
-        /// The gains of the query and key norms, where the architecture has them.
+        /// The gains of the query and key norms, if the architecture has them.
         let headGains: (queries: Tensor, keys: Tensor)?
         let rotary: RotaryTable
         let attentionOutput: Projection
@@ -35,7 +35,7 @@ public final class Transformer: Sendable {
     /// A norm's parameters.
     struct Norm: Sendable {
         let gain: Tensor
-        /// Where the norm is a layer norm.
+        /// Only in a layer norm.
         let bias: Tensor?
     }
 
@@ -82,7 +82,7 @@ public final class Transformer: Sendable {
         head = a.tiesHead ? embedding : parameters.tensor("lm_head.weight", shape: [a.vocabulary, a.width])
     }
 
-    /// Renews what is kept of the weights for products, over cores, before shards of work ask for it.
+    /// Renews the packed copies of the weights for products, over cores, before shards of work ask for it.
     func prepare(cores: Cores, forBackward: Bool) {
         let matrices = blocks.flatMap { [$0.queryKeyValue, $0.attentionOutput, $0.gateUp, $0.down].map(\.weight) } + [head]
         cores.forEach(matrices.count) { matrices[$0].pack(forBackward: forBackward) }
@@ -93,7 +93,7 @@ public final class Transformer: Sendable {
 
     /// The normed hidden states [T, C] of tokens at positions, from which the head reads logits, with the updates of an adapter.
     ///
-    /// - Parameter rows: The rows to return, rising and at least one; all where nil. The others stop after the last block's attention.
+    /// - Parameter rows: The rows to return, rising and at least one; all if nil. The others stop after the last block's attention.
     func hiddenStates(
         _ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, rows: [Int]? = nil, attend: Attend
     ) -> Tensor {
@@ -118,14 +118,14 @@ public final class Transformer: Sendable {
         return normalized(tape, x_TC, finalNorm)
     }
 
-    /// The embeddings of tokens, with those of their positions where these are learned.
+    /// The embeddings of tokens, with those of their positions if these are learned.
     private func embedded(_ tape: Tape, _ tokens: [Int32], _ places: [Int32]) -> Tensor {
         let x_TC = tape.embedding(tokens, table: embedding)
         if let positions { return tape.add(x_TC, tape.embedding(places, table: positions)) }
         return architecture.embeddingScale == 1 ? x_TC : tape.scale(x_TC, by: architecture.embeddingScale)
     }
 
-    /// Rows through a norm; as they are where there is none.
+    /// Rows through a norm; as they are if there is none.
     private func normalized(_ tape: Tape, _ x: Tensor, _ norm: Norm?) -> Tensor {
         guard let norm else { return x }
         if let bias = norm.bias { return tape.layerNorm(x, gain: norm.gain, bias: bias, epsilon: architecture.normEpsilon) }
@@ -135,7 +135,7 @@ public final class Transformer: Sendable {
     /// The gain that a norm's parameters stand for.
     private func gain(_ tape: Tape, _ stored: Tensor) -> Tensor { architecture.norm == .rmsAroundOne ? tape.shift(stored, by: 1) : stored }
 
-    /// The residual stream with what a part of a block gives to it: a projection of `x`, normalised first where there is a norm for it.
+    /// The residual stream plus a sublayer's output: a projection of `x`, normalised first if there is a norm for it.
     private func added(
         _ tape: Tape, _ x: Tensor, _ projection: Projection, _ update: LowRankTerm?, _ norm: Norm?, to stream: Tensor
     ) -> Tensor {
@@ -152,7 +152,7 @@ public final class Transformer: Sendable {
         }
     }
 
-    /// Query or key heads, rotated by their rows' positions and, where there is a gain, normalised before.
+    /// Query or key heads, rotated by their rows' positions and, if there is a gain, normalised before.
     private func placed(_ tape: Tape, _ heads: Columns, gain stored: Tensor?, _ block: Block, _ positions: [Int32]) -> Tensor {
         guard let stored else { return tape.rotate(heads, positions: positions, table: block.rotary) }
         let gain = gain(tape, stored), epsilon = architecture.normEpsilon
@@ -240,20 +240,20 @@ extension Transformer {
 }
 
 extension Architecture {
-    /// The widths of the gains that normalise queries and keys; nil where they are not normalised.
+    /// The widths of the gains that normalise queries and keys; nil if they are not normalised.
     var headGainWidths: (queries: Int, keys: Int)? {
         normalizesRows ? (queryWidth, keyWidth) : normalizesHeads ? (headWidth, headWidth) : nil
     }
 }
 
 extension Transformer {
-    /// What the head reads from hidden states [T, C], with the update of an adapter: [T, V].
+    /// The logits [T, V] of hidden states [T, C], with the update of an adapter.
     func logits(_ tape: Tape, _ hidden: Tensor, adapter: LowRankAdapter? = nil) -> Tensor {
         let logits = tape.linear(hidden, head)
         return adapter?.head.map { tape.adding($0, of: hidden, to: logits) } ?? logits
     }
 
-    /// The logits [T, V] of one sequence, row by row: what the next token may be after each of `tokens`.
+    /// The logits [T, V] of one sequence, row by row: the next-token logits after each of `tokens`.
     package func logits(_ tokens: [Int32]) -> [Float] {
         let tape = Tape(recording: false)
         return logits(tape, hiddenStates(tape, tokens: tokens, sequences: PackedSequences(lengths: [tokens.count]))).values
@@ -267,7 +267,7 @@ extension Transformer {
     /// How many sequences of at most so many positions a core continues together.
     ///
     /// A step reads all weights once and every row's keys and values: so many rows that the latter are the larger part, but not so many
-    /// that they leave the caches without need. At least 8, even where their keys and values pass `cacheLimit`: fewer would read all
+    /// that they leave the caches without need. At least 8, even if their keys and values pass `cacheLimit`: fewer would read all
     /// weights for each token.
     public func rowsTogether(capacity: Int) -> Int {
         let a = architecture
@@ -278,7 +278,7 @@ extension Transformer {
 
     /// Whether all cores continue one batch together, so that a step reads the weights once: they come from memory, not from a cache.
     ///
-    /// Where products are a BLAS library's, a row's bits depend on its batch, which must not depend on cores.
+    /// If products are a BLAS library's, a row's bits depend on its batch, which must not depend on cores.
     var sharesWeights: Bool { MatrixProduct.usesKernels && parameters.count >= WeightUse.uncached }
 
     /// How many sequences of at most so many positions `cores` continue at the same time.
@@ -301,7 +301,7 @@ extension Transformer {
     }
 }
 
-/// A linear map of rows, with a bias where the architecture has one.
+/// A linear map of rows, with a bias if the architecture has one.
 struct Projection: Sendable {
     /// [N, K].
     let weight: Tensor
@@ -310,7 +310,7 @@ struct Projection: Sendable {
 }
 
 extension Tape {
-    /// x · Wᵀ + b, plus `residual` and the update of an adapter where given.
+    /// x · Wᵀ + b, plus `residual` and the update of an adapter if given.
     ///
     /// `x`: [T, K]; returns [T, N].
     func project(_ x: Tensor, _ projection: Projection, addedTo residual: Tensor? = nil, update: LowRankTerm? = nil) -> Tensor {

@@ -1,15 +1,15 @@
 import Autodidact
 
-/// A sequence with the slope of an objective at each target, ready to be carried by importance sampling.
+/// A sequence with an objective's slope at each target, to be sent as advantages of the importance-sampling loss.
 ///
 /// With the logprobs that the model has now, the ratio is 1 and its derivative by the logprob is 1 too, so an advantage of −slope gives the
-/// gradient of the objective, whatever objective it is. The gradient of the ratio's value is never taken: only slopes travel.
+/// gradient of the objective, whatever objective it is. The gradient of the ratio's value is never taken: only slopes are sent.
 struct CarriedSequence: Sendable, Hashable {
     let context: [TokenID]
     let targets: [TokenID]
     /// dLoss/dlogprob, [T].
     let slopes: [Float]
-    /// Of the targets under the model as it is now, nats, [T].
+    /// Logprobs of the targets under the current model, nats, [T].
     let logprobs: [Float]
 
     init(_ sequence: ScoredSequence, slopes: [Float], logprobs: [Float]) {
@@ -27,9 +27,9 @@ struct CarriedSequence: Sendable, Hashable {
 
     /// The sequence on the wire.
     ///
-    /// No weights are sent: services that know them for this loss take 1 where there are none, others refuse them. Positions without loss
-    /// have advantage 0.
-    /// - Parameter divisor: What the service divides this sequence's gradient by.
+    /// No weights are sent: services that accept them for this loss default to 1, and others reject them. Positions without loss have
+    /// advantage 0.
+    /// - Parameter divisor: The number by which the service divides this sequence's gradient.
     func datum(divisor: Double) -> Datum {
         let start = context.count - 1
         var advantages = [Float](repeating: 0, count: positions)
@@ -49,7 +49,7 @@ struct CarriedSequence: Sendable, Hashable {
 }
 
 extension Datum {
-    /// What a model reads of tokens, and that each is held to the next.
+    /// A datum for next-token prediction: the input is all tokens but the last, and each position's target is the next token.
     init(reading tokens: [TokenID], weights: [Float]? = nil, logprobs: [Float]? = nil, advantages: [Float]? = nil) {
         self.init(
             modelInput: ModelInput(Array(tokens.dropLast())),
@@ -65,12 +65,12 @@ extension Datum {
     }
 }
 
-/// What a service divides the gradient of its losses by, though the API calls them sums.
+/// The divisor that a service applies to its losses, although the API calls them sums.
 ///
 /// SkyRL-tx 0.3.0 on JAX takes the mean over each sequence's positions and over all sequences of a step; other services sum. Which it is
 /// gets measured at connection, never assumed.
 struct LossDivisor: Sendable, Hashable, Codable {
-    /// How much is counted together.
+    /// The size of a batch.
     struct Extent: Sendable, Hashable, Codable {
         var sequences: Int
         /// Tokens that the model reads, those without loss included.
@@ -84,12 +84,12 @@ struct LossDivisor: Sendable, Hashable, Codable {
         static func of(_ positions: [Int]) -> Extent { Extent(sequences: positions.count, positions: positions.reduce(0, +)) }
     }
 
-    /// What all sequences together are divided by.
+    /// The divisor of the batch as a whole.
     enum Across: String, Sendable, Hashable, Codable, CaseIterable {
         case nothing, sequences, positions
     }
 
-    /// What counts as all sequences.
+    /// The sequences that count as the batch.
     enum Scope: String, Sendable, Hashable, Codable, CaseIterable {
         /// Those of one request.
         case request
@@ -116,7 +116,7 @@ struct LossDivisor: Sendable, Hashable, Codable {
     /// Nothing is divided.
     static let sum = known[0]
 
-    /// What the gradient of a sequence is divided by.
+    /// The divisor of a sequence's gradient.
     ///
     /// - Parameters:
     ///   - positions: The sequence's own.
@@ -135,7 +135,7 @@ struct LossDivisor: Sendable, Hashable, Codable {
 }
 
 extension LossDivisor: CustomStringConvertible {
-    /// For people.
+    /// A description for messages.
     var description: String {
         let own = perPosition ? "the mean over a sequence's positions" : "the sum over a sequence's positions"
         let whole = scope == .request ? "request" : "step"
@@ -147,14 +147,14 @@ extension LossDivisor: CustomStringConvertible {
     }
 }
 
-/// How much goes into one request.
+/// The size limits of one request.
 struct RequestLimits: Sendable, Hashable {
     /// Bytes of JSON; services take 5 MB and more.
     var bytes = 4 << 20
     /// Sequences; the SDK sends no more at once.
     var sequences = 1024
 
-    /// The places of sequences cut into requests, in order; what alone is too long has a request of its own.
+    /// Splits the sequences' indices into requests, in order; an oversized sequence gets a request of its own.
     func cut(_ sizes: [Int]) -> [Range<Int>] {
         var cuts: [Range<Int>] = []
         var (start, total) = (0, 0)
@@ -169,7 +169,7 @@ struct RequestLimits: Sendable, Hashable {
         return cuts
     }
 
-    /// At most how many bytes a sequence takes in JSON: each token twice, and two numbers where it carries loss.
+    /// An upper bound on a sequence's size in JSON: each token twice, and two numbers for each position with loss.
     static func size(of tokens: some Sequence<TokenID>, trained: Int) -> Int {
         // The names of the fields; a number of 32 bits has at most 16 characters with its comma.
         tokens.reduce(320 + 32 * trained) { $0 + 2 * (digits($1) + 1) + 8 }
@@ -185,10 +185,10 @@ struct RequestLimits: Sendable, Hashable {
     }
 }
 
-/// The gradients of one optimiser step's sequences, cut into requests and scaled by what the service divides by.
+/// The gradients of one optimiser step's sequences, split into requests and scaled by the service's divisor.
 struct GradientRequest: Sendable {
     let sequences: [CarriedSequence]
-    /// The loss that carries them.
+    /// The loss function that they are sent with.
     let loss: LossName
     /// Whether the sequences have the logprobs of the model as it is, and not of the one that sampled.
     let isFresh: Bool
@@ -196,15 +196,15 @@ struct GradientRequest: Sendable {
 
     /// Slopes at fresh logprobs, by importance sampling.
     ///
-    /// Sequences without a slope stay at home; where none has one, one goes along, so that the service knows there is a step to make.
+    /// Sequences without a slope are not sent. If none has a slope, one is sent anyway, so that the service has a step to make.
     init(_ all: [CarriedSequence], limits: RequestLimits) {
         let changing = all.filter(\.hasSlope)
         self.init(changing.isEmpty ? Array(all.prefix(1)) : changing, loss: .importanceSampling, isFresh: true, limits: limits)
     }
 
-    /// An objective that the service computes itself; all sequences go along, since their logprobs are wanted.
+    /// An objective that the service computes itself; all sequences are sent, since their logprobs are needed.
     ///
-    /// - Returns: Nil where it is of another form, or the service's loss is another.
+    /// - Returns: Nil if the objective has another form, or the service's loss differs from it.
     init?(_ surrogate: TokenSurrogate, of batch: TrainingBatch, traits: ServiceTraits, limits: RequestLimits) {
         let loss: LossName
         switch surrogate.form {

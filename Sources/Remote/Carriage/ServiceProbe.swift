@@ -1,7 +1,7 @@
 import Autodidact
 import Foundation
 
-/// Measures what a service does with known small computations, on adapters that nobody uses.
+/// Measures a service's behaviour with small known computations on scratch adapters.
 ///
 /// Weight decay is not tried: on SkyRL-tx 0.3.0 a step with it shrinks every adapter of the service, those of others too.
 struct ServiceProbe {
@@ -14,10 +14,10 @@ struct ServiceProbe {
 
     /// All traits.
     ///
-    /// - Throws: `TinkerError`; `.unsupported` where gradients are scaled in a way that is not known, so that nothing can be carried.
+    /// - Throws: `TinkerError`; `.unsupported` if the service scales gradients in an unknown way, so that no objective can be sent exactly.
     func traits() async throws -> ServiceTraits {
         let knowsAgain = try await onScratch { model in
-            // SkyRL-tx 0.3.0 leaves gradients of whoever had this place before; a step of length 0 takes them away.
+            // SkyRL-tx 0.3.0 keeps the gradients of the slot's previous adapter; a step of length 0 clears them.
             let bench = ProbeBench(on: model, tokens: tokens)
             try await bench.push(ProbeBench.unit, at: try await bench.reading())
             return try await model.knowsRequestsAgain(bench.adam(rate: 0))
@@ -29,7 +29,7 @@ struct ServiceProbe {
             guard let divisor = readings.divisor else {
                 throw TinkerError.unsupported(
                     url: session.address.url, what: "sums of losses, or any known mean of them (\(readings))",
-                    remedy: "a service that scales gradients otherwise cannot carry objectives exactly")
+                    remedy: "a service that scales gradients in another way cannot compute objectives exactly")
             }
             let clips = try await clipsGradients(on: bench, unit: unit, divisor: divisor)
             let sampler = try await SamplerProbe(model: model, tokens: tokens).traits()
@@ -42,7 +42,7 @@ struct ServiceProbe {
         }
     }
 
-    /// Does something with an adapter that is taken off afterwards.
+    /// Runs `body` with a scratch adapter, which is unloaded afterwards.
     private func onScratch<Result>(_ body: (RemoteModel) async throws -> Result) async throws -> Result {
         let model = try await session.model(adapter)
         let result = try await body(model)
@@ -61,11 +61,11 @@ struct ServiceProbe {
     }
 }
 
-/// What a service really does, as measured when it is connected to.
+/// The behaviour of a service, as measured on connecting.
 struct ServiceTraits: Sendable, Hashable, Codable {
-    /// What gradients are divided by.
+    /// The divisor of gradients.
     var divisor: LossDivisor
-    /// Whether a numbered request that comes again is known, so that it may be repeated.
+    /// Whether the service deduplicates requests by `seq_id`, so that they may be retried.
     var knowsRequestsAgain: Bool
     /// Whether `grad_clip_norm` has an effect.
     var clipsGradients: Bool
@@ -73,12 +73,12 @@ struct ServiceTraits: Sendable, Hashable, Codable {
     var readsPrompts: Bool
     /// Whether equal seeds give equal samples.
     var repeatsSamples: Bool
-    /// Whether the sampler's logprobs are those of the full vocabulary at temperature 1, also where it draws at another.
+    /// Whether the sampler's logprobs are those of the full vocabulary at temperature 1, even if it samples at another.
     var reportsOwnDistribution: Bool
     /// The losses that it computes as objectives do.
     var builtIns = BuiltInLosses()
 
-    /// What a loss's gradients are divided by; nil where it carries nothing exactly.
+    /// The divisor of a loss's gradients; nil if the loss cannot be used exactly.
     func divisor(of loss: LossName) -> LossDivisor? {
         switch loss {
         case .importanceSampling: divisor
@@ -88,7 +88,7 @@ struct ServiceTraits: Sendable, Hashable, Codable {
     }
 }
 
-/// What the gradients of a service's other losses are divided by; nil where a loss is not the one that it is called, or was not measured.
+/// The divisors of a service's other losses; nil for a loss that does not match its definition, or was not measured.
 struct BuiltInLosses: Sendable, Hashable, Codable {
     /// Cross-entropy with weights of any sign and size.
     var crossEntropy: LossDivisor?
@@ -116,7 +116,7 @@ struct ProbeBench {
     /// A plain step.
     static let unit = [[Entry(positions: short, advantage: 1)]]
 
-    /// What steps are divided by, far above every gradient.
+    /// Adam's ε, far above every gradient.
     private static let epsilon: Float = 1000
     /// Too small to be seen, not 0.
     static let trace: Float = 1e-6
@@ -148,7 +148,7 @@ struct ProbeBench {
         let outcome = try await model.forward([[Datum(reading: text(Self.short), weights: [1, 1, 1])]])
         guard let logprobs = outcome.first?.outputs.first?.logprobs.data, logprobs.count == Self.short else {
             throw TinkerError.unreadable(
-                url: model.session.address.url, field: "loss_fn_outputs", reason: "the logprobs of \(Self.short) positions are not there")
+                url: model.session.address.url, field: "loss_fn_outputs", reason: "the logprobs of \(Self.short) positions are missing")
         }
         guard let value = logprobs[Self.short - 1], value.isFinite else {
             throw TinkerError.notFinite(url: model.session.address.url, field: "loss_fn_outputs.0.logprobs")
@@ -158,7 +158,7 @@ struct ProbeBench {
 
     /// Adds the gradient of requests of entries.
     ///
-    /// - Parameter logprob: The measured one, as the policy that sampled is said to have had it.
+    /// - Parameter logprob: The measured logprob, sent as that of the behaviour policy.
     func push(_ requests: [[Entry]], at logprob: Float, loss: LossName = .importanceSampling) async throws {
         let chunks = requests.map { entries in entries.map { datum($0, at: logprob, loss: loss) } }
         _ = try await model.forwardBackward(chunks, loss: loss, isKnownAgain: false)
@@ -175,7 +175,7 @@ struct ProbeBench {
 
     /// How much a step on these requests moves the measured logprob.
     ///
-    /// - Parameter shift: How far above the logprob the policy that sampled is said to have been, so that the ratio is exp(−shift).
+    /// - Parameter shift: How far above the logprob the behaviour policy's is stated to be, so that the ratio is exp(−shift).
     func move(by requests: [[Entry]], loss: LossName = .importanceSampling, shift: Float = 0) async throws -> Double {
         let before = try await reading()
         return Double(try await reading(after: requests, at: before + shift, loss: loss)) - Double(before)
@@ -205,14 +205,14 @@ struct ProbeBench {
             rate *= Float(factor)
         }
         throw TinkerError.unsupported(
-            url: model.session.address.url, what: "training that can be measured: steps along a gradient do not move its logprob",
+            url: model.session.address.url, what: "training: a gradient step does not change the logprob that it trains",
             remedy: "check that forward_backward with importance_sampling and optim_step work there")
     }
 
     /// All readings of a loss, and a plain step's effect, which was `unit` before.
     ///
-    /// Effects change as an adapter leaves its beginning, by a third on a small model: where no way of dividing explains the readings, they
-    /// are taken once more, each beside an effect of its own time.
+    /// Effects change as an adapter moves away from its initial weights, by a third on a small model. If no divisor explains the readings,
+    /// they are taken once more, each with a fresh measurement of the unit effect.
     func readings(of loss: LossName = .importanceSampling, after unit: Double) async throws -> (ProbeReadings, unit: Double) {
         let first = try await readings(of: loss, unit: unit)
         if first.divisor != nil { return (first, unit) }
@@ -237,7 +237,7 @@ struct ProbeBench {
     }
 }
 
-/// Effects on the bench as shares of that of one short sequence, and which way of dividing explains them.
+/// Effects on the bench as shares of that of one short sequence, and the divisor that explains them.
 struct ProbeReadings: Sendable, Hashable {
     /// One sequence four times as long.
     var long: Double
@@ -254,7 +254,7 @@ struct ProbeReadings: Sendable, Hashable {
     static let long = 12
     static let second = 27
 
-    /// What a way of dividing predicts.
+    /// The readings that a divisor predicts.
     init(_ divisor: LossDivisor) {
         func share(_ positions: Int, request: [Int], step: [Int]) -> Double {
             let short = ProbeBench.short
@@ -273,7 +273,7 @@ struct ProbeReadings: Sendable, Hashable {
         (self.long, self.beside, self.apart, self.traced, self.half) = (long, beside, apart, traced, half)
     }
 
-    /// The way of dividing that explains them; nil where none or several do.
+    /// The divisor that explains the readings; nil if none or several do.
     var divisor: LossDivisor? {
         let fitting = LossDivisor.known.filter { isClose(to: ProbeReadings($0)) }
         return fitting.count == 1 ? fitting[0] : nil
@@ -289,7 +289,7 @@ struct ProbeReadings: Sendable, Hashable {
 }
 
 extension ProbeReadings: CustomStringConvertible {
-    /// For people.
+    /// A description for messages.
     var description: String {
         "\(Self.long) positions instead of \(ProbeBench.short): ×\(long.inWords); beside another sequence: ×\(beside.inWords); "
             + "with another in its own request: ×\(apart.inWords); with a trace of a second advantage: ×\(traced.inWords); "
@@ -297,14 +297,14 @@ extension ProbeReadings: CustomStringConvertible {
     }
 }
 
-/// Measures whether a service's cross-entropy and PPO are what they are called, so that objectives may be left to them.
+/// Measures whether a service's cross-entropy and PPO match their definitions, so that objectives may be left to them.
 struct BuiltInProbe {
     let bench: ProbeBench
-    /// The effect of a plain step of importance sampling, and what that is divided by.
+    /// The effect of a plain step of importance sampling, and its divisor.
     let unit: Double
     let divisor: LossDivisor
 
-    /// How far an effect may be from what it should be: coarse formats, and a logprob that has moved a little since `unit` was measured.
+    /// How far an effect may be from its expected value: coarse formats, and a logprob that has moved a little since `unit` was measured.
     private static let tolerance = 0.6...1.6
 
     func losses() async throws -> BuiltInLosses {
@@ -317,7 +317,7 @@ struct BuiltInProbe {
         do {
             let whole = try await bench.move(by: ProbeBench.unit, loss: .crossEntropy)
             let half = try await bench.move(by: [[ProbeBench.Entry(positions: ProbeBench.short, advantage: 0.5)]], loss: .crossEntropy)
-            // Back to where effects were measured: they fall as a logprob rises.
+            // Back to the logprob at which effects were measured: they fall as a logprob rises.
             let back = ProbeBench.Entry(positions: ProbeBench.short, advantage: Float(-(whole + half) / unit))
             _ = try await bench.move(by: [[back]])
             guard whole > 0, (0.35...0.65).contains(half / whole) else { return nil }
@@ -357,7 +357,7 @@ struct BuiltInProbe {
     }
 }
 
-/// Measures what the sampler of a service tells, on an adapter that nobody uses.
+/// Measures the behaviour of a service's sampler on a scratch adapter.
 struct SamplerProbe {
     let model: RemoteModel
     let tokens: [TokenID]
@@ -368,7 +368,7 @@ struct SamplerProbe {
     /// How far two computations of a logprob may differ in coarse formats, mean |Δ| in nats.
     private static let tolerance = 0.1
 
-    /// What of the traits is the sampler's.
+    /// The traits that concern the sampler.
     func traits() async throws -> (readsPrompts: Bool, repeatsSamples: Bool, reportsOwnDistribution: Bool) {
         let path = try await model.push(as: "probe")
         func request(temperature: Float, promptLogprobs: Bool) -> Sample {
@@ -394,7 +394,7 @@ struct SamplerProbe {
         return sequences
     }
 
-    /// A service that cannot may say so, or leave them out.
+    /// A service without prompt logprobs may reject the request, or omit them.
     private func readsPrompts(_ request: Sample) async throws -> Bool {
         do {
             return try await model.sample([request]).first?.logprobs(ofPrompt: tokens.count) != nil
@@ -414,7 +414,7 @@ struct SamplerProbe {
 }
 
 extension Sample.Outcome {
-    /// The logprobs of a prompt's tokens from the second on; nil where they are not all there.
+    /// The logprobs of a prompt's tokens from the second on; nil if any is missing.
     ///
     /// Services give them from the second token on, or from the first on with null for it.
     func logprobs(ofPrompt count: Int) -> [Float]? {

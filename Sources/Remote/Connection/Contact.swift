@@ -3,18 +3,18 @@ import Foundation
 import Synchronization
 import Texts
 
-/// A place as all requests of a connection see it: whether anything has ever listened there, and whether it is being waited for.
+/// Retries a connection's requests and tracks the server's state: whether it has ever accepted a connection, and the current outage.
 ///
-/// Requests are made again where that is safe. People are told at once where nothing listens, of other troubles where they last longer
-/// than a moment: once for all requests, from time to time while it lasts, and when it goes on.
+/// Requests are retried if that is safe. A refused connection is reported at once, other failures only if they last longer than a moment:
+/// once for all requests, periodically during the outage, and when it ends.
 final class Contact: Sendable {
-    /// What a request came to in the end.
+    /// The final outcome of a request.
     enum Outcome: Sendable {
-        /// A reply that is to be taken, whatever its status.
+        /// A final reply, of any status.
         case answered(Reply)
-        /// The place may have taken the request, which must not be made again.
+        /// The server may have received the request, which must not be retried.
         case uncertain(Attempt.Result)
-        /// Patience is used up.
+        /// The time for retries has run out.
         case gaveUp(Attempt.Result, after: Duration)
     }
 
@@ -24,9 +24,9 @@ final class Contact: Sendable {
         var answered: Duration?
         /// When attempts began to fail.
         var since: Duration?
-        /// When people were last told of this outage.
+        /// When this outage was last reported.
         var toldAt: Duration?
-        /// A place that answers by fits and starts is not told of each time, and ever less.
+        /// A server that fails intermittently is reported at growing intervals, not at each failure.
         var quietUntil = Duration.zero
         var quiet = Contact.shortestQuiet
     }
@@ -47,9 +47,9 @@ final class Contact: Sendable {
     /// An outage is waited for once: patience is measured from its beginning, whichever request met it first.
     ///
     /// - Parameters:
-    ///   - isTransfer: Whether an attempt may well last longer than patience does, which then runs from the end of the first.
-    ///   - isFinal: Whether a reply is taken that would else be asked for again.
-    /// - Throws: What an attempt throws, or `CancellationError`.
+    ///   - isTransfer: Whether one attempt may outlast the patience, which then runs from the end of the first.
+    ///   - isFinal: Whether to accept a reply that would otherwise be retried.
+    /// - Throws: An attempt's error, or `CancellationError`.
     func ask(
         isRepeatable: Bool, isTransfer: Bool = false, isFinal: (Reply) -> Bool = { _ in false },
         _ attempt: () async throws -> Attempt.Result
@@ -87,7 +87,7 @@ final class Contact: Sendable {
         }
     }
 
-    /// Takes note of an attempt that failed and will be made again.
+    /// Records a failed attempt that will be retried.
     func failed(_ result: Attempt.Result, wait: Duration, patience: Duration) {
         let now = pacing.clock.monotonic()
         let news: String? = state.withLock { state in
@@ -99,7 +99,7 @@ final class Contact: Sendable {
                 state.toldAt = now
                 return "still waiting for \(url.shown), after \((now - since).rounded.inWords): \(result.reason.shown)"
             }
-            // That nothing listens is mostly a wrong address or a server that was forgotten, and more than a hiccup.
+            // A refused connection usually means a wrong address or a server that was not started, not a passing fault.
             guard now >= state.quietUntil, !result.attempt.isHeard || now + wait - since >= Self.moment else { return nil }
             state.toldAt = now
             return "waiting for \(url.shown), for at most \(patience.inWords): \(result.reason.shown)"
@@ -107,7 +107,7 @@ final class Contact: Sendable {
         if let news { pacing.tell(news) }
     }
 
-    /// Takes note of a reply that was taken.
+    /// Records an accepted reply.
     func succeeded(_ reply: Reply) {
         let now = pacing.clock.monotonic()
         let waited: Duration? = state.withLock { state in
@@ -118,24 +118,24 @@ final class Contact: Sendable {
             state.quiet = min(state.quiet * 2, Self.longestQuiet)
             return now - since
         }
-        if let waited { pacing.tell("\(url.shown) answers again, after \(waited.rounded.inWords)") }
+        if let waited { pacing.tell("\(url.shown) responds again, after \(waited.rounded.inWords)") }
     }
 }
 
 extension Attempt {
-    /// An attempt with all that came of it.
+    /// The full result of an attempt.
     enum Result: Sendable, Hashable {
         case reply(Reply)
         case fault(TransportFault)
 
-        /// Whatever comes of an exchange.
+        /// Captures the reply or the transport fault of an exchange.
         ///
-        /// - Throws: What is no fault of the transport, such as `CancellationError`.
+        /// - Throws: Errors other than transport faults, such as `CancellationError`.
         init(of exchange: () async throws -> Reply) async throws {
             do { self = .reply(try await exchange()) } catch let fault as TransportFault { self = .fault(fault) }
         }
 
-        /// What decides about the next step.
+        /// The summary that the retry policy decides by.
         var attempt: Attempt {
             switch self {
             case .reply(let reply): .reply(status: reply.actsAs ?? reply.status, retryAfter: reply.retryAfter)
@@ -143,23 +143,23 @@ extension Attempt {
             }
         }
 
-        /// What went wrong, for people.
+        /// The cause of the failure, for messages.
         var reason: String {
             switch self {
             case .reply(let reply): "it answered \(reply.status): \(reply.refusal)"
             case .fault(.impossible(let reason)), .fault(.notSent(let reason)): reason
-            case .fault(.cut(let reason)): "the connection ended: \(reason)"
-            case .fault(.timedOut(let limit)): "no answer within \(limit.inWords)"
-            case .fault(.tooLong(let bytes)): "the answer is longer than \(bytes) bytes"
+            case .fault(.cut(let reason)): "the connection was lost: \(reason)"
+            case .fault(.timedOut(let limit)): "no response within \(limit.inWords)"
+            case .fault(.tooLong(let bytes)): "the response is longer than \(bytes) bytes"
             }
         }
 
-        /// What went wrong, with how long attempts were made where that was a while, for people.
+        /// The cause of the failure, with the duration of the attempts if that is a second or more.
         func reason(after duration: Duration) -> String {
             duration < .seconds(1) ? reason : "\(reason), tried for \(duration.rounded.inWords)"
         }
 
-        /// The error of an attempt after which there is no other.
+        /// The error for a last attempt.
         ///
         /// - Parameter duration: How long attempts were made.
         func failure(at place: String, after duration: Duration = .zero) -> TinkerError {
@@ -173,7 +173,7 @@ extension Attempt {
 }
 
 extension Reply {
-    /// What is said of a status that is no success; nil where nothing is.
+    /// The error message of an unsuccessful reply; nil if it has none.
     var refused: Refusal? {
         if let refused = try? JSONDecoder().decode(Refusal.self, from: body) { return refused }
         let text = String(decoding: body.prefix(2_000), as: UTF8.self)
@@ -183,12 +183,12 @@ extension Reply {
         return plain.isEmpty ? nil : Refusal(text: String(plain.prefix(240)))
     }
 
-    /// The same for people.
-    var refusal: String { refused?.text ?? "without a word" }
+    /// The error message as text.
+    var refusal: String { refused?.text ?? "no error message" }
 }
 
 extension DecodingError {
-    /// Where in an answer something is wrong, and what.
+    /// The path of the faulty field in a response, and the reason.
     var place: (field: String, reason: String) {
         switch self {
         case .typeMismatch(_, let context), .valueNotFound(_, let context), .dataCorrupted(let context):
@@ -199,13 +199,13 @@ extension DecodingError {
     }
 
     private static func name(_ path: [any CodingKey]) -> String {
-        path.isEmpty ? "the whole answer" : path.map { $0.intValue.map { "\($0)" } ?? $0.stringValue }.joined(separator: ".")
+        path.isEmpty ? "the response body" : path.map { $0.intValue.map { "\($0)" } ?? $0.stringValue }.joined(separator: ".")
     }
 }
 
-/// How many requests a place is asked at once: a pure value.
+/// An AIMD limit on concurrent requests to a server: a pure value.
 ///
-/// Half as many after it said that these are too many, and one more for each round that it answered since.
+/// It halves when the server reports overload, and grows by one for each round of successful requests.
 struct AdaptiveLimit: Sendable {
     private let most: Double
     private var exact: Double
@@ -216,19 +216,19 @@ struct AdaptiveLimit: Sendable {
     /// At least one.
     var allowed: Int { Int(exact) }
 
-    /// Takes note of a request that was answered.
+    /// Records a successful request.
     mutating func answered() { exact = min(most, exact + 1 / exact) }
 
-    /// Takes note of one that was turned away at `now`; what went out before the last cut says nothing new.
+    /// Records a request that was rejected at `now`. Requests that were sent before the last decrease are ignored.
     mutating func turnedAway(sentAt: Duration, now: Duration) {
         if let lastCut, sentAt <= lastCut { return }
         (exact, lastCut) = (max(1, exact / 2), now)
     }
 }
 
-/// Limits concurrent requests to what an endpoint bears; the others wait in the order of their arrival.
+/// Limits concurrent requests to an endpoint's capacity; the others wait in the order of their arrival.
 ///
-/// A request stays in while it is waited with, so that later ones do not push ahead of it.
+/// A request keeps its slot between retries, so that later ones do not overtake it.
 final class ConcurrencyLimit: Sendable {
     private typealias Waiting = (id: Int, enter: CheckedContinuation<Void, any Error>)
 
@@ -244,12 +244,12 @@ final class ConcurrencyLimit: Sendable {
 
     init(most: Int) { state = Mutex(State(size: AdaptiveLimit(most: most))) }
 
-    /// Changes how many are let in from now on.
+    /// Changes the limit for future admissions.
     func note(_ change: (inout AdaptiveLimit) -> Void) { state.withLock { change(&$0.size) } }
 
     /// Does the work of one request once it is its turn.
     ///
-    /// - Throws: `CancellationError`, or what the work throws.
+    /// - Throws: `CancellationError`, or the error of `work`.
     func admit<Result>(_ work: () async throws -> Result) async throws -> Result {
         try await enter()
         defer { leave() }
@@ -300,25 +300,25 @@ final class ConcurrencyLimit: Sendable {
     }
 }
 
-/// The clock of a connection, how it waits, and for how long.
+/// A connection's clock, timeouts and retry timing.
 public struct Pacing: Sendable {
-    /// Tells time since an arbitrary start.
+    /// Measures time since an arbitrary start.
     public let clock: any WorldClock
-    /// Lets time pass; throws `CancellationError` where the task is cancelled.
+    /// Sleeps; throws `CancellationError` if the task is cancelled.
     public let pause: @Sendable (Duration) async throws -> Void
     /// How long a service may be out of reach before the run stops.
     public var patience = Duration.seconds(300)
-    /// How long a place where nothing has ever listened is asked.
+    /// How long to retry a server that has never accepted a connection.
     public var firstContact = Duration.seconds(10)
     /// Draws from 0 up to 1, by which waits between attempts differ; no result depends on it.
     public var jitter: @Sendable () -> Double = { 0 }
-    /// Tells people, in a line, that a place is waited for, and that it goes on.
+    /// Reports, in one line, that a server is being waited for or has recovered.
     public var tell: @Sendable (String) -> Void = { _ in }
     /// How long one request may take to be accepted, and one wait for a result may last.
     public var attempt = Duration.seconds(60)
     /// How long the result of one request may take.
     public var longestResult = Duration.seconds(7200)
-    /// How often a session says that it is there; services expect it every ten seconds.
+    /// The interval of a session's heartbeats; services expect one every ten seconds.
     public var heartbeat: Duration? = .seconds(10)
 
     /// The pace of a clock; waiting is `pause`.
@@ -337,8 +337,8 @@ extension TinkerConnection {
     /// Queues all requests, each before the result of another is waited for, and gives the results in the order of the requests.
     ///
     /// The service so has the next request while it computes. Requests that change the model are queued one after the other, so that sums
-    /// are made in the same order each time; others at once, since a distant service takes long to answer each. At most `open` requests
-    /// are under way at once: each wait holds a connection.
+    /// are made in the same order each time; others concurrently, since each has a long round trip to a distant service. At most `open`
+    /// requests are in flight at once: each wait holds a connection.
     func performAll<Request: PromisedCall>(
         _ requests: [Request], isKnownAgain: Bool = false, open: Int = 32, renumbered: @escaping @Sendable (Request) -> Request = { $0 }
     ) async throws -> [Request.Outcome] {
@@ -349,9 +349,9 @@ extension TinkerConnection {
         }
     }
 
-    /// Does something with each input, at most `open` of them at once; the results are in the order of the inputs.
+    /// Runs an operation on each input, at most `open` of them at once; the results are in the order of the inputs.
     ///
-    /// - Parameter finishes: Whether those that are under way come to their ends before an error is thrown: they may have been paid for.
+    /// - Parameter finishes: Whether running operations finish before an error is thrown: they may have been paid for.
     static func inTurn<Input: Sendable, Output: Sendable>(
         _ inputs: [Input], open: Int, finishes: Bool = false, _ body: @escaping @Sendable (Input) async throws -> Output
     ) async throws -> [Output] {

@@ -18,7 +18,7 @@ final class Agreement: Sendable {
         var token: Secret?
         /// False once the service has shown that it lacks `unload_model`.
         var unloadsModels = true
-        /// When the user was last told that the service has paused a request.
+        /// When a paused request was last reported to the user.
         var pauseToldAt: Duration?
     }
 

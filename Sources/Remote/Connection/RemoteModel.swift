@@ -2,9 +2,9 @@ public import Autodidact
 import Synchronization
 import Texts
 
-/// An adapter at a service, and the numbers of the requests about it.
+/// An adapter at a service, with the sequence numbers of its requests.
 ///
-/// Requests that depend on each other are made one after the other by whoever holds the model; numbers are given in that order.
+/// The model's owner sends dependent requests one after the other; sequence numbers follow that order.
 final class RemoteModel: Sendable {
     let id: String
     let session: Session
@@ -63,7 +63,7 @@ final class RemoteModel: Sendable {
         return try await connection.perform(request, isKnownAgain: isKnownAgain)
     }
 
-    /// Whether the service knows a numbered request again: the same step, of length 0, made twice.
+    /// Whether the service deduplicates requests by `seq_id`, tested by sending the same step of length 0 twice.
     func knowsRequestsAgain(_ adam: OptimStep.Adam) async throws -> Bool {
         let request = numbered { OptimStep(modelID: id, adam: adam, seqID: $0) }
         let first = try await connection.queue(request)
@@ -80,7 +80,7 @@ final class RemoteModel: Sendable {
         }
     }
 
-    /// Takes the adapter off the service, unless adapters are to stay there.
+    /// Unloads the adapter, unless adapters are to be kept.
     func unload() async throws {
         if !isUnloaded.withLock({ $0 }) { try await session.unload(id) }
         isUnloaded.withLock { $0 = true }
@@ -105,7 +105,7 @@ final class RemoteModel: Sendable {
         return request
     }
 
-    /// Saves weights and optimiser under a name that nobody has taken; returns the path.
+    /// Saves weights and optimiser under an unused name; returns the path.
     func save(as name: String) async throws -> String {
         try session.check()
         let request = numbered { SaveWeights(modelID: id, name: name, seqID: $0) }
@@ -113,7 +113,7 @@ final class RemoteModel: Sendable {
             return try await connection.perform(request).path
         } catch let error as TinkerError {
             guard case .refused(_, 409, _) = error else { throw error }
-            // The answer to an earlier attempt was lost, and the attempt was not.
+            // An earlier attempt succeeded, but its response was lost.
             let path = "tinker://\(id)/weights/\(name)"
             _ = try await connection.ask(WeightsInfo(tinkerPath: path))
             return path
@@ -130,7 +130,7 @@ final class RemoteModel: Sendable {
         return try await connection.perform(request).samplingSessionID
     }
 
-    /// Saves weights for the sampler under a name that nobody has taken; returns their path.
+    /// Saves weights for the sampler under an unused name; returns their path.
     func saveForSampler(as name: String) async throws -> String {
         try session.check()
         let request = numbered { SaveWeightsForSampler(modelID: id, name: name, seqID: $0) }
@@ -143,8 +143,7 @@ final class RemoteModel: Sendable {
         }
     }
 
-    /// Saves weights in the form that others read, under a name that nobody has taken; returns their path, or nil where the service knows
-    /// no such form.
+    /// Saves weights in the export format under an unused name; returns their path, or nil if the service has no such format.
     func saveExternal(as name: String) async throws -> String? {
         try session.check()
         let request = numbered { SaveWeightsExternal(modelID: id, name: name, seqID: $0) }
@@ -153,14 +152,14 @@ final class RemoteModel: Sendable {
         } catch let error as TinkerError {
             switch error {
             case .refused(_, 404, _), .refused(_, 405, _): return nil
-            // The answer to an earlier attempt was lost, and the attempt was not.
+            // An earlier attempt succeeded, but its response was lost.
             case .refused(_, 409, _): return "tinker://\(id)/external_weights/\(name)"
             default: throw error
             }
         }
     }
 
-    /// Loads a saved state; false where the service allows that for new models alone.
+    /// Loads a saved state; false if the service allows that only for new models.
     func load(_ path: String, optimizer: Bool) async throws -> Bool {
         guard connection.dialect == .legacy else { return false }
         try session.check()
@@ -175,22 +174,22 @@ final class RemoteModel: Sendable {
     }
 }
 
-/// Where a training service is and which of its base models is meant.
+/// The address of a training service and the name of one of its base models.
 public struct ServiceAddress: Sendable, Hashable, CustomStringConvertible {
     /// Scheme, host, port and path, without a slash at the end.
     public let url: String
     /// The name by which the service knows the base model.
     public let baseModel: String
 
-    /// A service at an address of the web.
+    /// A service at a URL.
     public init(url: String, baseModel: String) {
         (self.url, self.baseModel) = (url, baseModel)
     }
 
-    /// What the name of a model begins with that is trained by a service.
+    /// The prefix of the names of models that a service trains.
     public static let prefix = "tinker+"
 
-    /// Reads `tinker+http://HOST:PORT/BASE_MODEL`, or `tinker+https://HOST/PATH#BASE_MODEL` where the service has a path of its own.
+    /// Reads `tinker+http://HOST:PORT/BASE_MODEL`, or `tinker+https://HOST/PATH#BASE_MODEL` if the service has a path of its own.
     ///
     /// A base model that is a path begins with a second slash: `tinker+http://127.0.0.1:8000//models/tiny`.
     public init(_ name: String) throws(ServiceAddressError) {
@@ -206,7 +205,7 @@ public struct ServiceAddress: Sendable, Hashable, CustomStringConvertible {
         self.init(url: url, baseModel: String(model))
     }
 
-    /// Whether what is sent can be read on its way: plain HTTP to another machine.
+    /// Whether requests are sent in cleartext: plain HTTP to another machine.
     var isInClear: Bool { WebPlace.isInClear(url) }
 
     /// As it was written.
@@ -216,36 +215,36 @@ public struct ServiceAddress: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// Why a name is not that of a model at a service.
+/// An error in the name of a model at a training service.
 public enum ServiceAddressError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It does not begin as such names do.
+    /// The name lacks the `tinker+http://` or `tinker+https://` prefix.
     case noService(String)
-    /// No machine or port is named, or the address holds what an address cannot.
+    /// The host or port is missing or invalid, or the address contains user information or a query.
     case noHost(String)
     /// No base model is named.
     case noModel(String)
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         let form = "write tinker+http://HOST:PORT/BASE_MODEL, or tinker+https://HOST/PATH#BASE_MODEL for a service with a path"
         return switch self {
         case .noService(let name): "'\(name.shown)' does not begin with tinker+http:// or tinker+https://; \(form)"
         case .noHost(let name):
-            "'\(name.shown)' names no machine or no port up to 65535, or has a user or question in it; \(form), "
-                + "and the key in a file"
+            "'\(name.shown)' has no host, has an invalid port (at most 65535), or contains a user name or a query; \(form), "
+                + "and put the key in a file"
         case .noModel(let name): "'\(name.shown)' names no base model after the address; \(form)"
         }
     }
 }
 
-/// What a training service says of one of its base models.
+/// A training service's description of one of its base models.
 public struct ServiceOffer: Sendable, Hashable {
-    /// Tokens that it takes; nil where the service does not say.
+    /// The context length in tokens; nil if the service does not state it.
     public let contextLength: Int?
 
     /// Asks a service for a base model; nothing is opened there.
     ///
-    /// - Throws: `TinkerError`; `.unsupported` where the service has other base models.
+    /// - Throws: `TinkerError`; `.unsupported` if the service has other base models.
     public init(of address: ServiceAddress, key: Secret?, pacing: Pacing) async throws {
         guard key == nil || !address.isInClear else { throw TinkerError.keyInClear(url: address.url) }
         try await self.init(of: address, over: HTTPTransport(to: address.url, key: key), pacing: pacing)
@@ -258,7 +257,7 @@ public struct ServiceOffer: Sendable, Hashable {
         do {
             model = try await Self.model(of: address, over: connection)
         } catch {
-            // The first error says more than one of closing.
+            // The first error is more informative than an error from closing.
             do { try await connection.close() } catch {}
             throw error
         }
@@ -279,22 +278,22 @@ public struct ServiceOffer: Sendable, Hashable {
     }
 }
 
-/// Which request each of the last promises of a connection was given for: two requests with one promise would get one result.
+/// The request to which each recent future of a connection was issued: two requests with one future would get the same result.
 ///
-/// Results can be taken for each other while both are waited for. A call waits for all of its requests at once, some thousands at most, so
-/// that the results of promises older than the last `most` have been taken.
+/// Results can be confused only while both are pending. A call waits for all of its requests at once, a few thousand at most, so the
+/// results of futures older than the last `most` have been retrieved.
 final class GivenPromises: Sendable {
     /// How many are remembered.
     static let most = 16_384
 
     private struct Recent {
-        /// Hashes of requests by promise.
+        /// Hashes of requests by future.
         var owners: [String: Int] = [:]
-        /// The promises, the oldest at `next` once there are as many as are remembered.
+        /// A ring buffer of futures; once it is full, the oldest is at `next`.
         var ids: [String] = []
         var next = 0
 
-        /// Lets go of the oldest promise where there is no room for another.
+        /// Adds a future, evicting the oldest if the buffer is full.
         mutating func add(_ id: String, of owner: Int) {
             if ids.count < most {
                 ids.append(id)
@@ -309,9 +308,9 @@ final class GivenPromises: Sendable {
 
     private let recent = Mutex(Recent())
 
-    /// Takes note of a promise; false where another request has it.
+    /// Records a future; returns false if it was issued to another request.
     ///
-    /// The same request may get the same promise again.
+    /// The same request may get the same future again.
     func take<Request: PromisedCall>(_ id: String, for request: Request) -> Bool {
         var hasher = Hasher()
         hasher.combine(Request.path)

@@ -1,11 +1,11 @@
 import Foundation
 
-/// What one attempt at a request came to.
+/// The outcome of one attempt at a request.
 enum Attempt: Sendable, Hashable {
     case reply(status: Int, retryAfter: Duration?)
     case fault(TransportFault)
 
-    /// Whether something listens at the place.
+    /// Whether the server accepted the connection.
     var isHeard: Bool {
         switch self {
         case .fault(.impossible), .fault(.notSent): false
@@ -13,7 +13,7 @@ enum Attempt: Sendable, Hashable {
         }
     }
 
-    /// Whether the place says that it is asked more than it can or will do.
+    /// Whether the server reports overload or a rate limit.
     var isCrowded: Bool {
         switch self {
         case .reply(let status, _): [425, 429, 503, 529].contains(status)
@@ -21,7 +21,7 @@ enum Attempt: Sendable, Hashable {
         }
     }
 
-    /// Whether a look at a queued request came to nothing; one that lasted as long as it may says only that there is no result yet.
+    /// Whether a poll of a queued request failed; a poll that timed out only means that there is no result yet.
     var isOutage: Bool {
         switch self {
         case .reply(let status, _): status == 425 || status >= 429
@@ -31,49 +31,49 @@ enum Attempt: Sendable, Hashable {
     }
 }
 
-/// Decides after each attempt whether a request is made again: a pure value, so that it is tested without time.
+/// Decides after each attempt whether a request is retried: a pure value, so that it is tested without time.
 ///
-/// A request that must not be done twice is made again only where the service cannot have taken the first: it was not reached, or it
-/// said 429 or 425. A place where nothing has ever listened is given up sooner: its address is more likely wrong than its service down.
-/// One that says that it is asked too much is not given up while it answers anybody.
+/// A request that is not idempotent is retried only if the service cannot have processed it: it was not reached, or it returned 429 or 425.
+/// A server that has never accepted a connection is given up sooner: a wrong address is more likely than an outage. An overloaded server is
+/// not given up while it answers any request.
 struct RetryPolicy: Sendable {
-    /// What to do next.
+    /// The next action.
     enum Step: Sendable, Hashable {
-        /// Take the reply: a success, or a refusal that stays one.
+        /// Accept the reply: a success, or a permanent error.
         case take
-        /// Make the request again.
+        /// Retry the request.
         case again(after: Duration)
-        /// The service may have taken it; it must not be made again.
+        /// The service may have processed the request, which must not be retried.
         case uncertain
         /// It has been tried long enough.
         case giveUp
     }
 
-    /// Whether the request may be done twice.
+    /// Whether the request is idempotent.
     let isRepeatable: Bool
-    /// How long to go on without a success.
+    /// How long to retry without a success.
     private(set) var patience: Duration
     private let wholePatience: Duration
     private var began: Duration
     private var backoff = Backoff()
 
     /// - Parameters:
-    ///   - firstContact: How long to go on while nothing listens there; nil where something has.
+    ///   - firstContact: How long to retry while connections are refused; nil if one has been accepted before.
     ///   - now: When patience begins to run.
     init(isRepeatable: Bool, patience: Duration, firstContact: Duration? = nil, now: Duration) {
         (self.isRepeatable, wholePatience, began) = (isRepeatable, patience, now)
         self.patience = min(firstContact ?? patience, patience)
     }
 
-    /// What to do after an attempt that ended at `now`; `jitter` as of `Backoff`.
+    /// The action after an attempt that ended at `now`; `jitter` is as in `Backoff`.
     ///
-    /// - Parameter answered: When the place last answered any request with a success.
+    /// - Parameter answered: When the server last answered any request with a success.
     mutating func step(after attempt: Attempt, now: Duration, jitter: Double = 0, answered: Duration? = nil) -> Step {
         if attempt.isHeard { patience = wholePatience }
         switch attempt {
         case .reply(let status, let retryAfter):
             if attempt.isCrowded, let answered, answered > began {
-                // Others got through since: it is a matter of waiting, and the waits begin anew.
+                // Other requests have succeeded since, so waiting helps: the patience and the backoff restart.
                 (began, backoff) = (answered, Backoff())
             }
             switch status {
@@ -97,7 +97,7 @@ struct RetryPolicy: Sendable {
     }
 }
 
-/// The waits between attempts that fail: half a second, doubled up to half a minute.
+/// Exponential backoff between failed attempts: half a second, doubled up to half a minute.
 struct Backoff: Sendable {
     private static let shortest = Duration.milliseconds(500)
     private static let longest = Duration.seconds(30)
@@ -107,7 +107,7 @@ struct Backoff: Sendable {
     /// The wait after one more failure.
     ///
     /// - Parameters:
-    ///   - asked: What the place asks for, which goes first and is never shortened.
+    ///   - asked: The wait that the server asks for, which takes precedence and is never shortened.
     ///   - jitter: From 0 up to 1, drawn by the caller, so that clients that failed together do not come back together.
     mutating func next(asked: Duration?, jitter: Double) -> Duration {
         defer { failures += 1 }
@@ -116,21 +116,21 @@ struct Backoff: Sendable {
     }
 }
 
-/// How long a server wants to be left alone, in the forms in which servers say so.
+/// Parsers for the ways in which servers say how long to wait before a retry.
 enum RetryAfter {
     private static let longest = 86_400.0
 
-    /// What the field `Retry-After` asks for (RFC 9110, 10.2.3); nil where it does not say, or nothing that can be read.
+    /// The wait that the `Retry-After` header asks for (RFC 9110, 10.2.3); nil if it is absent or malformed.
     ///
     /// - Parameters:
     ///   - field: Seconds, or a date.
-    ///   - now: The server's own `Date`, which a date is held against: its clock may differ from ours.
+    ///   - now: The server's own `Date`, which a date is compared with: its clock may differ from ours.
     static func wait(_ field: String?, at now: String?) -> Duration? {
         guard let field else { return nil }
         return duration(Double(field) ?? seconds(until: field, from: now))
     }
 
-    /// What the head of an answer asks for: `Retry-After`, the same in milliseconds, or when a limit that is used up begins anew.
+    /// The wait that a response's headers ask for: `Retry-After`, its variant in milliseconds, or the reset of an exhausted rate limit.
     ///
     /// - Parameter head: The fields by their names in lower case.
     static func wait(in head: [String: String]) -> Duration? {
@@ -154,7 +154,7 @@ enum RetryAfter {
         }
     }
 
-    /// What is asked for in words: `Please try again in 1m2.5s`, `retry after 20 seconds`.
+    /// The wait that an error message asks for: `Please try again in 1m2.5s`, `retry after 20 seconds`.
     static func wait(inWords text: String) -> Duration? {
         for phrase in ["try again in ", "retry in ", "retry after ", "try again after "] {
             guard let start = text.range(of: phrase, options: .caseInsensitive)?.upperBound else { continue }
@@ -169,7 +169,7 @@ enum RetryAfter {
         return nil
     }
 
-    /// The seconds of a span such as `6m0s`, `20ms` or `1h2m3.5s`; nil where it is none.
+    /// The seconds of a span such as `6m0s`, `20ms` or `1h2m3.5s`; nil if it is malformed.
     static func span(_ text: String) -> Double? {
         let units = ["h": 3600, "m": 60, "s": 1, "ms": 0.001]
         var (rest, sum) = (text[...], 0.0)
@@ -183,7 +183,7 @@ enum RetryAfter {
         return text.isEmpty ? nil : sum
     }
 
-    /// The seconds until a limit begins anew: told as a span, as seconds, or as a time since 1970 in seconds or milliseconds.
+    /// The seconds until a limit resets, given as a span, as seconds, or as a time since 1970 in seconds or milliseconds.
     private static func reset(at field: String, now: String?) -> Double? {
         guard let number = Double(field) else { return span(field) }
         guard number > 1e8 else { return number }
@@ -203,7 +203,7 @@ enum RetryAfter {
 
     /// A date as servers write it: `Sun, 06 Nov 1994 08:49:37 GMT`.
     private static func date(_ text: String) -> Date? {
-        // The formatter ends the process on marks that join a character of the date.
+        // The formatter crashes on combining marks.
         guard text.utf8.allSatisfy({ 0x20..<0x7F ~= $0 }) else { return nil }
         let formatter = DateFormatter()
         formatter.locale = Locale(identifier: "en_US_POSIX")
@@ -213,20 +213,20 @@ enum RetryAfter {
     }
 }
 
-/// Decides after each look at a queued request what to do: a pure value.
+/// Decides the next action after each poll of a queued request: a pure value.
 ///
 /// 408 and a wait that ran out mean that the request still waits or runs. 410 and 404 mean that its result is lost. 400 is how SkyRL-tx
-/// reports a request that failed. Whatever else goes wrong on the way is tried again, since looking changes nothing.
+/// reports a request that failed. Any other failure is retried, since polling changes nothing.
 struct PollingPolicy: Sendable {
-    /// What to do next.
+    /// The next action.
     enum Step: Sendable, Hashable {
         /// Read the reply.
         case take
-        /// Look again.
+        /// Poll again.
         case again(after: Duration)
         /// The result is lost.
         case forgotten
-        /// It has been waited long enough for this result.
+        /// The result has taken too long.
         case timedOut
         /// The service has been out of reach for long enough.
         case giveUp
@@ -246,7 +246,7 @@ struct PollingPolicy: Sendable {
         (began, lastSeen) = (now, now)
     }
 
-    /// What to do after a look that ended at `now`; `jitter` as of `Backoff`.
+    /// The action after a poll that ended at `now`; `jitter` is as in `Backoff`.
     mutating func step(after attempt: Attempt, now: Duration, jitter: Double = 0) -> Step {
         switch attempt {
         case .reply(200...299, _), .reply(400, _), .reply(401...403, _), .reply(422, _): return .take
@@ -259,7 +259,7 @@ struct PollingPolicy: Sendable {
         }
     }
 
-    /// What to do after a reply that says that the request still waits.
+    /// The action after a reply that says that the request is still pending.
     ///
     /// - Parameter isSeen: Whether the service has answered at all.
     mutating func waiting(_ now: Duration, isSeen: Bool = true) -> Step {
@@ -276,29 +276,29 @@ struct PollingPolicy: Sendable {
     }
 }
 
-/// What a server says with a status that is no success, in any of the usual forms.
+/// The body of an error response, in any of the usual forms.
 ///
 /// OpenAI's `error` is an object, which Gemini puts into a list; FastAPI says `detail`, with an entry for each field that is wrong, and
-/// Mistral has that within `message`; others have a text under one of these names. Gateways hand on what another server said.
+/// Mistral has that within `message`; others have a text under one of these names. Gateways forward the upstream server's error.
 struct Refusal: Decodable, Sendable {
-    /// The words for people.
+    /// The human-readable message.
     let text: String
     /// Names of the cause, such as `insufficient_quota`, the most precise first.
     private(set) var codes: [String] = []
     /// The fields of the request that it names as the fault.
     private(set) var fields: [String] = []
-    /// The status that it tells itself, as within an answer that was sent as a success.
+    /// The status in the body, as in an error that was sent with a success status.
     private(set) var status: Int?
-    /// How long it wants to be left alone, where that stands in the words and not in the head of the answer.
+    /// The wait that the message asks for, if the headers do not state it.
     private(set) var wait: Duration?
 
-    /// OpenAI's name of the cause; nil where there is none.
+    /// OpenAI's name of the cause; nil if there is none.
     var code: String? { codes.first }
 
     private static let codeNames = ["code", "reason", "type", "error_type", "status"]
     private static let fieldNames: Set = ["param", "parameter", "field"]
 
-    /// What was said without any form.
+    /// An error that was sent as plain text.
     init(text: String) {
         self.text = text
         wait = RetryAfter.wait(inWords: text)
@@ -307,7 +307,7 @@ struct Refusal: Decodable, Sendable {
     init(from decoder: any Decoder) throws {
         let said = try Said(from: decoder)
         guard let text = said.words else {
-            let reason = "neither detail nor error nor message"
+            let reason = "it has no detail, error or message field"
             throw DecodingError.dataCorrupted(.init(codingPath: decoder.codingPath, debugDescription: reason))
         }
         self.text = text
@@ -339,7 +339,7 @@ extension Refusal {
         return phrases.contains { text.contains($0) }
     }
 
-    /// Whether the account has nothing left, which no waiting helps.
+    /// Whether the account is out of credit, which waiting does not fix.
     var isOfCredit: Bool {
         codes.contains { Self.creditCodes.contains($0.lowercased()) }
             || says("credit balance is too low", "insufficient credit", "insufficient balance", "billing hard limit")
@@ -351,13 +351,13 @@ extension Refusal {
             || says("api key not valid", "invalid api key", "incorrect api key", "api key expired", "missing api key")
     }
 
-    /// Whether what was asked was not answered for its content, as filters do it.
+    /// Whether a content filter rejected the request.
     var isOfContent: Bool {
         codes.contains { ["content_filter", "content_policy_violation", "invalid_prompt"].contains($0.lowercased()) }
             || says("content management policy", "content policy", "moderation", "flagged", "safety system")
     }
 
-    /// Whether the text is longer than the model reads.
+    /// Whether the input exceeds the model's context length.
     var isOfLength: Bool {
         codes.contains { ["context_length_exceeded", "exceed_context_size_error", "string_above_max_length"].contains($0.lowercased()) }
             || says("context length", "context size", "context window", "prompt is too long", "too many tokens", "input is too long")
@@ -368,7 +368,7 @@ extension Refusal {
         codes.contains { ["model_not_found", "not_found_error", "not_found"].contains($0.lowercased()) } || says("model does not exist")
     }
 
-    /// The status that goes with what it says, where it tells none: another attempt helps with a busy server, not with a wrong key.
+    /// The status that the message implies if it states none: a retry helps with a busy server, not with a wrong key.
     var impliedStatus: Int {
         if isOfKey { return 401 }
         if isOfModel { return 404 }
@@ -376,11 +376,11 @@ extension Refusal {
         return isOfLength || isOfContent || codes.contains("invalid_request_error") ? 400 : 502
     }
 
-    /// Whether the model came to no word within the tokens that it was given: some servers call that an error.
+    /// Whether the model produced no output within its token limit, which some servers treat as an error.
     var isOfUnfinished: Bool { says("could not finish the message", "model output limit was reached") }
 }
 
-/// Any JSON, as far as people or codes are to be found in it.
+/// Any JSON value, searched for error messages and codes.
 private indirect enum Said: Decodable {
     case text(String)
     case amount(Double)
@@ -403,7 +403,7 @@ private indirect enum Said: Decodable {
         }
     }
 
-    /// A whole number, also where it is written as a text.
+    /// A whole number, even if it is written as a text.
     var number: Int? {
         switch self {
         case .amount(let amount): Int(exactly: amount)
@@ -412,11 +412,11 @@ private indirect enum Said: Decodable {
         }
     }
 
-    /// What is said to people; nil where nothing is.
+    /// The human-readable message; nil if there is none.
     var words: String? {
         switch self {
         case .text(let text):
-            // What another server has said may be handed on as the text of its JSON.
+            // An upstream server's error may be forwarded as a string of JSON.
             let passedOn = text.hasPrefix("{") ? (try? JSONDecoder().decode(Said.self, from: Data(text.utf8)))?.words : nil
             return passedOn ?? (text.allSatisfy(\.isWhitespace) ? nil : text)
         case .list(let entries): return Self.joined(entries.map(\.words), by: "; ")
@@ -446,7 +446,7 @@ private indirect enum Said: Decodable {
         return known.isEmpty ? nil : known.joined(separator: mark)
     }
 
-    /// Shows each member of each object within, in the order of their names.
+    /// Visits each member of each nested object, in the order of their names.
     func forEach(_ show: (_ name: String, _ value: Said) -> Void) {
         switch self {
         case .list(let entries): for entry in entries { entry.forEach(show) }

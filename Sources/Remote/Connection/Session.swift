@@ -3,14 +3,14 @@ import Foundation
 import Synchronization
 import Texts
 
-/// A session at a service: what models are made in.
+/// A session at a service, in which models are created.
 struct Session: Sendable {
     let connection: TinkerConnection
     let address: ServiceAddress
     let sessionID: String
-    /// Tokens that the base model takes, where the service says so.
+    /// The base model's context length in tokens, if the service states it.
     let contextLength: Int?
-    /// Whether adapters that are done with stay at the service.
+    /// Whether adapters stay loaded after use.
     let keepsAdapters: Bool
     private let heartbeat: Heartbeat
     private let models = SessionModels()
@@ -22,7 +22,7 @@ struct Session: Sendable {
 
     /// Opens a session for a base model that the service has.
     ///
-    /// - Throws: `TinkerError`; `.unsupported` where the service has other base models.
+    /// - Throws: `TinkerError`; `.unsupported` if the service has other base models.
     init(at address: ServiceAddress, over connection: TinkerConnection, keepsAdapters: Bool = false) async throws {
         let model = try await ServiceOffer.model(of: address, over: connection)
         guard model.trainable != false, model.sampleable != false else {
@@ -33,7 +33,7 @@ struct Session: Sendable {
         try await connection.detectDialect()
         let opened = try await connection.ask(
             CreateSession(tags: ["autodidact"], userMetadata: [:], sdkVersion: TinkerConnection.sdkVersion))
-        // The session is open whatever the operator says, and the SDK goes on too.
+        // The session is open despite the operator's message, and the SDK continues too.
         for message in [opened.warningMessage, opened.errorMessage].compactMap(\.self) where !message.isEmpty {
             connection.pacing.tell("note: \(address.url.shown) says: \(message.shown)")
         }
@@ -43,7 +43,7 @@ struct Session: Sendable {
         heartbeat.start()
     }
 
-    /// Makes an adapter; those that nobody holds any more are taken off the service first, unless they are to stay.
+    /// Creates an adapter; released ones are unloaded first, unless they are to be kept.
     func model(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
         try check()
         try await unloadReleased()
@@ -76,7 +76,7 @@ struct Session: Sendable {
     /// The number of the session's next sampling session, from 0.
     func nextSamplerNumber() -> Int { models.nextSampler() }
 
-    /// Takes an adapter off the service, if the service can do that before the session ends.
+    /// Unloads an adapter, if the service can do that before the session ends.
     func unload(_ id: String) async throws {
         guard !keepsAdapters, connection.agreement.terms.withLock({ $0.unloadsModels }) else { return }
         do {
@@ -87,13 +87,13 @@ struct Session: Sendable {
         }
     }
 
-    /// Takes note of an adapter that nobody holds any more.
+    /// Records that an adapter is no longer in use.
     func release(_ id: String) { if !keepsAdapters { models.release(id) } }
 
-    /// Stops where the session is lost.
+    /// Throws if the session is lost.
     func check() throws(TinkerError) { try heartbeat.check() }
 
-    /// Takes off what nobody holds any more, ends the heartbeats and lets go of the connections.
+    /// Unloads released adapters, stops the heartbeats and closes the connections.
     func close(_ ending: Ending = .success) async throws {
         heartbeat.stop()
         let failure: (any Error)?
@@ -122,7 +122,7 @@ struct Session: Sendable {
     }
 }
 
-/// The models of a session: how many there were, and which are to be taken off the service.
+/// The models of a session: how many there were, and which are to be unloaded.
 private final class SessionModels: Sendable {
     private let state = Mutex((count: 0, samplers: 0, released: [String]()))
 
@@ -150,18 +150,18 @@ private final class SessionModels: Sendable {
     }
 }
 
-/// Keeps a session alive from the side, and knows whether it still is.
+/// Keeps a session alive in the background, and detects its loss.
 ///
 /// A service unloads the models of a session that falls silent, also while the client waits for a long result.
 final class Heartbeat: Sendable {
     private struct State {
         var task: Task<Void, Never>?
-        /// Beats that came to nothing, one after the other.
+        /// The number of consecutive failed heartbeats.
         var lost = 0
         var failure: TinkerError?
     }
 
-    /// So many beats in a row have to be lost; a service waits for longer than one.
+    /// The session counts as lost after this many consecutive failures; a service tolerates more than one.
     private static let mostLost = 3
 
     private let connection: TinkerConnection
@@ -206,7 +206,7 @@ final class Heartbeat: Sendable {
         }
     }
 
-    /// Stops where the session is lost, which the service may not say of what is under way.
+    /// Throws if the session is lost, which the service may not report for pending requests.
     func check() throws(TinkerError) {
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }

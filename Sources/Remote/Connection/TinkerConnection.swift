@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 import Texts
 
-/// A connection to a service: makes requests, again where that is safe, and reads answers.
+/// A connection to a service: sends requests, retries them if that is safe, and decodes responses.
 struct TinkerConnection: Sendable {
     let url: String
     let pacing: Pacing
@@ -17,9 +17,9 @@ struct TinkerConnection: Sendable {
         contact = Contact(with: url, pacing: pacing)
     }
 
-    /// Makes a request and reads what the service answers at once.
+    /// Sends a request and decodes the immediate response.
     ///
-    /// - Parameter isKnownAgain: Whether the service knows numbered requests again, so that they may be repeated too.
+    /// - Parameter isKnownAgain: Whether the service deduplicates requests by `seq_id`, so that those may be retried too.
     /// - Throws: `TinkerError` or `CancellationError`.
     func ask<Request: Call>(_ request: Request, isKnownAgain: Bool = false) async throws -> Request.Answer {
         let isRepeatable = request.repetition != .numbered || isKnownAgain
@@ -30,21 +30,21 @@ struct TinkerConnection: Sendable {
         return try read(Request.Answer.self, from: reply, of: path)
     }
 
-    /// What is at a path, by GET.
+    /// Sends a GET request and decodes the response.
     func get<Answer: Decodable>(_ path: String, as type: Answer.Type) async throws -> Answer {
         try read(type, from: try await reply(path, body: nil, isRepeatable: true), of: path)
     }
 
-    /// One look at the result of a queued request.
+    /// Polls once for the result of a queued request.
     private func look(for promise: Promise, accepting type: String) async throws -> Attempt.Result {
         let body = try encoded(RetrieveFuture(requestID: promise.requestID))
         return try await attempt(RetrieveFuture.path, body: body, head: RequestHead(accept: type))
     }
 
-    /// Lets go of its connections.
+    /// Closes the connections.
     func close() async throws { try await transport.close() }
 
-    /// The service's place of a path.
+    /// The URL of an API path.
     func place(_ path: String) -> String { "\(url)/api/v1/\(path)" }
 
     /// The address of a file that a path leads to, by GET: that of a redirection, or the `url` of an answer.
@@ -53,19 +53,19 @@ struct TinkerConnection: Sendable {
         let isRedirection = (300...399).contains(reply.status)
         let named = isRedirection ? reply.location ?? "" : try read(FilePlace.self, from: reply, of: path).url
         guard let url = URL(string: named, relativeTo: URL(string: place(path))) else {
-            throw TinkerError.unreadable(url: place(path), field: isRedirection ? "Location" : "url", reason: "'\(named)' is no address")
+            throw TinkerError.unreadable(url: place(path), field: isRedirection ? "Location" : "url", reason: "'\(named)' is not a URL")
         }
         return url.absoluteString
     }
 
-    /// Writes into a file what lies at an address that the service has named.
+    /// Downloads a URL that the service has named into a file.
     ///
-    /// - Throws: `TinkerError`, also where the file is longer than `limit` bytes.
+    /// - Throws: `TinkerError`, including when the file is longer than `limit` bytes.
     func download(_ address: String, to file: URL, limit: Int, over transport: any FileTransport) async throws {
-        // What follows may be the permission to read the file, and belongs into no message.
+        // The query may be a signature that grants access to the file, so it stays out of messages.
         let shown = String(address.prefix { $0 != "?" })
         guard WebPlace.isOfFile(address, namedBy: url) else {
-            throw TinkerError.unreadable(url: url, field: "url", reason: "'\(shown)' is no address from which a file may be fetched")
+            throw TinkerError.unreadable(url: url, field: "url", reason: "'\(shown)' is not an allowed download URL")
         }
         let reply = try await answer(from: shown, isRepeatable: true, isTransfer: true) {
             try await Attempt.Result(of: { try await transport.download(address, to: file, limit: limit, within: pacing.attempt) })
@@ -106,18 +106,18 @@ struct TinkerConnection: Sendable {
     /// A request as JSON.
     func encoded(_ request: some Encodable) throws -> Data {
         do { return try JSONEncoder().encode(request) } catch {
-            throw TinkerError.request("a request cannot be written: \(error); is a number in it not finite?")
+            throw TinkerError.request("a request cannot be encoded: \(error); does it contain NaN or infinity?")
         }
     }
 
-    /// Reads an answer that is a success.
+    /// Decodes a successful response.
     func read<Answer: Decodable>(_ type: Answer.Type, from reply: Reply, of path: String) throws -> Answer {
         guard (200...299).contains(reply.status) else {
             throw TinkerError.refused(url: place(path), status: reply.status, said: reply.refusal)
         }
         do {
             if reply.isProtobuf, let form = type as? any ProtobufResult.Type,
-                let answer = try form.init(ProtobufMessage([UInt8](reply.body)[...], name: "the whole answer")) as? Answer
+                let answer = try form.init(ProtobufMessage([UInt8](reply.body)[...], name: "the response body")) as? Answer
             {
                 return answer
             }
@@ -125,18 +125,18 @@ struct TinkerConnection: Sendable {
         } catch let error as ProtobufError {
             throw TinkerError.unreadable(url: place(path), field: error.field, reason: error.reason)
         } catch {
-            let (field, reason) = (error as? DecodingError)?.place ?? ("the whole answer", "\(error)")
+            let (field, reason) = (error as? DecodingError)?.place ?? ("the response body", "\(error)")
             throw TinkerError.unreadable(url: place(path), field: field, reason: reason)
         }
     }
 }
 
 extension Attempt.Result {
-    /// The same by the rules of the hosted service, as its own client knows them.
+    /// The result reinterpreted by the rules that the hosted service's SDK applies.
     ///
-    /// A 400 without a word is that of a proxy on the way, and passes. An account without credit is waited for while patience
-    /// lasts, so that it can be filled up: nothing was done yet. To the current SDK 409 is a lock that timed out; SkyRL means a name or
-    /// number that is taken, which stays so.
+    /// A 400 without a message comes from a proxy and is temporary. An account without credit is retried while patience lasts, so that it
+    /// can be topped up: nothing was done yet. To the current SDK 409 is a lock that timed out; to SkyRL it is a name or number that is
+    /// taken, which is permanent.
     fileprivate func ofService(in dialect: Dialect) -> Attempt.Result {
         guard case .reply(var reply) = self else { return self }
         if reply.status == 400 && reply.body.isEmpty { reply.actsAs = 502 }
@@ -149,20 +149,20 @@ extension Attempt.Result {
 extension TinkerConnection {
     /// Makes a request whose result comes later.
     ///
-    /// - Throws: `TinkerError`; `.inconsistent` where the promise is that of another request, whose result would be taken for this one's.
+    /// - Throws: `TinkerError`; `.inconsistent` if the future belongs to another request, whose result would be mistaken for this one's.
     func queue<Request: PromisedCall>(_ request: Request, isKnownAgain: Bool = false) async throws -> Promise {
         let promise = try await ask(request, isKnownAgain: isKnownAgain)
         guard promises.take(promise.requestID, for: request) else {
             throw TinkerError.inconsistent(
                 url: place(Request.path(in: dialect)),
-                reason: "it promises the result of request \(promise.requestID), which is another one")
+                reason: "it returned the request id \(promise.requestID), which belongs to another request")
         }
         return promise
     }
 
     /// Makes a queued request and waits for its result.
     ///
-    /// A result that the service has lost (410) is asked for by the same request again, where that is safe.
+    /// If the service has lost the result (410), the request is sent again if that is safe.
     /// - Throws: `TinkerError` or `CancellationError`.
     func perform<Request: PromisedCall>(_ request: Request, isKnownAgain: Bool = false) async throws -> Request.Outcome {
         try await outcome(of: request, promised: try await queue(request, isKnownAgain: isKnownAgain), isKnownAgain: isKnownAgain)
@@ -170,7 +170,7 @@ extension TinkerConnection {
 
     /// Waits for the result of a request that was queued.
     ///
-    /// - Parameter renumbered: The request to send if the result is lost. Under its old number it would get the lost promise again.
+    /// - Parameter renumbered: The request to send if the result is lost. Under its old number it would get the lost future again.
     func outcome<Request: PromisedCall>(
         of request: Request, promised promise: Promise, isKnownAgain: Bool = false, renumbered: (Request) -> Request = { $0 }
     ) async throws -> Request.Outcome {
@@ -190,7 +190,7 @@ extension TinkerConnection {
         throw TinkerError.forgotten(url: place(path), what: "request \(promise.requestID)")
     }
 
-    /// The reply that holds a result; nil where the service has lost it.
+    /// The reply that holds a result; nil if the service has lost it.
     private func result(of promise: Promise, for path: String, accepting type: String) async throws -> Reply? {
         let place = place(path)
         let clock = pacing.clock
@@ -221,7 +221,7 @@ extension TinkerConnection {
         }
     }
 
-    /// Tells the user, at most once a minute, that the service holds a request back.
+    /// Reports, at most once a minute, that the service has paused a request.
     private func tellIfPaused(_ state: FutureState?) {
         guard let state, let queue = state.queueState, queue.hasPrefix("paused") else { return }
         let now = pacing.clock.monotonic()
@@ -234,7 +234,7 @@ extension TinkerConnection {
         if isNews { pacing.tell("waiting for \(url.shown), which has paused a request: \((state.reason ?? known[queue] ?? queue).shown)") }
     }
 
-    /// What a result that is an error means; SkyRL-tx says "Model … not loaded" of one that it had before it was started again.
+    /// The error for a failed result; SkyRL-tx says "Model … not loaded" of a model that it had before a restart.
     private func failure(_ said: String, at place: String) -> TinkerError {
         said.hasPrefix("Model ") && said.hasSuffix(" not loaded")
             ? .forgotten(url: place, what: "m" + said.dropFirst().dropLast(" not loaded".count)) : .failed(url: place, said: said)
@@ -246,22 +246,22 @@ extension Reply {
     fileprivate var futureState: FutureState? { isProtobuf ? nil : try? JSONDecoder().decode(FutureState.self, from: body) }
 }
 
-/// Why a training service could not be used, or may not be used any further.
+/// An error from a training service, or from the connection to it.
 ///
-/// Each says where, what, and what to do. After `isUncertain` errors the model on the service may or may not have learned: nothing but
-/// `restore` of a saved state makes it usable again.
+/// Each message names the URL, the fault and the remedy. After an `isUncertain` error the model on the service may or may not have been
+/// updated: only `restore` of a saved state makes it usable again.
 public enum TinkerError: Error, Hashable, Sendable {
-    /// Nothing answers.
+    /// The service cannot be reached.
     case unreachable(url: String, reason: String)
     /// No answer came in time.
     case timedOut(url: String, after: Duration)
-    /// The service refuses.
+    /// The service returned an error status.
     case refused(url: String, status: Int, said: String)
-    /// The answer is not what the API says; `field` names the place in it.
+    /// The response does not follow the API; `field` is the path of the faulty field.
     case unreadable(url: String, field: String, reason: String)
     /// The service does not know the result of a request any more, or the session.
     case forgotten(url: String, what: String)
-    /// The service took the request and could not do it.
+    /// The service accepted the request, which then failed.
     case failed(url: String, said: String)
     /// A request that changes the model may or may not have been done, and repeating it could do it twice.
     case uncertain(url: String, reason: String)
@@ -273,18 +273,18 @@ public enum TinkerError: Error, Hashable, Sendable {
     case staleSampler(url: String, difference: Double)
     /// Sampler and trainer disagree by more than the user allows.
     case mismatch(url: String, reading: MismatchReading, limits: MismatchLimits)
-    /// The service does not do what a setting asks, or cannot be proved to.
+    /// The service does not support a setting, or its support cannot be verified.
     case unsupported(url: String, what: String, remedy: String)
-    /// A key would be sent over a connection that others can read.
+    /// An API key would be sent over an unencrypted connection.
     case keyInClear(url: String)
     /// The policy was left in a state that is not known, or was closed.
     case unusable(reason: String)
-    /// What a service has sent cannot be written, or unpacked, on this machine.
+    /// A download from the service cannot be written or unpacked on this machine.
     case unwritable(file: String, reason: String)
     /// A request that no service can serve.
     case request(String)
 
-    /// Whether the service has understood a request and does not do such.
+    /// Whether the service understood the request and rejected it.
     var isAboutRequest: Bool {
         switch self {
         case .failed, .refused(_, 400, _), .refused(_, 422, _): true
@@ -292,7 +292,7 @@ public enum TinkerError: Error, Hashable, Sendable {
         }
     }
 
-    /// Whether the model on the service may differ from what is known of it.
+    /// Whether the model on the service may differ from its last known state.
     var isUncertain: Bool {
         switch self {
         case .uncertain, .inconsistent, .staleSampler: true
@@ -302,35 +302,35 @@ public enum TinkerError: Error, Hashable, Sendable {
 }
 
 extension TinkerError: CustomStringConvertible {
-    /// One sentence for people, with what to do.
+    /// A one-sentence message with the remedy.
     public var description: String {
         switch self {
         case .unreachable(let url, let reason):
             "\(url.shown) cannot be reached: \(reason.shown); check that the service runs and the address is right, and give one that is "
                 + "still starting more time, such as --set backend.patienceSeconds=900"
         case .timedOut(let url, let duration):
-            "\(url.shown) gave no answer within \(duration.inWords); check the service's log, and resume the run when it answers"
+            "\(url.shown) did not respond within \(duration.inWords); check the service's log, and resume the run when it is back"
         case .refused(let url, let status, let said): "\(url.shown) answered \(status): \(said.shown)\(Self.remedy(status))"
         case .unreadable(let url, let field, let reason):
-            "\(url.shown) sent an answer that cannot be read at '\(field.shown)': \(reason.shown); is it a service of the Tinker API?"
+            "\(url.shown) sent an invalid response at '\(field.shown)': \(reason.shown); does it serve the Tinker API?"
         case .forgotten(let url, let what):
-            "\(url.shown) does not know \(what.shown) any more; it was restarted or its database was lost, so resume the run"
-        case .failed(let url, let said): "\(url.shown) could not do what was asked: \(said.shown); its log says more"
+            "\(url.shown) no longer knows \(what.shown); it was restarted or its database was lost, so resume the run"
+        case .failed(let url, let said): "\(url.shown) failed to process the request: \(said.shown); see its log"
         case .uncertain(let url, let reason):
-            "\(url.shown) may or may not have done a training request (\(reason.shown)), and does not know requests again by seq_id; "
-                + "nothing is repeated, so resume the run from its last saved state"
+            "\(url.shown) may or may not have applied a training request (\(reason.shown)), and does not deduplicate requests by seq_id; "
+                + "the request is not retried, so resume the run from its last saved state"
         case .notFinite(let url, let field): "\(url.shown) sent a number at '\(field.shown)' that is not finite; lower the learning rate"
         case .inconsistent(let url, let reason):
-            "\(url.shown) answers inconsistently: \(reason.shown); nothing more is trained on it, so resume the run"
+            "\(url.shown) sent inconsistent results: \(reason.shown); training has stopped, so resume the run"
         case .staleSampler(let url, let difference):
             "the sampler of \(url.shown) does not serve the weights that were pushed: logprobs differ by \(difference.inWords) nats, "
                 + "as those of other weights do; restart it, and resume the run"
         case .mismatch(let url, let reading, let limits):
-            "sampler and trainer of \(url.shown) disagree: \(reading), allowed are \(limits); "
+            "sampler and trainer of \(url.shown) disagree: \(reading), but the limits are \(limits); "
                 + "raise the limits, or train with truncated importance weights"
         case .unsupported(let url, let what, let remedy): "\(url.shown) does not support \(what.shown); \(remedy)"
         case .keyInClear(let url):
-            "the API key would be sent to \(url.shown) in clear; use https, or a tunnel that ends on this machine"
+            "the API key would be sent to \(url.shown) unencrypted; use https, or a tunnel that ends on this machine"
         case .unusable(let reason): "the remote policy cannot be used: \(reason.shown)"
         case .unwritable(let file, let reason): "'\(file.shown)' cannot be written: \(reason.shown)"
         case .request(let reason): reason
@@ -347,14 +347,14 @@ extension TinkerError: CustomStringConvertible {
         case 413: "; set a smaller limit on the bytes of a request"
         case 422: "; the service expects other fields, so check its version"
         case 429: "; the service is busy or the account's limit is reached, so try later"
-        case 500...: "; its log says more"
+        case 500...: "; see its log"
         default: ""
         }
     }
 }
 
 extension Duration {
-    /// In seconds, with what is needed of decimals.
+    /// In seconds, with as many decimals as needed.
     var inWords: String { "\((self / .seconds(1)).inWords) s" }
 
     /// To whole seconds.
@@ -362,7 +362,7 @@ extension Duration {
 }
 
 extension Double {
-    /// With three digits, as far as they say something.
+    /// With up to three significant digits.
     var inWords: String {
         guard isFinite, self != 0 else { return "\(self)" }
         var scale = 1.0

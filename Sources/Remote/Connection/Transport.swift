@@ -9,14 +9,14 @@ import Foundation
     import Musl
 #endif
 
-/// What carries requests to a service and answers back.
+/// The HTTP layer between a connection and a service.
 protocol Transport: Sendable {
     /// One request (GET if it has no body), and the whole answer.
     ///
     /// - Throws: `TransportFault`, or `CancellationError`.
     func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply
 
-    /// Lets go of its connections.
+    /// Closes the connections.
     func close() async throws
 }
 
@@ -33,18 +33,18 @@ struct RequestHead: Sendable {
 
 /// A transport that fetches files too.
 protocol FileTransport: Transport {
-    /// Writes into a file what lies at a whole address, as a service has named it; the reply's body is empty where it is a success.
+    /// Downloads an absolute URL that a service has named into a file; on success the reply's body is empty.
     ///
-    /// The key goes along to the service itself, and to nobody else.
+    /// The key is sent only to the service itself.
     /// - Parameters:
-    ///   - limit: The most bytes of the file.
-    ///   - wait: How long nothing may come.
+    ///   - limit: The maximum size of the file in bytes.
+    ///   - wait: The idle timeout.
     /// - Throws: `TransportFault`, `CancellationError`, or `TinkerError.unwritable`.
     func download(_ url: String, to file: URL, limit: Int, within wait: Duration) async throws -> Reply
 }
 
 extension Transport {
-    /// One request, with whatever came of it.
+    /// Sends one request and captures its reply or fault.
     ///
     /// - Throws: `CancellationError`.
     func attempt(_ path: String, body: Data?, head: RequestHead = RequestHead(), within limit: Duration) async throws -> Attempt.Result {
@@ -57,17 +57,17 @@ extension Transport {
     }
 }
 
-/// An answer, whatever its status.
+/// An HTTP response of any status.
 struct Reply: Sendable, Hashable {
     let status: Int
-    /// The status by whose rules it is waited for, where its own says too little.
+    /// The status whose retry rules apply, if the actual one says too little.
     var actsAs: Int?
-    /// Seconds, where the service says how long to wait.
+    /// The wait that the service asks for, if any.
     var retryAfter: Duration?
     let body: Data
-    /// Where it leads, as it was written; nil where it leads nowhere.
+    /// The `Location` header as it was written; nil if there is none.
     var location: String?
-    /// The fields of its head by their names in lower case, of several of a name the first.
+    /// The headers by their lower-case names; the first of each name.
     var headers: [String: String] = [:]
 
     /// Whether the body is protobuf.
@@ -84,11 +84,11 @@ enum TransportFault: Error, Sendable, Hashable {
     case cut(String)
     /// No whole answer came in time.
     case timedOut(Duration)
-    /// The answer is longer than is read.
+    /// The response exceeds the size limit.
     case tooLong(bytes: Int)
 }
 
-/// Requests over HTTP, by connections that are kept.
+/// An HTTP transport with persistent connections.
 ///
 /// Redirections are not followed, because the key would go with them.
 struct HTTPTransport: FileTransport {
@@ -126,7 +126,7 @@ struct HTTPTransport: FileTransport {
 
     func download(_ url: String, to file: URL, limit: Int, within wait: Duration) async throws -> Reply {
         var request = WebClient.Request(url: url, file: WebClient.Destination(place: file, limit: limit))
-        // Elsewhere, as in a store of files, the address itself is the permission.
+        // For other hosts, such as an object store, the signed URL is the authorization.
         if url.hasPrefix(root) { request.headers += authorization(nil) }
         request.idle = wait
         return try await client.answer(to: request)
@@ -139,7 +139,7 @@ struct HTTPTransport: FileTransport {
     }
 }
 
-/// How libcurl says that a request came to no whole answer.
+/// A failed request as libcurl reports it.
 struct WebFailure {
     /// The numbers of libcurl's errors that mean something of their own here.
     private enum Code {
@@ -149,32 +149,32 @@ struct WebFailure {
 
     /// libcurl's number (CURLcode).
     let code: Int
-    /// The system's number, 0 where there is none.
+    /// The `errno`, or 0 if there is none.
     let systemError: CInt
     /// Whether the request could be sent.
     let wasConnected: Bool
-    /// libcurl's own words.
+    /// libcurl's error message.
     let said: String
 
-    /// What it means for the request.
+    /// The transport fault that this failure amounts to.
     ///
-    /// Whatever is not known to have failed before it was sent counts as sent.
+    /// A request counts as sent unless it is known to have failed earlier.
     func fault(limit: Duration) -> TransportFault {
         if !wasConnected { return .notSent(reason) }
         return code == Code.timeout ? .timedOut(limit) : .cut(reason)
     }
 
-    /// The cause for people; what is not usual is told in the library's words.
+    /// The cause for messages; unusual causes are given in libcurl's words.
     var reason: String {
         switch code {
-        case Code.unknownHost: "no machine is known by that name"
-        case Code.unknownProxy: "no machine is known by the name of the proxy"
-        case Code.timeout where !wasConnected: "no connection came about in time"
+        case Code.unknownHost: "the host name cannot be resolved"
+        case Code.unknownProxy: "the proxy's host name cannot be resolved"
+        case Code.timeout where !wasConnected: "the connection timed out"
         case Code.untrusted: "the server's certificate is not trusted by this machine"
-        case Code.noTrustRoots: "the file of certificates that SSL_CERT_FILE names cannot be read"
+        case Code.noTrustRoots: "the CA certificate file in SSL_CERT_FILE cannot be read"
         case Code.noEncryption where said.lowercased().contains("wrong version number"):
-            "the server answers without encryption; write http, not https"
-        case Code.noEncryption: "no encrypted connection could be agreed on: \(said)"
+            "the server does not use TLS; write http, not https"
+        case Code.noEncryption: "the TLS handshake failed: \(said)"
         case Code.partial, Code.nothing, Code.notSentAgain: systemReason ?? "the server closed the connection"
         default: systemReason ?? said
         }
@@ -182,20 +182,20 @@ struct WebFailure {
 
     private var systemReason: String? {
         switch systemError {
-        case ECONNREFUSED: "nothing listens there"
-        case ECONNRESET, EPIPE: "the server broke the connection off"
-        case ETIMEDOUT: "no connection came about in time"
-        case EHOSTUNREACH, ENETUNREACH, ENETDOWN, EHOSTDOWN: "no way leads to that machine"
+        case ECONNREFUSED: "connection refused"
+        case ECONNRESET, EPIPE: "the server reset the connection"
+        case ETIMEDOUT: "the connection timed out"
+        case EHOSTUNREACH, ENETUNREACH, ENETDOWN, EHOSTDOWN: "no route to host"
         default: nil
         }
     }
 }
 
-/// The part of a remote model's name that says where it is: scheme, host, port and path.
+/// Checks of the URL in a remote model's name: scheme, host, port and path.
 enum WebPlace {
     static let schemes = ["http://", "https://"]
 
-    /// The address of a place, without a slash at its end; nil where it names no machine or port, or has more than a path in it.
+    /// The URL without a trailing slash; nil if its host or port is invalid, or it has parts other than host, port and path.
     static func url(scheme: String, place: Substring) -> String? {
         let place = place.hasSuffix("/") ? place.dropLast() : place
         let isPlain = place.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "@") && $0 != UInt8(ascii: "?") }
@@ -203,7 +203,7 @@ enum WebPlace {
         return scheme + place
     }
 
-    /// Whether the port is one, where there is any: clients end the process on others.
+    /// Whether the port, if there is one, is valid: HTTP clients crash on invalid ports.
     private static func hasUsablePort(_ place: Substring) -> Bool {
         let machine = place.prefix { $0 != "/" }
         // Colons within brackets are those of an IPv6 address.
@@ -211,19 +211,19 @@ enum WebPlace {
         return UInt16(machine[machine.index(after: colon)...]).map { $0 > 0 } ?? false
     }
 
-    /// Whether a file may be fetched from an address that a service has named: on the web, and not in clear where the service is not.
+    /// Whether a URL that a service has named may be downloaded: it is HTTP or HTTPS, and cleartext only if the service is.
     static func isOfFile(_ address: String, namedBy service: String) -> Bool {
         guard let url = URL(string: address), let scheme = url.scheme, schemes.contains(scheme + "://"), url.host?.isEmpty == false,
             scheme == "https" || !service.hasPrefix("https://")
         else { return false }
-        // Clients end the process on others.
+        // HTTP clients crash on invalid ports.
         return url.port.map { 1...Int(UInt16.max) ~= $0 } ?? true
     }
 
-    /// Whether what is sent can be read on its way: plain HTTP to another machine.
+    /// Whether requests are sent in cleartext: plain HTTP to another machine.
     static func isInClear(_ url: String) -> Bool { url.hasPrefix("http://") && !isThisMachine(url) }
 
-    /// Whether an address is one of loopback.
+    /// Whether the URL's host is a loopback address.
     static func isThisMachine(_ url: String) -> Bool {
         guard let host = URLComponents(string: url)?.host else { return false }
         return host == "localhost" || host == "::1" || host == "[::1]" || host.hasPrefix("127.")

@@ -3,46 +3,46 @@ import Dispatch
 import Foundation
 import Synchronization
 
-/// Makes HTTP requests by the system's libcurl, all of them on one thread, over connections that are kept.
+/// An HTTP client on the system's libcurl, with one thread for all requests and persistent connections.
 ///
-/// Proxies are those of the environment (`http_proxy`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY`); this machine is reached without one. The
-/// file of certificates that are trusted is `SSL_CERT_FILE`, where that is set: libcurl does not look at it by itself.
+/// Proxies are those of the environment (`http_proxy`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY`); this machine is reached without one.
+/// CA certificates are read from `SSL_CERT_FILE` if that is set: libcurl does not read the variable by itself.
 final class WebClient: Sendable {
-    /// What is asked for, and how long it may take.
+    /// An HTTP request and its timeouts.
     struct Request: Sendable {
         let url: String
-        /// Lines of the head, as `Accept: text/plain`.
+        /// Header lines, such as `Accept: text/plain`.
         var headers: [String] = []
-        /// Sent by POST; a GET where there is none.
+        /// The body of a POST; nil for a GET.
         var body: Data?
-        /// Whether only the head of the answer is wanted.
+        /// Whether this is a HEAD request.
         var isHead = false
-        /// Until the whole answer is there.
+        /// The timeout for the whole response.
         var total: Duration?
-        /// Without a byte.
+        /// The timeout between two bytes.
         var idle: Duration?
-        /// Where a success is written; in memory where there is none.
+        /// The file for a successful response's body; nil keeps the body in memory.
         var file: Destination?
     }
 
     /// A file that is written while it arrives.
     struct Destination: Sendable {
         let place: URL
-        /// The most bytes of it.
+        /// The maximum size in bytes.
         let limit: Int
-        /// How many bytes are there from an earlier request: only the others are asked for, and all where the server cannot do that.
+        /// The bytes that an earlier request has downloaded. The rest is requested by `Range`; a server without ranges sends everything.
         var present = 0
-        /// Told how many bytes are there whenever some have come.
+        /// Called with the file's size whenever data has arrived.
         var tell: @Sendable (Int) -> Void = { _ in }
     }
 
     /// Results hold a logprob of each token; this is some ten million.
     static let longestAnswer = 256 << 20
-    /// The file of certificates that are trusted; nil for those of the system.
+    /// The CA certificate file; nil for the system's.
     static let trustRoots = ProcessInfo.processInfo.environment["SSL_CERT_FILE"]
-    /// Until a connection stands, in milliseconds.
+    /// The connect timeout in milliseconds.
     static let connectTimeout = 10_000
-    /// Shorter than servers keep connections that nobody uses, so that a request does not meet one that is being closed.
+    /// Shorter than servers' keep-alive timeouts, so that a request does not reuse a connection that is being closed.
     private static let idleSeconds = 2
 
     private struct Order {
@@ -57,12 +57,12 @@ final class WebClient: Sendable {
         var count = 0
         var isRunning = false
         var isClosed = false
-        /// Where the client lies that is to be woken; nil where nobody sleeps.
+        /// The address of the libcurl client to wake; nil if the thread is not waiting.
         var sleeper: UInt?
     }
 
     private let state = Mutex(State())
-    /// Signalled when the thread has let go of libcurl.
+    /// Signalled when the thread has released libcurl.
     private let ended = DispatchSemaphore(value: 0)
     private let connections: Int
 
@@ -71,7 +71,7 @@ final class WebClient: Sendable {
 
     /// The whole answer to a request.
     ///
-    /// - Throws: `TransportFault`, `CancellationError`, or `TinkerError.unwritable` where a file was to be written.
+    /// - Throws: `TransportFault`, `CancellationError`, or `TinkerError.unwritable` if a file was to be written.
     func answer(to request: Request) async throws -> Reply {
         if let reason = unsafe cc_unusable() { throw TransportFault.impossible(unsafe String(cString: reason)) }
         let id = state.withLock { state in
@@ -89,7 +89,7 @@ final class WebClient: Sendable {
                     defer { state.isRunning = true }
                     return (false, !state.isRunning)
                 }
-                if isClosed { answer.resume(throwing: TransportFault.notSent("the connection was closed here")) }
+                if isClosed { answer.resume(throwing: TransportFault.notSent("the client closed the connection")) }
                 if begins { Thread.detachNewThread { self.run() } }
             }
         } onCancel: {
@@ -100,17 +100,17 @@ final class WebClient: Sendable {
         }
     }
 
-    /// Lets go of all connections; requests under way fail.
+    /// Closes all connections; pending requests fail.
     ///
-    /// Returns when the thread has done so, which takes a moment: a program that ended before would take the library for encryption away
-    /// from under it.
+    /// Returns once the thread has finished, which takes a moment: a program that exited earlier would unload the TLS library while the
+    /// thread uses it.
     func close() {
         let isRunning = state.withLock { state in
             state.isClosed = true
             Self.wake(state)
             return state.isRunning
         }
-        // Whoever closes again does not wait for ever.
+        // A second call of `close` must not block.
         if isRunning && ended.wait(timeout: .now() + .seconds(2)) == .success { ended.signal() }
     }
 
@@ -133,7 +133,7 @@ final class WebClient: Sendable {
                 defer { state.orders = [] }
                 return state.orders
             }
-            for order in orders { order.answer.resume(throwing: TransportFault.impossible("there is no memory for a connection")) }
+            for order in orders { order.answer.resume(throwing: TransportFault.impossible("out of memory for a connection")) }
             return
         }
         state.withLock { $0.sleeper = UInt(bitPattern: client) }
@@ -141,7 +141,7 @@ final class WebClient: Sendable {
         while true {
             let (orders, cancelled, isClosed) = state.withLock { state in
                 let ids = Set(state.orders.map(\.id))
-                // One that is told before its request has come waits for it.
+                // A cancellation that arrives before its request is kept until the request arrives.
                 let known = state.cancelled.filter { unsafe ids.contains($0) || open[$0] != nil }
                 state.cancelled.subtract(known)
                 defer { state.orders = [] }
@@ -157,13 +157,13 @@ final class WebClient: Sendable {
                 if let transfer = unsafe exchange.begin(at: client) {
                     unsafe open[order.id] = (exchange, transfer)
                 } else {
-                    exchange.end(with: TransportFault.impossible("it is no address of the web: \(order.request.url)"))
+                    exchange.end(with: TransportFault.impossible("invalid URL: \(order.request.url)"))
                 }
             }
             for id in unsafe isClosed ? Set(open.keys) : cancelled {
                 guard let (exchange, transfer) = unsafe open.removeValue(forKey: id) else { continue }
                 unsafe cc_end(client, transfer)
-                exchange.end(with: isClosed ? TransportFault.cut("the connection was closed here") : CancellationError())
+                exchange.end(with: isClosed ? TransportFault.cut("the client closed the connection") : CancellationError())
             }
             if isClosed { break }
             unsafe cc_step(client, 60_000)
@@ -180,7 +180,7 @@ final class WebClient: Sendable {
     }
 }
 
-/// One request and what has come of its answer; known to the client's thread alone.
+/// One request and the response received so far; used only by the client's thread.
 private final class Exchange {
     let id: Int
     private let request: WebClient.Request
@@ -189,14 +189,14 @@ private final class Exchange {
     private var headers: [String: String] = [:]
     private var body = Data()
     private var file: IncomingFile?
-    /// Why the rest is not taken.
+    /// The error for which the rest of the response is rejected.
     private var refusal: (any Error)?
 
     init(_ request: WebClient.Request, id: Int, answer: CheckedContinuation<Reply, any Error>) {
         (self.request, self.id, self.answer) = (request, id, answer)
     }
 
-    /// Hands the request to libcurl, which names this object in all that it tells.
+    /// Hands the request to libcurl, which passes this object to every callback.
     func begin(at client: OpaquePointer) -> OpaquePointer? {
         var form = unsafe cc_request()
         unsafe form.connect_milliseconds = WebClient.connectTimeout
@@ -224,7 +224,7 @@ private final class Exchange {
                     unsafe (form.url, form.headers) = (url, headers)
                     guard let body = request.body else { return unsafe cc_start(client, &form) }
                     return unsafe body.withUnsafeBytes { bytes in
-                        // An empty body is one too, and has no address.
+                        // An empty body still counts as a body, but has no base address.
                         unsafe withUnsafePointer(to: 0 as UInt8) { none in
                             unsafe (form.body, form.body_size) = (bytes.baseAddress ?? UnsafeRawPointer(none), bytes.count)
                             return unsafe cc_start(client, &form)
@@ -235,7 +235,7 @@ private final class Exchange {
         }
     }
 
-    /// A line of a head; an answer that only announces another is followed by that one's.
+    /// Handles a header line; the headers of an interim response are followed by those of the final one.
     private func take(line: String) {
         if line.hasPrefix("HTTP/") {
             status = line.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
@@ -246,7 +246,7 @@ private final class Exchange {
         }
     }
 
-    /// A piece of a body; false where no more is wanted.
+    /// Handles a chunk of the body; returns false to abort.
     private func take(_ piece: Data) -> Bool {
         do {
             if let file = try incoming() {
@@ -265,13 +265,13 @@ private final class Exchange {
         }
     }
 
-    /// The file that this answer belongs into; nil where it belongs into none.
+    /// The file that receives this response's body; nil if there is none.
     private func incoming() throws -> IncomingFile? {
         guard let wanted = request.file, status == 200 || status == 206 else { return nil }
         if file == nil {
             let start = status == 206 ? wanted.present : 0
             guard start == 0 || headers["content-range"]?.hasPrefix("bytes \(start)-") == true else {
-                throw TransportFault.cut("the server sent another part of the file than was asked for")
+                throw TransportFault.cut("the server sent a different byte range than was requested")
             }
             file = try IncomingFile(wanted.place, limit: wanted.limit, from: start)
         }
@@ -288,7 +288,7 @@ private final class Exchange {
             return end(with: failure.fault(limit: request.total ?? request.idle ?? .zero))
         }
         do {
-            // An empty file is one too.
+            // An empty file must be created too.
             try incoming()?.close()
             answer.resume(
                 returning: Reply(

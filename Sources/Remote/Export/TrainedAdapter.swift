@@ -3,14 +3,14 @@ public import Foundation
 import LanguageModel
 import Subprocess
 
-/// What a run has learned at a training service, fetched from there.
+/// The download of a run's trained adapter from a training service.
 public enum TrainedAdapter {
     /// Writes the adapter of a state that a run has recorded into a folder, as PEFT reads it.
     ///
-    /// The service loads the state into an adapter of its own, which is taken off it again. No base model is needed here.
+    /// The service loads the state into an adapter of its own, which is unloaded afterwards. No base model is needed here.
     /// - Parameters:
-    ///   - key: Sent as `X-API-Key`, never in clear to another machine.
-    ///   - folder: One that is there, and empty.
+    ///   - key: Sent as `X-API-Key`, never unencrypted to another machine.
+    ///   - folder: An existing, empty folder.
     ///   - keepsAdapters: As `TinkerOptions.keepsAdapters`.
     /// - Throws: `TinkerError`, or `CancellationError`.
     public static func fetch(
@@ -36,9 +36,9 @@ public enum TrainedAdapter {
             try await write(try await model(state, in: session), to: folder, by: connection, over: transport)
             result = .success(try AdapterFolder(folder: folder, url: address.url).complete())
         } catch { result = .failure(error) }
-        // In a task of its own, so that the adapter is taken off the service also where somebody interrupts.
+        // In a task of its own, so that the adapter is unloaded even if the caller is cancelled.
         let closing = Task { [opened] in if let opened { try await opened.close() } else { try await connection.close() } }
-        do { try await closing.value } catch { pacing.tell("note: while letting go of \(address.url): \(error)") }
+        do { try await closing.value } catch { pacing.tell("note: while closing the connection to \(address.url): \(error)") }
         try result.get()
     }
 
@@ -46,7 +46,7 @@ public enum TrainedAdapter {
     private static func model(_ state: RemoteState, in session: Session) async throws -> RemoteModel {
         guard state.isWhole, state.weights.baseModel == session.address.baseModel else {
             throw TinkerError.unusable(
-                reason: "the run's weights are of '\(state.weights.baseModel)'; name the service that has that model")
+                reason: "the run's weights belong to the base model '\(state.weights.baseModel)'; name the service that has that model")
         }
         return try await session.model(CreateModel.LoRA(rank: state.weights.rank, seed: 0), loading: state.place.path, optimizer: true)
     }
@@ -60,7 +60,7 @@ public enum TrainedAdapter {
             let urls = try await connection.get(place, as: ExternalWeightsPlaces.self).urls
             for (name, limit) in AdapterFolder.files {
                 guard let url = urls[name] else {
-                    throw TinkerError.unreadable(url: connection.place(place), field: "urls", reason: "there is no \(name) among them")
+                    throw TinkerError.unreadable(url: connection.place(place), field: "urls", reason: "\(name) is missing")
                 }
                 try await connection.download(url, to: folder.appendingPathComponent(name), limit: limit, over: transport)
             }
@@ -86,8 +86,8 @@ struct AdapterArchive {
 
     /// Writes files into a folder, wherever they lie in the archive.
     ///
-    /// - Parameter files: Their names, each with the most bytes that it may have.
-    /// - Throws: `TinkerError`, also where one of them is not in it.
+    /// - Parameter files: Their names, each with its maximum size in bytes.
+    /// - Throws: `TinkerError`, including when one of them is missing.
     func extract(_ files: [(name: String, limit: Int)], to folder: URL) async throws {
         let listing = folder.appendingPathComponent("listing")
         try await tar(["-tf", file.path], to: IncomingFile(listing, limit: Self.longestListing))
@@ -95,7 +95,7 @@ struct AdapterArchive {
         try FileManager.default.removeItem(at: listing)
         for (name, limit) in files {
             guard let member = members.first(where: { $0 == name || $0.hasSuffix("/" + name) }) else {
-                throw unreadable("there is no \(name) in it")
+                throw unreadable("\(name) is missing")
             }
             try await tar(["-xOf", file.path, "--", member], to: IncomingFile(folder.appendingPathComponent(name), limit: limit))
         }
@@ -111,10 +111,10 @@ struct AdapterArchive {
             }
             (status, said) = (result.terminationStatus, result.standardError)
         } catch let error as SubprocessError where error.code == .executableNotFound {
-            throw TinkerError.unwritable(file: file.path, reason: "the program tar is needed to unpack it, and is not there; install tar")
+            throw TinkerError.unwritable(file: file.path, reason: "tar is needed to unpack it, but was not found; install tar")
         }
         try output.close()
-        guard status.isSuccess else { throw unreadable("tar says: \(said)") }
+        guard status.isSuccess else { throw unreadable("tar failed: \(said)") }
     }
 
     private func unreadable(_ reason: String) -> TinkerError { .unreadable(url: url, field: "the adapter's archive", reason: reason) }
@@ -122,7 +122,7 @@ struct AdapterArchive {
 
 /// An adapter's folder as a service has filled it, made into one that PEFT reads as it was meant.
 struct AdapterFolder {
-    /// The files of an adapter, each with the most bytes that it may have.
+    /// The files of an adapter, each with its maximum size in bytes.
     static let files = [
         (name: LowRankAdapter.configurationFileName, limit: 1 << 20), (name: LowRankAdapter.fileName, limit: 64 << 30),
     ]
@@ -132,15 +132,15 @@ struct AdapterFolder {
     /// The service that it is from, for messages.
     let url: String
 
-    /// Reads both files, and names the layers that the factors are of where the configuration does not: SkyRL-tx 0.3.0 leaves them out, and
+    /// Reads both files, and adds the target modules if the configuration lacks them: SkyRL-tx 0.3.0 leaves them out, and
     /// PEFT would take only some.
     ///
-    /// - Throws: `TinkerError.unreadable` for what is no adapter.
+    /// - Throws: `TinkerError.unreadable` if the files are not an adapter.
     func complete() throws {
         let layers = try layers()
         let file = folder.appendingPathComponent(LowRankAdapter.configurationFileName)
         guard var fields = try? JSONSerialization.jsonObject(with: Data(contentsOf: file)) as? [String: Any] else {
-            throw unreadable(file, "it is no JSON object")
+            throw unreadable(file, "it is not a JSON object")
         }
         guard fields[Self.field] == nil || fields[Self.field] is NSNull else { return }
         fields[Self.field] = layers
@@ -156,7 +156,7 @@ struct AdapterFolder {
         let names: [String]
         do { names = try SafetensorsFile(file).tensorNames } catch { throw unreadable(file, "\(error)") }
         let layers = Set(names.compactMap { $0.firstMatch(of: /([^.]+)\.lora_[AB]\./).map { String($0.1) } })
-        guard !layers.isEmpty else { throw unreadable(file, "it has no factors of an adapter") }
+        guard !layers.isEmpty else { throw unreadable(file, "it contains no LoRA weights") }
         return layers.sorted()
     }
 
@@ -189,10 +189,10 @@ final class IncomingFile {
         }
     }
 
-    /// Writes what has arrived.
+    /// Appends received bytes.
     func append(_ bytes: Data) throws(TinkerError) {
         count += bytes.count
-        guard count <= limit else { throw .unwritable(file: file.path, reason: "it would have more than \(limit) bytes") }
+        guard count <= limit else { throw .unwritable(file: file.path, reason: "it would be larger than \(limit) bytes") }
         try Self.writing(file) { try handle.write(contentsOf: bytes) }
     }
 
@@ -204,19 +204,19 @@ final class IncomingFile {
     }
 }
 
-/// Where a service says that it has saved weights: `tinker://MODEL/NAME`, or with their kind between.
+/// The path of a checkpoint at a service: `tinker://MODEL/NAME`, or with the checkpoint's kind in between.
 struct SavedPlace: Sendable, Hashable {
     private let model: Substring
     private let checkpoint: Substring
 
-    /// - Throws: `TinkerError.unreadable` for what is no such path, or would lead elsewhere as a part of an address.
+    /// - Throws: `TinkerError.unreadable` if the path is malformed, or would lead elsewhere as part of a URL.
     init(_ path: String, url: String) throws(TinkerError) {
         guard let match = path.wholeMatch(of: /tinker:\/\/([A-Za-z0-9_:-]+)\/([A-Za-z0-9_.\/-]+)/), !path.contains("..") else {
-            throw .unreadable(url: url, field: "path", reason: "'\(path)' is no place of saved weights")
+            throw .unreadable(url: url, field: "path", reason: "'\(path)' is not a valid checkpoint path")
         }
         (model, checkpoint) = (match.1, match.2)
     }
 
-    /// What it is called in requests about it.
+    /// Its path in API requests.
     var request: String { "training_runs/\(model)/checkpoints/\(checkpoint)" }
 }

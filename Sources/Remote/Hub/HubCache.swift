@@ -3,16 +3,16 @@ public import Foundation
 import LanguageModel
 import Texts
 
-/// The folder in which the tools of Hugging Face keep what they have downloaded.
+/// The Hugging Face cache: the folder in which Hugging Face's tools keep downloaded models.
 ///
 /// Each model has a folder `models--OWNER--NAME`: `blobs` holds its files, named by their hashes; `snapshots/COMMIT` holds a link for each
 /// file of a commit; `refs` says which commit a branch or tag was; `.no_exist/COMMIT` names files that a commit is known not to have;
 /// `trees/COMMIT.json`, which huggingface_hub writes, lists all files of a commit.
 public struct HubCache: Sendable {
-    /// Where it lies, whether or not it is there.
+    /// The cache's folder, which may not exist.
     public let folder: URL
 
-    /// The cache at a place.
+    /// The cache in a folder.
     public init(folder: URL) { self.folder = folder }
 
     /// The cache that the environment names: `HF_HUB_CACHE`, else `hub` in the folder of `HF_HOME`, which is
@@ -22,14 +22,14 @@ public struct HubCache: Sendable {
         self.init(folder: named ?? Self.home(in: environment).appendingPathComponent("hub"))
     }
 
-    /// Where Hugging Face keeps what is the user's own.
+    /// The user's Hugging Face folder (`HF_HOME`).
     static func home(in environment: [String: String]) -> URL {
         if let home = path(of: "HF_HOME", in: environment) { return home }
         let caches = path(of: "XDG_CACHE_HOME", in: environment) ?? userFolder(in: environment).appendingPathComponent(".cache")
         return caches.appendingPathComponent("huggingface")
     }
 
-    /// The path that a variable holds; nil where it is not set, or empty.
+    /// The path that a variable holds; nil if it is not set, or empty.
     static func path(of variable: String, in environment: [String: String]) -> URL? {
         guard let path = environment[variable], !path.isEmpty else { return nil }
         guard path == "~" || path.hasPrefix("~/") else { return URL(fileURLWithPath: path).standardizedFileURL }
@@ -40,9 +40,9 @@ public struct HubCache: Sendable {
         environment["HOME"].map { URL(fileURLWithPath: $0) } ?? FileManager.default.homeDirectoryForCurrentUser
     }
 
-    /// The files of a model that are here, where a model can be made of them; nil elsewhere.
+    /// The cached files of a model; nil if they do not make a complete model.
     ///
-    /// Asks nobody.
+    /// Sends no request.
     public func snapshot(of name: HubModelName) -> HubSnapshot? {
         guard let commit = commit(of: name) else { return nil }
         let snapshot = HubSnapshot(repository: name.repository, commit: commit, in: self)
@@ -76,7 +76,7 @@ public struct HubCache: Sendable {
         ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []).sorted()
     }
 
-    /// The commit that a name stands for here; nil where that is not known.
+    /// The commit that a name resolves to in the cache; nil if that is unknown.
     func commit(of name: HubModelName) -> String? {
         if HubModelName.isCommit(name.reference) { return name.reference }
         let file = reference(name)
@@ -96,11 +96,11 @@ public struct HubCache: Sendable {
     }
 }
 
-/// The files of a model at one commit, as they lie in the cache.
+/// The files of a model at one commit, in the cache.
 public struct HubSnapshot: Sendable {
     static let template = "chat_template.jinja"
     private static let needed = ["config.json", "tokenizer.json"]
-    /// Files that many models have and some do not: of one that is not here it has to be known that there is none.
+    /// Optional files that many models have: if one is not cached, the commit must be known to lack it.
     static let usual = ["generation_config.json", "tokenizer_config.json", template]
 
     /// `OWNER/NAME`.
@@ -109,7 +109,7 @@ public struct HubSnapshot: Sendable {
     public let commit: String
     /// The folder with the files.
     public let folder: URL
-    /// Where files are noted that the commit does not have.
+    /// The folder of markers for files that the commit does not have.
     private let absences: URL
     /// huggingface_hub's list of the commit's files; it may not exist.
     private let tree: URL
@@ -166,7 +166,7 @@ public struct HubSnapshot: Sendable {
         FileManager.default.fileExists(atPath: absences.appendingPathComponent(name).path)
     }
 
-    /// The files of the weights: those that the index in a folder names where there is one, else the only one.
+    /// The weight files: those that the folder's index names if there is one, otherwise the single file.
     ///
     /// - Throws: `HubError.unreadable` for an index that names none.
     static func weights(listedIn folder: URL, among has: (String) -> Bool) throws -> [String] {
@@ -175,14 +175,14 @@ public struct HubSnapshot: Sendable {
         let file = folder.appendingPathComponent(SafetensorsCollection.indexName)
         let names = Set((try? JSONDecoder().decode(Index.self, from: Data(contentsOf: file)))?.weight_map.values.map(\.self) ?? [])
         guard !names.isEmpty, names.allSatisfy({ HubFile.isName($0) && $0.hasSuffix(".safetensors") }) else {
-            throw HubError.unreadable(place: file.path, reason: "it does not name files of safetensors")
+            throw HubError.unreadable(place: file.path, reason: "it lists no safetensors files")
         }
         return names.sorted()
     }
 
     /// The SHA-256 of each file of weights, computed anew.
     ///
-    /// - Throws: `HubError.damaged` for a file that is not what its name in the cache says, or as reading does.
+    /// - Throws: `HubError.damaged` for a file whose hash differs from its name in the cache, or the error of reading it.
     public func weightsHashes() throws -> [String: String] {
         let files = try Self.weights(listedIn: folder, among: has).map { folder.appendingPathComponent($0) }
         let bytes = try files.reduce(0) { try $0 + ($1.resolvingSymlinksInPath().resourceValues(forKeys: [.fileSizeKey]).fileSize ?? 0) }
@@ -191,7 +191,7 @@ public struct HubSnapshot: Sendable {
         var hashes: [String: String] = [:]
         for file in files {
             let hash = try FileHash.sha256(of: file) { work.advance(by: $0) }
-            // The name of a blob is the hash of its content where it is as long as one; a shared cache may have a link behind it.
+            // The name of a blob is the hash of its content if it has the length of a hash; a shared cache may have a link behind it.
             let blob = (try? FileManager.default.destinationOfSymbolicLink(atPath: file.path)).map { URL(fileURLWithPath: $0) }
             if let stated = blob?.lastPathComponent, stated.utf8.count == 64, HubFile.isHexadecimal(stated), stated != hash {
                 throw HubError.damaged(file: file.resolvingSymlinksInPath().path, stated: stated, found: hash)
@@ -202,14 +202,14 @@ public struct HubSnapshot: Sendable {
     }
 }
 
-/// The name of a model of the Hugging Face hub: `OWNER/NAME`, or `OWNER/NAME@REVISION` for a branch, tag or commit of its own.
+/// The name of a model on the Hugging Face hub: `OWNER/NAME`, or `OWNER/NAME@REVISION` for a branch, tag or commit.
 public struct HubModelName: Hashable, Sendable, CustomStringConvertible {
     /// `OWNER/NAME`.
     public let repository: String
     /// The branch, tag or commit that was named; nil for the branch `main`.
     public let revision: String?
 
-    /// The name that a text is; nil for what no repository of the hub can be called, such as most paths.
+    /// Parses a name; nil if the text is not a valid repository name, as most paths are not.
     public init?(_ name: String) {
         let parts = name.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         let owned = parts[0].split(separator: "/", omittingEmptySubsequences: false)
@@ -222,13 +222,13 @@ public struct HubModelName: Hashable, Sendable, CustomStringConvertible {
     /// As it is written on the command line.
     public var description: String { repository + (revision.map { "@" + $0 } ?? "") }
 
-    /// What the revision is called at the hub and among the references of the cache.
+    /// The revision's name at the hub and among the cache's references.
     var reference: String { revision ?? "main" }
 
     /// The same model at a commit.
     func at(_ commit: String) -> String { "\(repository)@\(commit)" }
 
-    /// Whether a text is the name of a commit: 40 digits, which never come to mean another.
+    /// Whether a text is a commit hash: 40 hexadecimal digits, whose meaning never changes.
     static func isCommit(_ text: String) -> Bool { text.utf8.count == 40 && HubFile.isHexadecimal(text) }
 
     private static func isPart(_ part: Substring) -> Bool {
@@ -246,7 +246,7 @@ public struct HubModelName: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What may be the name of a file that a hub has named: it becomes one of this machine.
+/// Checks of file names that come from a hub, since they become names of local files.
 enum HubFile {
     /// Whether it is the name of a file in the repository's own folder that can lead nowhere else.
     static func isName(_ text: String) -> Bool {
@@ -283,15 +283,15 @@ enum HubFile {
     }
 }
 
-/// How the hub is asked, as the environment says it to all tools of Hugging Face.
+/// The settings for requests to the hub, from the environment variables that all Hugging Face tools read.
 public struct HubSettings: Sendable {
     /// Its address, or a mirror's, without a slash at its end.
     let endpoint: String
-    /// Whether nothing may be asked.
+    /// Whether requests are forbidden.
     public let isOffline: Bool
-    /// What shows who asks; nil where nobody has logged in.
+    /// The access token; nil if the user has not logged in.
     let token: Secret?
-    /// How long nothing may come.
+    /// The idle timeout.
     var patience: Duration
 
     private static let usual = "https://huggingface.co"
@@ -301,8 +301,8 @@ public struct HubSettings: Sendable {
         (self.endpoint, self.isOffline, self.token, self.patience) = (endpoint, isOffline, token, patience)
     }
 
-    /// What the environment says: `HF_ENDPOINT`, `HF_HUB_OFFLINE`, `HF_HUB_DOWNLOAD_TIMEOUT`, and the token of `HF_TOKEN`, else that of
-    /// the file in which `hf auth login` keeps it.
+    /// Reads `HF_ENDPOINT`, `HF_HUB_OFFLINE`, `HF_HUB_DOWNLOAD_TIMEOUT`, and the token of `HF_TOKEN`, else that of the file in which `hf
+    /// auth login` keeps it.
     ///
     /// `HF_HUB_DISABLE_IMPLICIT_TOKEN` turns the token off.
     ///
@@ -313,7 +313,7 @@ public struct HubSettings: Sendable {
         guard let scheme = WebPlace.schemes.first(where: address.hasPrefix),
             let endpoint = WebPlace.url(scheme: scheme, place: address.dropFirst(scheme.count))
         else {
-            throw .setting(variable: "HF_ENDPOINT", reason: "is '\(address.shown)', no address; write it as \(Self.usual)")
+            throw .setting(variable: "HF_ENDPOINT", reason: "is '\(address.shown)', which is not a URL; write it as \(Self.usual)")
         }
         func isOn(_ variables: String...) -> Bool {
             ["1", "ON", "YES", "TRUE"].contains(variables.compactMap(value).first?.uppercased())
@@ -331,7 +331,7 @@ public struct HubSettings: Sendable {
                 return try Secret(variable: variable, in: environment)
             }
             let file = HubCache.path(of: "HF_TOKEN_PATH", in: environment) ?? HubCache.home(in: environment).appendingPathComponent("token")
-            // Users who have not logged in have no such file, and on a shared HF_HOME it may belong to somebody else.
+            // Users who have not logged in have no such file, and on a shared HF_HOME it may belong to another user.
             guard let bytes = try? Data(contentsOf: file) else { return nil }
             return try Secret(bytes: bytes, from: .file(file.path))
         } catch {
@@ -348,14 +348,14 @@ enum FileHash {
     /// Whether a file's content has the hash that a hub states: SHA-256 for large files, the name that git gives it for others.
     ///
     /// - Returns: The hash that was found, in lower-case hexadecimal.
-    /// - Throws: `CancellationError`, or Foundation's error where the file cannot be read.
+    /// - Throws: `CancellationError`, or Foundation's error if the file cannot be read.
     static func hash(of file: URL, like stated: String) throws -> String {
         stated.utf8.count == 64 ? try sha256(of: file) : gitBlob([UInt8](try Data(contentsOf: file)))
     }
 
     /// SHA-256.
     ///
-    /// - Parameter tell: Told the bytes of each piece that was read.
+    /// - Parameter tell: Called with the size of each chunk that was read.
     static func sha256(of file: URL, tell: (Int) -> Void = { _ in }) throws -> String {
         let handle = try FileHandle(forReadingFrom: file)
         defer { try? handle.close() }  // Nothing was written, so nothing is lost.
@@ -367,7 +367,7 @@ enum FileHash {
         }
     }
 
-    /// What git calls a file of this content: the SHA-1 (FIPS 180-4) of its length and its bytes.
+    /// The git blob id of this content: the SHA-1 (FIPS 180-4) of its length and its bytes.
     static func gitBlob(_ content: [UInt8]) -> String {
         var message = Array("blob \(content.count)\0".utf8) + content
         let bits = UInt64(message.count) * 8

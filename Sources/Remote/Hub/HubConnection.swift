@@ -52,7 +52,7 @@ final class HubConnection: Sendable {
             let siblings: [File]?
         }
         guard let listing = try? JSONDecoder().decode(Listing.self, from: answer), HubModelName.isCommit(listing.sha) else {
-            throw .unreadable(place: place, reason: "it is no list of a model's files")
+            throw .unreadable(place: place, reason: "it is not a list of a model's files")
         }
         return (listing.sha, listing.siblings?.map(\.rfilename) ?? [])
     }
@@ -70,7 +70,7 @@ final class HubConnection: Sendable {
         // Some proxies send small files without a length.
         if size == nil, isHash, !file.hasSuffix(".safetensors") { size = try await answer(to: place, about: name).body.count }
         guard let size, size >= 0, isHash else {
-            throw HubError.unreadable(place: place, reason: "it does not say size and hash of the file")
+            throw HubError.unreadable(place: place, reason: "it does not state the file's size and hash")
         }
         return FileHead(name: file, hash: hash, size: size)
     }
@@ -123,7 +123,7 @@ final class HubConnection: Sendable {
         for _ in 0..<Self.mostPages {
             let reply = try await answer(to: place, about: name)
             guard let entries = try? JSONDecoder().decode([Entry].self, from: reply.body) else {
-                throw HubError.unreadable(place: place, reason: "it is no list of a model's files")
+                throw HubError.unreadable(place: place, reason: "it is not a list of a model's files")
             }
             names += entries.filter { $0.type == "file" }.map(\.path)
             guard let link = reply.headers["link"]?.firstMatch(of: /<([^>]+)>\s*;\s*rel="?next/) else { return names }
@@ -189,7 +189,7 @@ final class HubConnection: Sendable {
         return "\(scheme)://\(host.lowercased()):\(parts.port ?? (scheme == "https" ? 443 : 80))"
     }
 
-    /// The target of a redirection; an absolute address is taken as it stands, since it may be signed.
+    /// The target of a redirection; an absolute address is used unchanged, since it may be signed.
     private static func place(_ location: String, from url: String) -> String? {
         if WebPlace.schemes.contains(where: location.lowercased().hasPrefix) { return location }
         return URL(string: location, relativeTo: URL(string: url))?.absoluteString
@@ -222,8 +222,8 @@ struct HubRetries {
         let reason =
             switch fault {
             case .impossible(let reason), .notSent(let reason), .cut(let reason): reason
-            case .timedOut(let limit): "nothing came within \(limit.inWords)"
-            case .tooLong(let bytes): "the answer has more than \(bytes) bytes"
+            case .timedOut(let limit): "no data arrived within \(limit.inWords)"
+            case .tooLong(let bytes): "the response is longer than \(bytes) bytes"
             }
         var isLasting = false
         if case .impossible = fault { isLasting = true }

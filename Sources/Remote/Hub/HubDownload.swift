@@ -13,19 +13,19 @@ import Texts
 
 /// Downloads a model from the hub into the cache: its configuration, tokenizer files, chat templates and weights in safetensors.
 ///
-/// What is cut goes on where it stopped, now or at the next call, by whatever process: a file grows in `blobs/HASH.incomplete`, under the
-/// lock that other tools take too, and gets its name once size and hash are the hub's.
+/// An interrupted download resumes, now or at the next call, in any process: a file grows in `blobs/HASH.incomplete`, under the lock that
+/// other tools take too, and is renamed once its size and hash match the hub's.
 public struct HubDownload: Sendable {
-    /// How far it has come.
+    /// The progress of a download.
     public struct Progress: Sendable, Hashable {
-        /// Bytes that are here, those of earlier calls included.
+        /// Bytes on disk, those of earlier calls included.
         public var present = 0
         /// Bytes that came in this call.
         public var received = 0
         /// All bytes of the model.
         public var total = 0
 
-        /// Nothing yet, of nothing, unless given.
+        /// All counts default to zero.
         public init(present: Int = 0, received: Int = 0, total: Int = 0) {
             (self.present, self.received, self.total) = (present, received, total)
         }
@@ -41,8 +41,8 @@ public struct HubDownload: Sendable {
     private let tell: @Sendable (Progress) -> Void
 
     /// - Parameters:
-    ///   - pacing: How long is waited before something is tried again; its `tell` gets notes, such as on a long wait.
-    ///   - tell: Gets the progress whenever something has come.
+    ///   - pacing: The timing of retries; its `tell` gets notes, such as on a long wait.
+    ///   - tell: Gets the progress whenever data has arrived.
     public init(
         into cache: HubCache, settings: HubSettings, pacing: Pacing, tell: @escaping @Sendable (Progress) -> Void = { _ in }
     ) {
@@ -91,7 +91,7 @@ public struct HubDownload: Sendable {
         let part = Part(hub: hub, name: name, snapshot: snapshot)
         try check(names, of: name)
         if names.contains(SafetensorsCollection.indexName), !snapshot.has(SafetensorsCollection.indexName) {
-            // It says which files the weights are.
+            // The index names the weight files.
             let index = try await hub.head(of: SafetensorsCollection.indexName, in: name, at: commit)
             try checkSize(of: index, of: name)
             _ = try await bring(index, of: part) { _, _ in }
@@ -139,7 +139,7 @@ public struct HubDownload: Sendable {
         return snapshot
     }
 
-    /// What a file belongs to.
+    /// The model and commit that a file belongs to.
     private struct Part: Sendable {
         let hub: HubConnection
         let name: HubModelName
@@ -149,7 +149,7 @@ public struct HubDownload: Sendable {
     /// Refuses a repository that no model can be made of.
     private func check(_ names: [String], of name: HubModelName) throws(HubError) {
         if names.contains("adapter_config.json") && !names.contains("config.json") {
-            throw .unreadableModel(name, reason: "it is an adapter; give its folder to --adapter, beside the --model that it belongs to")
+            throw .unreadableModel(name, reason: "it is an adapter; pass its folder to --adapter, and its base model to --model")
         }
         if !names.contains(SafetensorsCollection.indexName) && !names.contains(SafetensorsCollection.fileName) {
             let other = names.filter { file in
@@ -173,7 +173,7 @@ public struct HubDownload: Sendable {
 
     private func checkSize(of head: HubConnection.FileHead, of name: HubModelName) throws(HubError) {
         guard head.size > Self.textBytes else { return }
-        throw .unreadableModel(name, reason: "\(head.name) has \(HubError.size(head.size)), more than is read")
+        throw .unreadableModel(name, reason: "\(head.name) has \(HubError.size(head.size)), which exceeds the size limit")
     }
 
     private func checkSpace(for heads: [HubConnection.FileHead], of name: HubModelName) throws {
@@ -187,10 +187,10 @@ public struct HubDownload: Sendable {
         throw HubError.noSpace(name, needed: needed, free: free, cache: cache.folder.path)
     }
 
-    /// Told how many bytes of a file are there, and how many of them came in this call.
+    /// Called with a file's bytes on disk, and how many of them arrived in this call.
     private typealias Tell = @Sendable (_ present: Int, _ received: Int) -> Void
 
-    /// Sees that a file is there, under its name in the snapshot; returns how many bytes came.
+    /// Ensures that a file is cached and linked in the snapshot; returns the number of bytes downloaded.
     private func bring(_ head: HubConnection.FileHead, of part: Part, tell: @escaping Tell) async throws -> Int {
         let blob = blob(head, of: part.name)
         var received = 0
@@ -213,7 +213,7 @@ public struct HubDownload: Sendable {
         return received
     }
 
-    /// Downloads a file, going on with what is there of it; returns how many bytes came.
+    /// Downloads a file, resuming a partial download; returns the number of bytes downloaded.
     private func download(_ head: HubConnection.FileHead, of part: Part, to blob: URL, tell: @escaping Tell) async throws -> Int {
         let place = "\(settings.endpoint)/\(part.name.repository)/\(head.name)"
         let growing = incomplete(blob), earlier = min(size(of: growing) ?? 0, head.size)
@@ -228,10 +228,10 @@ public struct HubDownload: Sendable {
                     let reply = try await part.hub.fetch(head, of: part.name, at: part.snapshot.commit, to: growing, present: start) {
                         tell($0, max(0, $0 - earlier))
                     }
-                    // Where the file ends before its stated end, there is nothing to go on with.
-                    if reply.status == 416 { throw TransportFault.cut("the file ended before its end") }
+                    // If the file is shorter than its stated size, there is nothing to resume.
+                    if reply.status == 416 { throw TransportFault.cut("the file is shorter than its stated size") }
                     if try await part.hub.waited(after: reply, from: place, about: part.name, retries: &course) { continue }
-                    guard size(of: growing) == head.size else { throw TransportFault.cut("the file ended before its end") }
+                    guard size(of: growing) == head.size else { throw TransportFault.cut("the file is shorter than its stated size") }
                 } catch let fault as TransportFault {
                     if (size(of: growing) ?? 0) > start { course.succeed() }
                     try await pacing.pause(try course.wait(after: fault, at: settings.endpoint, jitter: pacing.jitter()))
@@ -243,7 +243,7 @@ public struct HubDownload: Sendable {
             let found = try writing(growing.path) { try FileHash.hash(of: growing, like: head.hash) }
             if found == head.hash { break }
             try writing(growing.path) { try FileManager.default.removeItem(at: growing) }
-            // What an earlier call has left may be what is wrong.
+            // The part from an earlier call may be the corrupt one.
             if isFresh { throw HubError.altered(place: place, stated: head.hash, found: found) }
         }
         try writing(blob.path) {
@@ -254,7 +254,7 @@ public struct HubDownload: Sendable {
         return head.size - earlier
     }
 
-    /// The lock under which tools download a file, once nobody else has it.
+    /// Takes the lock under which tools download a file, waiting while another process holds it.
     private func lock(_ head: HubConnection.FileHead, of name: HubModelName) async throws -> FileHandle {
         let place = cache.place(of: name.repository)
         let file = cache.folder.appendingPathComponent(".locks/\(place.lastPathComponent)/\(head.hash).lock")
@@ -266,7 +266,7 @@ public struct HubDownload: Sendable {
         }
         var isTold = false
         while flock(handle.fileDescriptor, LOCK_EX | LOCK_NB) != 0 {
-            // Where a file system has no locks, a hash tells what two at once have made.
+            // On a file system without locks, the hash check detects damage from concurrent downloads.
             guard errno == EWOULDBLOCK || errno == EINTR else { break }
             if !isTold { pacing.tell("waiting for another process that downloads \(head.name) of \(name)") }
             isTold = true
@@ -281,7 +281,7 @@ public struct HubDownload: Sendable {
 
     private func incomplete(_ blob: URL) -> URL { blob.appendingPathExtension("incomplete") }
 
-    /// The bytes of a file, whatever links lead to it; nil where there is none.
+    /// The size of a file, following links; nil if it does not exist.
     private func size(of file: URL) -> Int? {
         guard FileManager.default.fileExists(atPath: file.path) else { return nil }
         return (try? FileManager.default.attributesOfItem(atPath: file.resolvingSymlinksInPath().path))?[.size] as? Int
@@ -293,7 +293,7 @@ public struct HubDownload: Sendable {
         try FileManager.default.removeItem(at: link)
     }
 
-    /// Does something with the cache's files; what the system says against it becomes ours.
+    /// Runs an operation on the cache's files, and converts system errors to `HubError`.
     private func writing<Result>(_ file: String, _ work: () throws -> Result) throws -> Result {
         do { return try work() } catch let error where !(error is CancellationError || error is HubError) {
             throw HubError.unwritable(file: file, reason: error.localizedDescription)

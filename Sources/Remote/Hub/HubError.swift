@@ -1,50 +1,50 @@
 public import Autodidact
 import Texts
 
-/// Why a model cannot be had from the Hugging Face hub.
+/// An error in getting a model from the Hugging Face hub.
 public enum HubError: Error, Sendable, Hashable {
     /// The hub has no such model, or does not show it to this user.
     case unknown(HubModelName, hub: String, hasToken: Bool)
     /// The model has no such branch, tag or commit.
     case unknownRevision(HubModelName, hub: String)
-    /// Its owner lets only those have it who have asked.
+    /// The model is gated: its owner grants access on request.
     case gated(HubModelName, hub: String, hasToken: Bool)
-    /// The hub does not take the user's token.
+    /// The hub rejects the user's token.
     case refusedToken(hub: String)
-    /// It is not here, and the environment forbids to ask for it.
+    /// The model is not cached, and the environment forbids downloads.
     case offline(HubModelName, cache: String)
-    /// The cache holds only some of its files, and the environment forbids to download the others.
+    /// The cache holds only some of its files, and the environment forbids downloading the others.
     case partlyCached(HubModelName, missing: [String], cache: String)
     /// The hub's rate limit is used up; `seconds` is the time until it resets, if the hub says so.
     case rateLimited(hub: String, seconds: Int?, hasToken: Bool)
-    /// Its weights are in other formats alone.
+    /// The weights exist only in other formats.
     case noSafetensors(HubModelName, weights: [String])
-    /// It has not what every model needs that is read here.
+    /// The repository lacks files that Autodidact needs.
     case incomplete(HubModelName, missing: [String])
-    /// It is no model that is read here; nothing large was downloaded.
+    /// Autodidact does not support the model; nothing large was downloaded.
     case unreadableModel(HubModelName, reason: String)
     /// The disk is too small for it.
     case noSpace(HubModelName, needed: Int, free: Int, cache: String)
-    /// Nothing answers, or not to the end.
+    /// The hub cannot be reached, or the connection was lost.
     case unreachable(hub: String, reason: String)
     /// The hub answers with an error.
     case refused(place: String, status: Int, said: String)
-    /// What a hub, or a file of its, says cannot be understood.
+    /// A response or a file from the hub is malformed.
     case unreadable(place: String, reason: String)
-    /// A file of the cache is not what its name says.
+    /// A cached file's hash differs from its name.
     case damaged(file: String, stated: String, found: String)
-    /// What comes is another file than the hub names.
+    /// A downloaded file's hash differs from the one that the hub states.
     case altered(place: String, stated: String, found: String)
     /// The cache cannot be written.
     case unwritable(file: String, reason: String)
-    /// The environment says something that cannot be followed.
+    /// An environment variable has an invalid value.
     case setting(variable: String, reason: String)
-    /// The token cannot be taken.
+    /// The token cannot be read.
     case token(SecretError)
 }
 
 extension HubError {
-    /// Whether another command line, environment or account would have been needed.
+    /// Whether the cause is the user's command line, environment or account.
     public var isOfInput: Bool {
         switch self {
         case .unreachable, .refused, .rateLimited, .unreadable, .damaged, .altered, .unwritable, .noSpace: false
@@ -54,7 +54,7 @@ extension HubError {
 }
 
 extension HubError: CustomStringConvertible {
-    /// One sentence for people, with what to do.
+    /// A one-sentence message with the remedy.
     public var description: String {
         switch self {
         case .unknown(let name, let hub, let hasToken):
@@ -63,11 +63,11 @@ extension HubError: CustomStringConvertible {
         case .unknownRevision(let name, let hub):
             "\(hub.shown)/\(name.repository) has no branch, tag or commit '\(name.reference)'; see \(hub.shown)/\(name.repository)/commits"
         case .gated(let name, let hub, let hasToken):
-            "model '\(name)' is given only to those who accept its terms; do so at \(hub.shown)/\(name.repository), and "
+            "model '\(name)' is gated; accept its terms at \(hub.shown)/\(name.repository), and "
                 + (hasToken ? "use a token of that account that may read it: HF_TOKEN" : Self.tokenRemedy(hub))
-        case .refusedToken(let hub): "\(hub.shown) does not take your token; \(Self.tokenRemedy(hub)), or unset it for public models"
+        case .refusedToken(let hub): "\(hub.shown) rejects your token; \(Self.tokenRemedy(hub)), or unset it for public models"
         case .offline(let name, let cache):
-            "model '\(name)' is not in the cache '\(cache.shown)', and HF_HUB_OFFLINE forbids to download it; unset that, or set "
+            "model '\(name)' is not in the cache '\(cache.shown)', and HF_HUB_OFFLINE forbids downloads; unset that, or set "
                 + "HF_HUB_CACHE to the cache that has it"
         case .partlyCached(let name, let missing, let cache):
             "model '\(name)' is incomplete in the cache '\(cache.shown)': it lacks \(missing.prefix(3).joined(separator: ", "))"
@@ -76,30 +76,30 @@ extension HubError: CustomStringConvertible {
             "\(hub.shown) answered 429: its rate limit is used up; try again \(seconds.map { "in \($0) s" } ?? "later")"
                 + (hasToken ? "" : ", or \(Self.tokenRemedy(hub)) for a higher limit")
         case .noSafetensors(let name, let weights):
-            "model '\(name)' has no model.safetensors, the form of weights that is read here"
+            "model '\(name)' has no model.safetensors, the only format of weights that is downloaded"
                 + (weights.isEmpty ? "" : ", only \(weights.prefix(3).joined(separator: ", ").shown)")
-                + "; take a repository that has them, or convert it with save_pretrained of transformers"
+                + "; use a repository that has it, or convert the model with save_pretrained of transformers"
         case .incomplete(let name, let missing):
-            "model '\(name)' has no \(missing.joined(separator: " and no ")), which is needed here; take another repository of the model"
+            "model '\(name)' has no \(missing.joined(separator: " and no ")), which is required; use another repository of the model"
         case .unreadableModel(let name, let reason): "model '\(name)' was not downloaded: \(reason.shown)"
         case .noSpace(let name, let needed, let free, let cache):
-            "model '\(name)' takes \(Self.size(needed)), and \(Self.size(free)) are free for '\(cache.shown)'; make room, or set "
-                + "HF_HUB_CACHE to a folder of another disk"
+            "model '\(name)' needs \(Self.size(needed)), but \(Self.size(free)) are free for '\(cache.shown)'; make room, or set "
+                + "HF_HUB_CACHE to a folder on another disk"
         case .unreachable(let hub, let reason):
-            "the connection to \(hub.shown) failed: \(reason.shown); what has come stays, and the same command goes on from there"
+            "the connection to \(hub.shown) failed: \(reason.shown); run the same command again to resume the download"
         case .refused(let place, let status, let said):
             "\(place.shown) answered \(status)\(said.isEmpty ? "" : ": " + said.shown)"
                 + (status == 429 || status >= 500
                     ? "; try later"
                     : status == 403
                         ? "; check what the token in HF_TOKEN may read, and whether a proxy or HF_ENDPOINT allows the model" : "")
-        case .unreadable(let place, let reason): "\(place.shown) cannot be understood: \(reason.shown); is HF_ENDPOINT right?"
+        case .unreadable(let place, let reason): "\(place.shown) is invalid: \(reason.shown); is HF_ENDPOINT right?"
         case .damaged(let file, let stated, let found):
-            "'\(file.shown)' is damaged: its hash is \(found), not \(stated); remove it, and the same command brings it anew"
+            "'\(file.shown)' is damaged: its hash is \(found), not \(stated); remove it, and run the same command to download it again"
         case .altered(let place, let stated, let found):
-            "\(place.shown) sends another file than it names: the hash is \(found), not \(stated); try later, or another HF_ENDPOINT"
+            "\(place.shown) sent a file with the wrong hash: it is \(found), not \(stated); try later, or another HF_ENDPOINT"
         case .unwritable(let file, let reason):
-            "'\(file.shown)' cannot be written: \(reason.shown); set HF_HUB_CACHE to a folder that can be"
+            "'\(file.shown)' cannot be written: \(reason.shown); set HF_HUB_CACHE to a writable folder"
         case .setting(let variable, let reason): "\(variable) \(reason)"
         case .token(let error): "your token for the Hugging Face hub: \(error)"
         }

@@ -2,7 +2,7 @@ import Autodidact
 import Synchronization
 import Texts
 
-/// What an endpoint answers, in either form.
+/// An endpoint's response to a chat or text completion request.
 struct EndpointAnswer: Codable, Sendable, Hashable {
     struct Usage: Codable, Sendable, Hashable {
         let promptTokens: Int?
@@ -17,7 +17,7 @@ struct EndpointAnswer: Codable, Sendable, Hashable {
     let choices: [EndpointChoice]
     let usage: Usage?
 
-    /// Completions that ended at the limit before there was a word.
+    /// Completions that ended at the limit without any output.
     static func unfinished(_ count: Int) -> EndpointAnswer {
         EndpointAnswer(choices: (0..<count).map { EndpointChoice(index: $0, text: "", finishReason: "length") }, usage: nil)
     }
@@ -25,15 +25,15 @@ struct EndpointAnswer: Codable, Sendable, Hashable {
 
 /// One completion.
 struct EndpointChoice: Sendable, Hashable {
-    /// Its number; completions of one request may come in any order.
+    /// Its index; completions of one request may come in any order.
     let index: Int?
-    /// What was said, without what the model thought before; empty where a message has no content.
+    /// The text without the model's reasoning; empty if the message has no content.
     let text: String
-    /// `stop`, `length`, or something of the server's.
+    /// `stop`, `length`, or a server-specific value.
     let finishReason: String?
-    /// The stop string that was met, where the server tells.
+    /// The stop string that was met, if the server reports it.
     let stopString: String?
-    /// The tokens with their logprobs, where the server tells them.
+    /// The tokens with their logprobs, if the server reports them.
     let tokens: [EndpointToken]?
 
     init(index: Int? = nil, text: String, finishReason: String?, stopString: String? = nil, tokens: [EndpointToken]? = nil) {
@@ -50,7 +50,7 @@ extension EndpointChoice: Codable {
 
     private struct Message: Decodable {
         let content: MessageContent?
-        /// Said instead of an answer by models that decline.
+        /// The message that a model sends instead of an answer when it declines.
         let refusal: String?
         let calls: [ChatMessage.Call]?
 
@@ -65,7 +65,7 @@ extension EndpointChoice: Codable {
         let finishReason = try container.decodeIfPresent(String.self, forKey: .finishReason)
         let text: String
         if container.contains(.message) || !container.contains(.text) && finishReason != nil {
-            // What a filter has withheld may have no message at all.
+            // A choice that a filter has withheld may have no message at all.
             let message = try container.decodeIfPresent(Message.self, forKey: .message)
             let calls = (message?.calls ?? []).map { call in
                 ToolCall(id: "", name: call.function.name, arguments: call.function.arguments.flatMap { $0.isEmpty ? nil : $0 } ?? "{}")
@@ -76,12 +76,12 @@ extension EndpointChoice: Codable {
         }
         self.init(
             index: try container.decodeIfPresent(Int.self, forKey: .index), text: text, finishReason: finishReason,
-            // vLLM: a text, the number of a token, or null.
+            // vLLM: a text, a token id, or null.
             stopString: (try? container.decodeIfPresent(String.self, forKey: .stopReason)) ?? nil,
             tokens: try container.decodeIfPresent(EndpointTokens.self, forKey: .logprobs)?.tokens)
     }
 
-    /// Writes what was read, in a form that is read again.
+    /// Encodes the choice in a form that decodes to the same value.
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encodeIfPresent(index, forKey: .index)
@@ -92,9 +92,9 @@ extension EndpointChoice: Codable {
     }
 }
 
-/// What a message says: a text, or a list of parts of which those that are text count.
+/// The content of a message: a string, or a list of parts of which only the text parts count.
 ///
-/// Models that think first may tell their thoughts as parts of their own.
+/// Reasoning models may send their reasoning as separate parts.
 private struct MessageContent: Decodable {
     let text: String
 
@@ -126,17 +126,17 @@ private struct MessageContent: Decodable {
     }
 }
 
-/// A token as an endpoint tells it.
+/// A token as an endpoint reports it.
 struct EndpointToken: Sendable, Hashable {
     /// The bytes of its text; a token may be a part of a character.
     let bytes: [UInt8]
-    /// Nats; nil where it has none, as the first of a text.
+    /// Nats; nil if it has none, like the first token of a text.
     let logprob: Float?
 }
 
 /// The tokens of a choice: `content` of chat, or the parallel lists of completions.
 private struct EndpointTokens: Codable {
-    /// nil where neither form is there.
+    /// Nil if neither form is present.
     let tokens: [EndpointToken]?
 
     private enum CodingKeys: String, CodingKey {
@@ -165,7 +165,7 @@ private struct EndpointTokens: Codable {
         let logprobs = try container.decode([Float?].self, forKey: .tokenLogprobs)
         guard logprobs.count == texts.count else {
             throw DecodingError.dataCorruptedError(
-                forKey: .tokenLogprobs, in: container, debugDescription: "\(logprobs.count) logprobs of \(texts.count) tokens")
+                forKey: .tokenLogprobs, in: container, debugDescription: "\(logprobs.count) logprobs for \(texts.count) tokens")
         }
         tokens = zip(texts, logprobs).map { EndpointToken(bytes: Array($0.utf8), logprob: $1) }
     }
@@ -176,16 +176,16 @@ private struct EndpointTokens: Codable {
     }
 }
 
-/// Makes a completion of what an endpoint answered.
+/// Converts an endpoint's choice to a completion.
 ///
-/// Its tokens are the endpoint's own where these are told and spell the text; else as many pieces of the text as were counted, cut evenly,
-/// since where the cuts are matters to nobody then. Logprobs are kept where all of them are known, that of the end included, and are those
-/// of the model's own distribution: away from temperature 1 servers differ in what they report.
+/// The tokens are the endpoint's own if it reports them and they spell the text. Otherwise the text is cut evenly into as many pieces as
+/// were counted, since the boundaries do not matter then. Logprobs are kept if all of them are known, that of the end included, and come
+/// from the model's own distribution: away from temperature 1 servers differ in the logprobs that they report.
 struct ChoiceReader {
     let text: EndpointText
     let url: String
     let options: SamplingOptions
-    /// Whether the logprobs that are told are of the model's own distribution.
+    /// Whether the reported logprobs are of the model's own distribution.
     let isOwn: Bool
 
     /// A part of a completion.
@@ -194,7 +194,7 @@ struct ChoiceReader {
         var logprob: Float?
     }
 
-    /// - Parameter counted: The tokens that the endpoint counted for this completion; nil where it did not.
+    /// - Parameter counted: The tokens that the endpoint counted for this completion; nil if it did not.
     func completion(of choice: EndpointChoice, counted: Int?) throws(OpenAIError) -> Completion {
         guard var reason = try stopReason(of: choice) else {
             return .missing("\(url) withheld the response (\((choice.finishReason ?? "").shown))")
@@ -218,7 +218,7 @@ struct ChoiceReader {
         if reason == .endOfText && tokens.count >= options.maximumTokens { reason = .length }
         if tokens.count > options.maximumTokens {
             throw .inconsistent(
-                url: url, reason: "a completion has \(tokens.count) tokens, and at most \(options.maximumTokens) were asked for")
+                url: url, reason: "a completion has \(tokens.count) tokens, but the limit was \(options.maximumTokens)")
         }
         if reason == .endOfText {
             tokens.append(TokenPieces.end)
@@ -231,21 +231,21 @@ struct ChoiceReader {
             tokens: tokens, logprobs: Logprobs(isKnown ? known : []), drawnLogprobs: Logprobs(drawn), stopReason: reason)
     }
 
-    /// Why a completion ended; nil where a filter has withheld it or its rest, so that nothing is known of what was said.
+    /// The reason why a completion ended; nil if a filter has withheld all or part of it, so that its text is unknown.
     private func stopReason(of choice: EndpointChoice) throws(OpenAIError) -> StopReason? {
         switch choice.finishReason?.lowercased() {
         // A model that calls a tool has ended its turn.
         case "stop", "eos", "eos_token", "stop_sequence", "end_turn", "tool_calls", "function_call", "tool_use": return .endOfText
-        // Small servers give no reason, or a word of their own.
+        // Small servers give no reason, or a nonstandard one.
         case nil, "", "null", "complete", "completed", "done", "finished": return .endOfText
         case "length", "max_tokens", "model_length", "max_output_tokens": return .length
         case "content_filter", "refusal", "safety", "prohibited_content", "recitation", "sensitive": return nil
         case let other:
-            throw .inconsistent(url: url, reason: "a completion ended for the reason '\(other ?? "")'")
+            throw .inconsistent(url: url, reason: "a completion has the unknown finish_reason '\(other ?? "")'")
         }
     }
 
-    /// The tokens that spell what was said, and those behind it; nil where they are not told, or say something else.
+    /// The tokens that spell the text, and those after it; nil if none are reported, or they spell another text.
     private func told(_ said: String, in choice: EndpointChoice) -> (pieces: [Piece], after: [EndpointToken])? {
         guard let tokens = choice.tokens, tokens.flatMap(\.bytes).starts(with: said.utf8) else { return nil }
         let length = said.utf8.count
@@ -259,7 +259,7 @@ struct ChoiceReader {
         return (tokens[..<count].map { Piece(bytes: $0.bytes, logprob: $0.logprob) }, Array(tokens[count...]))
     }
 
-    /// Where the first stop string ends.
+    /// The end of the first stop string.
     private static func end(of stops: [String], in said: String) -> String.Index? {
         stops.compactMap { $0.isEmpty ? nil : said.firstRange(of: $0)?.upperBound }.min()
     }
@@ -279,8 +279,8 @@ struct ChoiceReader {
 
 /// The logprobs of given tokens, read from a text that came back with those of the endpoint's own tokens.
 ///
-/// A logprob goes to the given token in which the endpoint's begins, so that the sum over a text is right however the two are cut. Where
-/// one of the endpoint's reaches over the border between context and targets, there is no such number.
+/// A logprob goes to the given token in which the endpoint's token begins, so that the sum over a text is right for any two tokenizations.
+/// If one of the endpoint's tokens crosses the boundary between context and targets, there is no such number.
 struct EchoReading: Sendable {
     enum Fault: Error, Sendable, Hashable {
         /// The tokens that came back are not the text.
@@ -302,7 +302,7 @@ struct EchoReading: Sendable {
     }
 
     /// - Parameters:
-    ///   - tokens: As the endpoint told them; what was sampled beside may follow the text, a mark of its beginning may stand before it.
+    ///   - tokens: As the endpoint reported them; sampled tokens may follow the text, and a BOS token may precede it.
     ///   - context: The bytes before the first target.
     ///   - targets: The bytes of each.
     init(of tokens: [EndpointToken], context: [UInt8], targets: [[UInt8]]) {
@@ -318,7 +318,7 @@ struct EchoReading: Sendable {
         if !spells(told), told.first?.logprob == nil { told = told.dropFirst() }
         guard spells(told) else { throw .otherText }
         var logprobs = [Float](repeating: 0, count: targets.count)
-        // Where each target ends.
+        // `end` is the offset at which the current target ends.
         var (place, target, end) = (0, 0, context.count + (targets.first?.count ?? 0))
         for token in told where place < text.count {
             let next = place + token.bytes.count
@@ -338,9 +338,9 @@ struct EchoReading: Sendable {
     }
 }
 
-/// The vocabulary of texts that come from an endpoint: bytes, marks of turns, and pieces of text that it said, as they come.
+/// The vocabulary for an endpoint's texts: bytes, turn markers, and the pieces of text that it has returned, in order of arrival.
 ///
-/// Numbers of pieces hold for this process alone.
+/// The ids of pieces are valid only in this process.
 final class TokenPieces: Sendable {
     /// Opens a turn of the other side.
     static let user: TokenID = 256

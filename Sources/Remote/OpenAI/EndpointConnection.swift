@@ -2,15 +2,15 @@ import Autodidact
 import Foundation
 import Synchronization
 
-/// A connection to an endpoint: asks in the way that the place takes, again where that helps, and reads answers.
+/// A connection to an endpoint: sends requests in its dialect, retries them if that can help, and decodes responses.
 ///
-/// A completion changes nothing there, so that every request may be repeated.
+/// A completion changes nothing at the server, so every request may be retried.
 struct EndpointConnection: Sendable {
     let url: String
     let form: OpenAIOptions.Form
     let pacing: Pacing
     let budget: TokenBudget
-    /// What the place takes of a request.
+    /// The request fields that the endpoint accepts.
     let dialect: LearnedDialect
     private let contact: Contact
     private let concurrency: ConcurrencyLimit
@@ -18,8 +18,8 @@ struct EndpointConnection: Sendable {
     private let hasKey: Bool
 
     /// - Parameters:
-    ///   - hasKey: Whether the transport sends a key, so that it can be told which of the two is wrong.
-    ///   - connections: How many requests are under way at most.
+    ///   - hasKey: Whether the transport sends a key, so that an error can distinguish a missing key from a wrong one.
+    ///   - connections: The maximum number of concurrent requests.
     init(
         to url: String, form: OpenAIOptions.Form, over transport: any Transport, hasKey: Bool = false, pacing: Pacing, budget: TokenBudget,
         connections: Int = 64
@@ -31,18 +31,18 @@ struct EndpointConnection: Sendable {
         dialect = LearnedDialect { [tell = pacing.tell] in tell("note: \(url) \($0)") }
     }
 
-    /// Where requests go.
+    /// The URL of requests.
     var place: String { "\(url)/\(form.path)" }
 
-    /// The statuses by which servers say that they do not know a field or a value, beside those that may pass.
+    /// The statuses with which servers reject an unknown field or value, apart from temporary errors.
     private static let refusals: Set = [400, 404, 405, 422, 500, 501]
 
-    /// How long is waited before an answer that made no sense is asked for again: one may be garbled on its way, and all are the server's.
+    /// The waits before retrying after an invalid response: one may be corrupted in transit, but repeated ones are the server's fault.
     private static let rereadings: [Duration] = [.milliseconds(500), .seconds(1), .seconds(2)]
 
-    /// Asks until there is an answer, or no further attempt has a purpose.
+    /// Retries until there is a response, or further attempts are pointless.
     ///
-    /// - Parameter reading: Makes of the answer what is wanted; one that it calls unreadable or inconsistent is asked for again.
+    /// - Parameter reading: Converts the response; if it throws `.unreadable` or `.inconsistent`, the request is retried.
     /// - Throws: `OpenAIError` or `CancellationError`; `.budgetSpent` before anything is sent.
     func ask<Result>(_ request: EndpointRequest, reading: (EndpointAnswer) throws -> Result) async throws -> Result {
         for wait in Self.rereadings {
@@ -62,14 +62,14 @@ struct EndpointConnection: Sendable {
         let answer = try read(try await reply(to: request) { _ in false }, of: request)
         guard answer.choices.count == request.count else {
             throw OpenAIError.inconsistent(
-                url: url, reason: "\(request.count) completions were asked for, and \(answer.choices.count) came")
+                url: url, reason: "\(request.count) completions were requested, but \(answer.choices.count) were returned")
         }
         return try reading(answer)
     }
 
-    /// Asks for something that the endpoint may not know; nil where it refuses it, or its answer cannot be read.
+    /// Sends a request that the endpoint may not support; nil if it is rejected, or the response cannot be read.
     func tries(_ request: EndpointRequest) async throws -> EndpointAnswer? {
-        // An answer that was garbled on its way is no refusal, and one that is always so need not be waited for long.
+        // A response that was corrupted in transit is not a rejection, so it gets one quick retry.
         for wait in [Self.rereadings[0], nil] {
             let reply = try await reply(to: request, isFinal: Self.refusals.contains)
             if Self.refusals.contains(reply.status) && reply.refused?.isOfUnfinished != true { return nil }
@@ -81,28 +81,28 @@ struct EndpointConnection: Sendable {
         return nil
     }
 
-    /// Lets go of its connections.
+    /// Closes the connections.
     func close() async throws { try await transport.close() }
 
-    /// The reply to a request, written as the place takes it: what a refusal teaches is heeded at once.
+    /// The reply to a request in the endpoint's dialect; a rejected field is dropped and the request is sent again at once.
     private func reply(to request: EndpointRequest, isFinal: @Sendable (Int) -> Bool) async throws -> Reply {
         while true {
             var asked = request
             asked.dialect = dialect.now
             let body = try encoded(asked)
             let reply = try await concurrency.admit { try await exchange(body, isFinal: isFinal) }
-            // OpenAI's reasoning models forbid what they do not offer.
+            // OpenAI's reasoning models answer 403 to unsupported fields.
             guard [400, 403, 422].contains(reply.status), let refused = reply.refused else { return reply }
             dialect.change { $0.learn(from: refused, of: asked) }
             asked.dialect = dialect.now
-            // Where nothing that could be left out is to blame, the same would be refused again.
+            // If no optional field is to blame, the same request would be rejected again.
             if try encoded(asked) == body { return reply }
         }
     }
 
     private func encoded(_ request: EndpointRequest) throws -> Data {
         do { return try request.json() } catch {
-            throw OpenAIError.request("a request cannot be written: \(error); is a number in it not finite?")
+            throw OpenAIError.request("a request cannot be encoded: \(error); does it contain NaN or infinity?")
         }
     }
 
@@ -139,14 +139,14 @@ struct EndpointConnection: Sendable {
             return answer
         } catch {
             if reply.body.first(where: { $0 > 0x20 }) == UInt8(ascii: "<") {
-                throw .unreadable(url: place, field: "the whole answer", reason: "it is a web page, so check the address")
+                throw .unreadable(url: place, field: "the response body", reason: "it is a web page, so check the address")
             }
-            let (field, reason) = (error as? DecodingError)?.place ?? ("the whole answer", "\(error)")
+            let (field, reason) = (error as? DecodingError)?.place ?? ("the response body", "\(error)")
             throw .unreadable(url: place, field: field, reason: reason)
         }
     }
 
-    /// The error of an attempt after which there is no other; `duration` is how long attempts were made.
+    /// The error for a last attempt; `duration` is the time spent on attempts.
     private func failure(_ result: Attempt.Result, after duration: Duration) -> OpenAIError {
         switch result {
         case .reply(let reply): refusal(reply)
@@ -155,7 +155,7 @@ struct EndpointConnection: Sendable {
         }
     }
 
-    /// What a status that is no success means: not every server has the usual one for a wrong key or an empty account.
+    /// The error for an unsuccessful reply: not every server uses the usual status for a wrong key or an empty account.
     private func refusal(_ reply: Reply) -> OpenAIError {
         let refused = reply.refused
         if reply.status == 401 || [400, 403].contains(reply.status) && refused?.isOfKey == true {
@@ -172,10 +172,10 @@ struct EndpointConnection: Sendable {
 }
 
 extension EndpointConnection {
-    /// Whether an error is about one request alone, so that others go on.
+    /// Whether an error concerns only one request, so that the others can continue.
     ///
-    /// - Parameter plainest: Shows whether the place answers at all, where the error does not say whose fault it is.
-    /// - Throws: `CancellationError`, or `OpenAIError` where it does not.
+    /// - Parameter plainest: A minimal request that tests whether the endpoint works at all, if the error does not show whose fault it is.
+    /// - Throws: `CancellationError`, or `OpenAIError` if it does not.
     func isOfOneRequest(_ error: OpenAIError, plainest: EndpointRequest) async throws -> Bool {
         switch error {
         case .filtered, .refused(_, 400, _), .refused(_, 413, _), .refused(_, 422, _): true
@@ -185,11 +185,11 @@ extension EndpointConnection {
     }
 }
 
-/// Counts the tokens that an endpoint says it has used, and ends the asking where there are enough.
+/// Counts the tokens that an endpoint reports as used, and stops further requests once the budget is spent.
 ///
-/// What is under way when they are used up is still taken, so that nothing paid for is lost: at most so many requests more.
+/// Requests in flight at that moment are still completed, so that nothing paid for is lost; only they can exceed the budget.
 final class TokenBudget: Sendable {
-    /// 0 for any number.
+    /// 0 for no limit.
     let limit: Int
     private let count = Mutex(0)
 
@@ -198,13 +198,13 @@ final class TokenBudget: Sendable {
     /// Tokens so far, prompts included.
     var used: Int { count.withLock { $0 } }
 
-    /// Stops before a request where the budget is used up.
+    /// Throws if the budget is spent.
     func check(_ url: String) throws(OpenAIError) {
         let used = used
         if limit > 0 && used >= limit { throw .budgetSpent(url: url, used: used, budget: limit) }
     }
 
-    /// Adds what an answer has used.
+    /// Adds the tokens of a response.
     func add(_ tokens: Int) {
         count.withLock { count in
             let (sum, isTooLarge) = count.addingReportingOverflow(max(0, tokens))
@@ -214,7 +214,7 @@ final class TokenBudget: Sendable {
 }
 
 extension OpenAIError {
-    /// Whether an answer came and made no sense.
+    /// Whether a response arrived but was invalid.
     fileprivate var isOfAnswer: Bool {
         switch self {
         case .unreadable, .inconsistent: true
@@ -224,7 +224,7 @@ extension OpenAIError {
 }
 
 extension EndpointAnswer {
-    /// What it has used; where the server does not count, a token for each byte, which is more.
+    /// The tokens used; if the server does not count them, one for each byte, which is an upper bound.
     fileprivate func tokens(for request: EndpointRequest) -> Int {
         let prompt = usage?.promptTokens ?? request.prompt.bytes
         let said = usage?.completionTokens ?? choices.reduce(0) { $0 + ($1.tokens?.count ?? $1.text.utf8.count) }
@@ -242,18 +242,18 @@ extension EndpointRequest.Prompt {
     }
 }
 
-/// An answer that was sent as a success, as far as it says that there is none.
+/// An error in the body of a response with a success status.
 private struct HiddenFailure: Decodable {
     let error: Refusal?
     let choices: [Choice]?
-    /// `error` where the whole answer is one, as older servers have it.
+    /// `error` if the whole body is the error, as with older servers.
     let object: String?
 
     struct Choice: Decodable {
         let error: Refusal?
     }
 
-    /// What it says went wrong; nil where it has completions.
+    /// The error; nil if the response has completions.
     var refusal: Refusal? {
         let failed = choices?.compactMap(\.error).first
         return failed ?? ((choices ?? []).isEmpty ? error : nil)
@@ -261,18 +261,18 @@ private struct HiddenFailure: Decodable {
 }
 
 extension Attempt.Result {
-    /// The same with the status that it stands for, where a gateway has sent a provider's failure as a success, and with the wait that is
-    /// asked for in words.
+    /// The result with the status that its body implies, if a gateway has sent a provider's failure as a success, and with the wait that
+    /// its message asks for.
     fileprivate var asMeant: Attempt.Result {
         guard case .reply(var reply) = self else { return self }
         if 200...299 ~= reply.status {
-            // Most answers hold no such word, and need not be read twice.
+            // Most responses do not contain the word, and need not be parsed twice.
             guard reply.body.range(of: Data(#""error""#.utf8)) != nil,
                 let hidden = try? JSONDecoder().decode(HiddenFailure.self, from: reply.body),
                 let refusal = hidden.object == "error" ? try? JSONDecoder().decode(Refusal.self, from: reply.body) : hidden.refusal
             else { return self }
             let said = try? JSONEncoder().encode(["error": ["message": refusal.text, "code": refusal.code]])
-            // LM Studio's word for a path that it does not have.
+            // LM Studio's message for an unknown path.
             let isUnknownPath = refusal.text.lowercased().hasPrefix("unexpected endpoint")
             reply = Reply(
                 status: isUnknownPath ? 404 : refusal.status ?? refusal.impliedStatus, retryAfter: reply.retryAfter,
@@ -286,39 +286,39 @@ extension Attempt.Result {
 
 /// The request fields that an endpoint accepts, learned from its refusals.
 ///
-/// Some models take only their own temperature, some no `top_p` beside one, some servers no field that they do not know, and a field may
-/// have another name elsewhere. What is refused is left out from then on.
+/// Some models accept only their default temperature, some no `top_p` together with a temperature, some servers no unknown field, and a
+/// field may have another name. A rejected field is left out from then on.
 struct EndpointDialect: Sendable, Hashable {
     /// The fields that are not sent any more.
     private(set) var refused: Set<RequestField> = []
-    /// The temperature at which the most probable continuation is asked for: 0, or the lowest that is taken.
+    /// The temperature for greedy decoding: 0, or the lowest that is accepted.
     private(set) var coldest: Float = 0
     /// The most completions of one request.
     private(set) var mostCompletions = 16
-    /// The most tokens that may be asked for; nil where none were too many.
+    /// The most tokens that may be asked for; nil if none were too many.
     private(set) var mostTokens: Int?
-    /// Whether it answers only where thoughts are switched off.
+    /// Whether the model answers only with thinking disabled.
     private(set) var refusesThoughts = false
-    /// Whether answers were seen to end thoughts that they do not begin: the server's template has, and answers that are cut off lack both.
+    /// Whether responses were seen to close a thinking block that the server's template opened; truncated ones then have neither tag.
     var opensThoughts = false
-    /// What is sent so that the server's own defaults have no effect.
+    /// The fields that are sent to override the server's defaults.
     var neutral: Set<RequestField> = []
-    /// What switches its truncation to the most probable tokens off, -1 at some servers and 0 at others; nil is not sent.
+    /// The value of `top_k` that disables it, -1 at some servers and 0 at others; nil is not sent.
     var allTokens: Int?
 
     /// Whether a field is sent at all.
     func takes(_ field: RequestField) -> Bool { !refused.contains(field) }
 
-    /// Whether the most probable continuation can be had.
+    /// Whether greedy decoding is possible.
     var drawsGreedily: Bool { coldest == 0 && takes(.temperature) }
 
-    /// Leaves something out for good.
+    /// Omits fields from now on.
     mutating func leaveOut(_ fields: Set<RequestField>) {
         refused.formUnion(fields)
         neutral.subtract(fields)
     }
 
-    /// Takes from a refusal what is not to be sent again; what it names without need or remedy stays.
+    /// Learns from an error which fields to stop sending; fields that are required or have no substitute stay.
     mutating func learn(from refusal: Refusal, of request: EndpointRequest) {
         guard !refusal.isOfLength, !refusal.isOfContent, !refusal.isOfUnfinished else { return }
         if refusal.names(.enableThinking), !refusesThoughts {
@@ -326,7 +326,7 @@ struct EndpointDialect: Sendable, Hashable {
             return
         }
         var blamed = Set(request.fields.map(\.field)).subtracting([.model, .messages, .prompt]).filter(refusal.names)
-        // Where both are too much, the one that stands at its default is the one to go.
+        // If the two cannot be sent together, drop the one that has its default value.
         if blamed.isSuperset(of: [.temperature, .topP]) { blamed.remove(.temperature) }
         for field in blamed {
             switch field {
@@ -339,7 +339,7 @@ struct EndpointDialect: Sendable, Hashable {
             case .enableThinking, .echo, .model, .messages, .prompt: break
             case .temperature:
                 if request.temperature == 0 && request.dialect.coldest < 1 {
-                    // As cold as it may be, then its own; what went out earlier teaches nothing new.
+                    // First the lowest temperature, then the default; a request that was sent earlier teaches nothing new.
                     coldest = max(coldest, request.dialect.coldest == 0 ? 0.01 : 1)
                 } else if request.temperature == 1 || request.temperature == 0 {
                     leaveOut([field])
@@ -354,23 +354,23 @@ struct EndpointDialect: Sendable, Hashable {
         }
     }
 
-    /// What is lost by what is left out, for people.
+    /// The consequences of the omitted fields, for messages.
     var losses: [String] {
         var losses: [String] = []
-        if let mostTokens { losses.append("writes no more than \(mostTokens) tokens, so that longer responses are cut off there") }
-        if refusesThoughts { losses.append("answers only without thinking first") }
+        if let mostTokens { losses.append("generates at most \(mostTokens) tokens, so that longer responses are truncated") }
+        if refusesThoughts { losses.append("answers only with thinking disabled") }
         if refused.isSuperset(of: [.seed, .randomSeed]) {
-            losses.append("takes no seed, so that the same request may be answered otherwise each time")
+            losses.append("accepts no seed, so the same request may get a different response each time")
         }
         if !takes(.temperature) {
-            losses.append("takes no temperature but its own, so that there are no greedy responses")
+            losses.append("accepts only its default temperature, so there are no greedy responses")
         } else if !drawsGreedily {
-            losses.append("takes no temperature of 0, so that there are no greedy responses")
+            losses.append("does not accept a temperature of 0, so there are no greedy responses")
         }
         return losses
     }
 
-    /// The fields that may cut or bend its distribution without a way to switch them off.
+    /// The fields whose server defaults may truncate or distort the distribution and cannot be overridden.
     var unknownDefaults: [String] {
         var fields = allTokens == nil || !takes(.topK) ? ["top_k"] : []
         if !neutral.contains(.minP) { fields.append(RequestField.minP.rawValue) }
@@ -384,10 +384,10 @@ extension Refusal {
     private static let otherNames: [RequestField: [String]] = [
         .count: ["candidatecount"], .frequencyPenalty: ["penalty"], .presencePenalty: ["penalty"],
     ]
-    /// Fields whose names are words that may stand in any sentence.
+    /// Fields whose names are words that may occur in any sentence.
     private static let words: Set<RequestField> = [.count, .stop, .echo]
 
-    /// What may follow is a list of what would be right.
+    /// After these phrases a message lists the valid fields.
     private static let remedies = ["expected one of", "expected:", "supported parameters", "allowed fields", "valid parameters"]
 
     /// Whether a field is named as the fault, in whatever spelling.
@@ -405,7 +405,7 @@ extension Refusal {
         return quoted.contains(where: text.contains) || text.hasSuffix(": \(field.rawValue)")
     }
 
-    /// Whether a number is at fault, and not the name that it goes by.
+    /// Whether the error is about a field's value, not its name.
     fileprivate var isOfAmount: Bool {
         let text = text.lowercased()
         return [
@@ -415,9 +415,9 @@ extension Refusal {
         .contains { text.contains($0) }
     }
 
-    /// The largest number below another that it names, which would be right.
+    /// The largest number below `limit` that the message names, which is presumably valid.
     ///
-    /// Nothing of use is written within a few tokens.
+    /// Very small numbers are ignored: a few tokens are of no use.
     fileprivate func amount(below limit: Int) -> Int? {
         text.split { !$0.isASCII || !$0.isNumber }.compactMap { Int($0) }.filter { 64..<max(64, limit) ~= $0 }.max()
     }
@@ -428,13 +428,13 @@ final class LearnedDialect: Sendable {
     private let state = Mutex((dialect: EndpointDialect(), isSettled: false))
     private let tell: @Sendable (String) -> Void
 
-    /// - Parameter tell: Gets what is lost by a lesson that comes after `settle`.
+    /// - Parameter tell: Called with each limitation that is discovered after `settle`.
     init(tell: @escaping @Sendable (String) -> Void) { self.tell = tell }
 
-    /// As far as they are known.
+    /// The dialect as far as it is known.
     var now: EndpointDialect { state.withLock { $0.dialect } }
 
-    /// Changes what was found out.
+    /// Updates the dialect.
     func change(_ change: (inout EndpointDialect) -> Void) {
         let news = state.withLock { state in
             let before = state.dialect.losses
@@ -444,6 +444,6 @@ final class LearnedDialect: Sendable {
         news.forEach(tell)
     }
 
-    /// What is lost from now on is news: until then whoever opened the place tells it.
+    /// Reports new limitations from now on; until then the caller that opened the endpoint reports them.
     func settle() { state.withLock { $0.isSettled = true } }
 }

@@ -72,13 +72,13 @@ enum RequestField: String, Sendable, Hashable, CaseIterable, CodingKey {
     case repetitionPenalty = "repetition_penalty"
     /// The name at llama.cpp.
     case repeatPenalty = "repeat_penalty"
-    /// Alibaba's, which some of its models want to be false unless an answer comes in pieces.
+    /// Alibaba's, which some of its models want to be false unless the response is streamed.
     case enableThinking = "enable_thinking"
 
-    /// Those that a server fills with a value of its own where they are missing, with the value by which each changes nothing.
+    /// The fields for which a server has its own default, each with the value that has no effect.
     ///
-    /// Servers take what is missing from the model's `generation_config.json` or from their own defaults, and sample from another
-    /// distribution without a word.
+    /// Servers take missing fields from the model's `generation_config.json` or from their own defaults, and silently sample from another
+    /// distribution.
     static let neutral: [RequestField: Int] = [
         .frequencyPenalty: 0, .presencePenalty: 0, .minP: 0, .repetitionPenalty: 1, .repeatPenalty: 1,
     ]
@@ -86,8 +86,8 @@ enum RequestField: String, Sendable, Hashable, CaseIterable, CodingKey {
 
 /// Asks for continuations of a conversation (`chat/completions`) or of a text (`completions`).
 ///
-/// It says what is wanted; how that is written is up to the dialect of the place. Whatever decides about the distribution is sent where the
-/// place takes it, since servers use other values than 1 and 0 where it is missing.
+/// The endpoint's dialect decides how the request is encoded. Every field that affects the distribution is sent if the endpoint accepts it,
+/// since servers' defaults are not always neutral.
 struct EndpointRequest: Encodable, Sendable, Hashable {
     enum Prompt: Sendable, Hashable {
         case messages([ChatMessage])
@@ -105,16 +105,16 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     /// Completions of one request; 1 is not sent.
     var count = 1
     var stop: [String] = []
-    /// Whether logprobs of what is sampled are asked for.
+    /// Whether the logprobs of sampled tokens are requested.
     var wantsLogprobs = false
-    /// Whether the prompt's own tokens come back before what is sampled.
+    /// Whether the prompt's own tokens come back before the sampled ones.
     var echo = false
     /// Members of the request as JSON text, such as `"tools": […]`: templates write their members in the order in which they come.
     var verbatim: [String] = []
-    /// What the place takes, and under which names.
+    /// The fields that the endpoint accepts, and their names.
     var dialect = EndpointDialect()
 
-    /// What is sent, each field with its value.
+    /// The fields to send, with their values.
     var fields: [(field: RequestField, value: any Encodable)] {
         var fields: [(RequestField, any Encodable)] = [(.model, model)]
         switch prompt {
@@ -154,29 +154,29 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     }
 }
 
-/// What an endpoint was measured to answer; what it takes of a request is a matter of its dialect.
+/// The measured features of an endpoint's responses; its dialect covers the requests.
 struct EndpointTraits: Sendable, Hashable {
     /// How a given text can be scored.
     enum Scoring: Sendable, Hashable {
         case none
-        /// The text comes back with its logprobs; that many tokens have to be sampled beside it.
+        /// The text comes back with its logprobs; that many tokens have to be sampled with it.
         case echo(sampled: Int)
     }
 
-    /// Whether it tells the tokens of what it says, each with its logprob.
+    /// Whether it reports sampled tokens with their logprobs.
     var tellsTokens = false
     /// Whether one request gives several completions that differ.
     var drawsSeveral = false
-    /// Whether it tells which stop string was met.
+    /// Whether it reports which stop string was met.
     var tellsStops = false
     var scoring = Scoring.none
-    /// Whether the logprobs that it tells are of the model's own distribution at any temperature; else they are believed at 1 alone.
+    /// Whether its logprobs are those of the model's own distribution at any temperature; otherwise they are trusted only at 1.
     var reportsOwnDistribution = false
 }
 
-/// Measures what an endpoint does, by a few short completions: servers drop what they do not know without a word, or refuse it.
+/// Measures an endpoint's features with a few short completions: servers silently ignore unknown fields, or reject them.
 ///
-/// A refusal that names a field teaches the connection to leave it out (`EndpointDialect.learn`). Only where none is named are fields tried
+/// A refusal that names a field teaches the connection to leave it out (`EndpointDialect.learn`). Only if none is named are fields tried
 /// one by one.
 struct EndpointProbe: Sendable {
     private static let tokens = 16
@@ -187,7 +187,7 @@ struct EndpointProbe: Sendable {
     let connection: EndpointConnection
     let model: String
 
-    /// The plainest request that there is: any text will do that can go on in many ways.
+    /// A minimal request; any text with many possible continuations will do.
     static func plainest(_ model: String, in form: OpenAIOptions.Form) -> EndpointRequest {
         let prompt: EndpointRequest.Prompt =
             switch form {
@@ -203,12 +203,12 @@ struct EndpointProbe: Sendable {
 
     /// All readings.
     ///
-    /// - Throws: `OpenAIError`, where the endpoint does not even answer the plainest request.
+    /// - Throws: `OpenAIError`, if the endpoint does not even answer the minimal request.
     func traits() async throws -> EndpointTraits {
-        let work = LongWork("trying by short requests what \(connection.url) offers", of: 0)
+        let work = LongWork("probing the features of \(connection.url) with short requests", of: 0)
         defer { work.end() }
         try await askPlainly()
-        // What is measured is measured on the model's own distribution, as far as the endpoint lets it be asked for.
+        // Measure on the model's own distribution, as far as the endpoint allows.
         let choices = try await choicesOfEverything()
         var traits = EndpointTraits()
         let sample = choices.first.flatMap(Self.told)
@@ -220,7 +220,7 @@ struct EndpointProbe: Sendable {
         return traits
     }
 
-    /// The plainest request; where it is refused and nobody says why, without what may be too much for the server.
+    /// Sends the minimal request; if it is rejected without a reason, again without the optional fields.
     private func askPlainly() async throws {
         do {
             _ = try await connection.ask(plainest)
@@ -240,7 +240,7 @@ struct EndpointProbe: Sendable {
         }
     }
 
-    /// Two completions with their logprobs, under everything that switches the server's own defaults off, as far as it takes that.
+    /// Two completions with their logprobs, with all the overrides of server defaults that the endpoint accepts.
     private func choicesOfEverything() async throws -> [EndpointChoice] {
         func ask(
             _ neutral: Set<RequestField>, allTokens: Int? = nil, count: Int = 1, logprobs: Bool = false
@@ -256,7 +256,7 @@ struct EndpointProbe: Sendable {
         for count in [2, 1] where count == 2 || dialect.mostCompletions == 1 {
             if let choices = try await ask(all, allTokens: -1, count: count, logprobs: true) { return choices }
         }
-        // Nobody says what is too much, so that each has to be tried by itself.
+        // The error names no field, so each has to be tried separately.
         var (neutral, allTokens) = (dialect.neutral, Int?.none)
         if try await ask(neutral) == nil {
             var taken: Set<RequestField> = []
@@ -274,16 +274,16 @@ struct EndpointProbe: Sendable {
         return []
     }
 
-    /// The completion, where its tokens are told and spell its text.
+    /// The completion, if its tokens are reported and spell its text.
     private static func told(_ choice: EndpointChoice) -> EndpointChoice? {
         guard let tokens = choice.tokens, !tokens.isEmpty else { return nil }
         let spelled = tokens.flatMap(\.bytes)
         return spelled.starts(with: choice.text.utf8) && tokens.allSatisfy { $0.logprob?.isFinite == true } ? choice : nil
     }
 
-    /// Stops at the last letter of the most probable continuation, and looks whether that is told.
+    /// Stops at the last letter of the most probable continuation, and checks whether the stop string is reported.
     ///
-    /// So it is found out, too, whether the model takes a temperature of 0.
+    /// This also shows whether the model accepts a temperature of 0.
     private func tellsStops() async throws -> Bool {
         var request = plainest
         request.temperature = 0
@@ -298,7 +298,7 @@ struct EndpointProbe: Sendable {
         return .none
     }
 
-    /// Whether what is told at another temperature is of the model's own distribution too, which only scoring can show.
+    /// Whether logprobs at other temperatures are also those of the model's own distribution, which only scoring can show.
     private func reportsOwnDistribution(_ traits: EndpointTraits) async throws -> Bool {
         guard case .echo(let room) = traits.scoring else { return false }
         var request = plainest
@@ -306,7 +306,7 @@ struct EndpointProbe: Sendable {
         return try await isConfirmed(try await connection.tries(request)?.choices.first.flatMap(Self.told), sampled: room)
     }
 
-    /// Whether a sample has the logprobs that it is said to have, read again as a given text.
+    /// Whether scoring a sample as a given text confirms its reported logprobs.
     private func isConfirmed(_ sample: EndpointChoice?, sampled room: Int) async throws -> Bool {
         guard case .text(let context) = plainest.prompt, let sample, let tokens = sample.tokens, !sample.text.isEmpty else { return false }
         // Those of the text, without its end.
@@ -324,15 +324,15 @@ struct EndpointProbe: Sendable {
     }
 }
 
-/// The text side of a model at an endpoint, which takes and gives texts alone.
+/// The tokenization for a model at an endpoint, which exchanges only text.
 ///
-/// A text is its bytes. In chat, marks say whose turn is whose, and `messages(of:)` takes them apart again. A model that continues texts
+/// Tokens are the text's bytes. In chat, markers delimit the turns, and `messages(of:)` splits them again. A model that continues texts
 /// has no turns, and no end that could be written.
 struct EndpointText: RemoteText {
     let form: OpenAIOptions.Form
     let pieces = TokenPieces()
 
-    /// As much as can be counted: what is too long is said by the endpoint, whose tokens these are not.
+    /// The largest possible value: the endpoint has its own tokens, and reports a prompt that is too long.
     var contextLength: Int { Int(TokenID.max) }
 
     var endOfTurn: TokenID? { form == .chat ? TokenPieces.end : nil }
@@ -345,7 +345,7 @@ struct EndpointText: RemoteText {
         form == .chat ? [TokenPieces.user] + encode(text) + [TokenPieces.reply] : encode(text)
     }
 
-    /// In chat, the conversation as JSON between two marks; for a model that continues texts, its transcript.
+    /// In chat, the conversation as JSON between two markers; for a model that continues texts, its transcript.
     func prompt(of conversation: AskedConversation) throws -> [TokenID] {
         guard form == .chat else { return encode(conversation.transcript) }
         let encoder = JSONEncoder()
@@ -360,7 +360,7 @@ struct EndpointText: RemoteText {
             let json = Data(pieces.bytes(tokens[..<end]).joined())
             return (try JSONDecoder().decode(AskedConversation.self, from: json), Array(tokens[end...]))
         } catch {
-            throw .request("a prompt's tokens are not those of a conversation; make them with this policy")
+            throw .request("a prompt's tokens are not those of a conversation; encode the prompt with this policy")
         }
     }
 
@@ -371,36 +371,36 @@ struct EndpointText: RemoteText {
 
     func decode(_ tokens: [TokenID]) -> String { String(decoding: pieces.bytes(tokens).joined(), as: UTF8.self) }
 
-    /// What an endpoint is to continue.
+    /// The prompt to send to an endpoint.
     ///
-    /// - Throws: `OpenAIError.request` where there is nothing, or the beginning of a reply, which no endpoint is known to go on with.
+    /// - Throws: `OpenAIError.request` if the prompt is empty, or ends in a partial reply, which no endpoint is known to continue.
     func prompt(of tokens: [TokenID]) throws(OpenAIError) -> EndpointRequest.Prompt {
-        guard !tokens.isEmpty else { throw .request("a prompt has no tokens; an endpoint continues at least one") }
+        guard !tokens.isEmpty else { throw .request("a prompt has no tokens; an endpoint needs at least one") }
         guard form == .chat else { return .text(decode(tokens)) }
         guard let (asked, rest) = try conversation(in: tokens) else { return .messages(try messages(of: tokens)) }
         return .messages(ChatMessage.all(of: asked.turns) + (try messages(of: rest, from: nil)))
     }
 
-    /// The turns that tokens hold; `speaker` says the text before the first mark.
+    /// The turns that tokens hold; `speaker` is the role of the text before the first marker.
     private func messages(of tokens: [TokenID], from speaker: ChatMessage.Role? = .user) throws(OpenAIError) -> [ChatMessage] {
         var messages: [ChatMessage] = []
         var (role, said) = (speaker, [TokenID]())
         func close() {
-            // What stands between a turn's end and the next mark is the other side's too.
+            // Text between a turn's end and the next marker belongs to the user too.
             if role == .user || !said.isEmpty { messages.append(ChatMessage(role: role ?? .user, content: decode(said))) }
             said = []
         }
         for token in tokens {
             switch token {
             case TokenPieces.user, TokenPieces.reply, TokenPieces.end:
-                // Nothing was said before a conversation that begins with a mark.
+                // A conversation that begins with a marker has no earlier turn.
                 if !(messages.isEmpty && said.isEmpty && token == TokenPieces.user) { close() }
                 role = token == TokenPieces.user ? .user : token == TokenPieces.reply ? .assistant : nil
             default: said.append(token)
             }
         }
         if role == .assistant && !said.isEmpty {
-            throw .request("a reply that was begun cannot be gone on with in chat; ask for text, or use a model of this machine")
+            throw .request("the chat API cannot continue a partial reply; use text completions, or a local model")
         }
         close()
         return messages

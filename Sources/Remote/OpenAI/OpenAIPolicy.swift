@@ -4,16 +4,16 @@ import Randomness
 import Synchronization
 import Texts
 
-/// How an endpoint is asked.
+/// The options for requests to an OpenAI-compatible endpoint.
 public struct OpenAIOptions: Sendable, Hashable, Codable {
-    /// In which of its two forms a model is asked.
+    /// The completion API to use: chat or text.
     public enum Form: String, Sendable, Hashable, Codable, CaseIterable {
         /// `chat/completions`: a prompt is a user's message, and the endpoint lays out the conversation.
         case chat
         /// `completions`: a prompt is text that the model continues, with nothing around it.
         case text
 
-        /// Below the address.
+        /// The path relative to the endpoint's URL.
         var path: String {
             switch self {
             case .chat: "chat/completions"
@@ -22,14 +22,14 @@ public struct OpenAIOptions: Sendable, Hashable, Codable {
         }
     }
 
-    /// How the model is asked.
+    /// The API to use.
     public var form: Form
-    /// How many requests are under way at once.
+    /// The maximum number of concurrent requests.
     public var connections: Int
-    /// How many tokens may be used, prompts included, before nothing more is asked; 0 for any number.
+    /// How many tokens may be used, prompts included, before requests stop; 0 for no limit.
     public var tokenBudget: Int
 
-    /// A conversation, eight requests at once, any number of tokens.
+    /// The defaults are chat, eight concurrent requests and no token limit.
     public init(form: Form = .chat, connections: Int = 8, tokenBudget: Int = 0) {
         self.form = form
         self.connections = connections
@@ -37,12 +37,12 @@ public struct OpenAIOptions: Sendable, Hashable, Codable {
     }
 }
 
-/// A model behind an OpenAI-compatible endpoint as a policy: sampled, and scored where the endpoint offers it; never trained.
+/// A policy for a model behind an OpenAI-compatible endpoint: it can be sampled, and scored if the endpoint supports it, but not trained.
 ///
-/// Endpoints take and give texts. So a text is its bytes here, and what a model says is the tokens that the endpoint tells, where it tells
-/// them with their logprobs (`ChoiceReader`). What the endpoint does is measured when it is opened (`EndpointProbe`), and what it lacks is
-/// missing from `capabilities`: recipes that need it are refused before they begin. Its weights are not known; nothing proves that they
-/// stay the same.
+/// Endpoints exchange text. So a prompt's tokens are its bytes here, and a response's tokens are the endpoint's own if it reports them with
+/// their logprobs (`ChoiceReader`). The endpoint's features are measured when it is opened (`EndpointProbe`), and missing ones are absent
+/// from `capabilities`: recipes that need them are refused before they begin. Its weights are not known; nothing proves that they stay the
+/// same.
 public struct OpenAIPolicy: Policy {
     /// As the command line names it.
     public let name: String
@@ -51,34 +51,34 @@ public struct OpenAIPolicy: Policy {
     let traits: EndpointTraits
     let connection: EndpointConnection
     let text: EndpointText
-    /// Answers that need not be asked for again; nil where none are kept.
+    /// The cache of responses; nil if none are kept.
     public var answers: KeptAnswers?
 
-    /// `.logprobs`, where a given text comes back with them; never training or snapshots.
+    /// `.logprobs` if the endpoint scores given texts; never training or snapshots.
     public var capabilities: Set<Capability> { traits.scoring == .none ? [] : [.logprobs] }
 
-    /// Whether the model takes a temperature of 0; else it is asked at the lowest that it takes.
+    /// Whether the model accepts a temperature of 0; otherwise the lowest accepted one is used.
     public var drawsGreedily: Bool { connection.dialect.now.drawsGreedily }
 
-    /// Whether an answer was seen that ended such thoughts.
+    /// Whether a response was seen to close a thinking block that the server's template opened.
     public var opensThoughts: Bool { connection.dialect.now.opensThoughts }
 
-    /// As much as can be counted: what is too long is said by the endpoint, whose tokens these are not.
+    /// The largest possible value: the endpoint has its own tokens, and reports a prompt that is too long.
     public var contextLength: Int { text.contextLength }
 
-    /// The token that ends a turn; nil where the model continues texts.
+    /// The token that ends a turn; nil if the model continues texts.
     public var endOfTurn: TokenID? { text.endOfTurn }
 
     /// The bytes of a text.
     public func encode(_ text: String) -> [TokenID] { self.text.encode(text) }
 
-    /// The user's turn that says the text, or the text itself where the model continues texts.
+    /// The user's turn that says the text, or the text itself if the model continues texts.
     public func prompt(for text: String) -> [TokenID] { self.text.prompt(for: text) }
 
     /// The conversation, which is sent as messages and tools; its transcript if the model continues texts.
     public func prompt(of conversation: AskedConversation) throws -> [TokenID] { try text.prompt(of: conversation) }
 
-    /// The user's next turn, or the text itself where the model continues texts.
+    /// The user's next turn, or the text itself if the model continues texts.
     public func followUp(to text: String, isClosed: Bool) -> [TokenID] { self.text.followUp(to: text, isClosed: isClosed) }
 
     /// The text of tokens, without marks of turns.
@@ -87,16 +87,16 @@ public struct OpenAIPolicy: Policy {
     /// Tokens that the endpoint has used since it was opened, prompts and measuring included.
     public var tokensUsed: Int { connection.budget.used }
 
-    /// Lets go of its connections.
+    /// Closes the connections.
     ///
-    /// - Throws: What the connections throw.
+    /// - Throws: An error from closing the connections.
     public func close() async throws { try await connection.close() }
 }
 
 extension OpenAIPolicy {
-    /// Connects to an endpoint and measures what it does.
+    /// Connects to an endpoint and measures its features.
     ///
-    /// - Parameter key: Sent as a bearer token, never in clear to another machine.
+    /// - Parameter key: Sent as a bearer token, never unencrypted to another machine.
     /// - Throws: `OpenAIError`, or `CancellationError`.
     public static func open(_ address: OpenAIAddress, key: Secret?, options: OpenAIOptions, pacing: Pacing) async throws -> OpenAIPolicy {
         guard key == nil || !address.isInClear else { throw OpenAIError.keyInClear(url: address.url) }
@@ -104,7 +104,7 @@ extension OpenAIPolicy {
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)
     }
 
-    /// As `open`, over any transport, which is closed where this fails.
+    /// As `open`, over any transport, which is closed if this fails.
     static func open(
         _ address: OpenAIAddress, over transport: any Transport, hasKey: Bool = false, options: OpenAIOptions, pacing: Pacing
     ) async throws -> OpenAIPolicy {
@@ -118,25 +118,25 @@ extension OpenAIPolicy {
                 name: address.description, address: address, options: options, traits: traits, connection: connection,
                 text: EndpointText(form: options.form))
         } catch {
-            // The first error says more than one of closing what was half opened.
+            // The first error is more informative than an error from closing the half-opened connection.
             do { try await connection.close() } catch {}
             throw error
         }
     }
 
-    /// What is lost because the endpoint refuses it, each as the rest of a sentence that begins with its name.
+    /// The limitations due to rejected fields, each as the rest of a sentence that begins with the endpoint's name.
     public var losses: [String] { connection.dialect.now.losses }
 
-    /// What the endpoint was measured to do, in words for lists.
+    /// The endpoint's measured features, as phrases for a list.
     public var findings: [String] {
         let dialect = connection.dialect.now
-        var findings = [traits.tellsTokens ? "tells tokens with logprobs" : "tells no logprobs"]
-        findings.append(traits.drawsSeveral ? "draws several completions of a request" : "draws one completion of a request")
+        var findings = [traits.tellsTokens ? "returns tokens with logprobs" : "returns no logprobs"]
+        findings.append(traits.drawsSeveral ? "returns several completions per request" : "returns one completion per request")
         let unknown = dialect.unknownDefaults
-        if !unknown.isEmpty { findings.append("knows no \(unknown.joined(separator: ", no ")), so that the server's own applies") }
-        if !dialect.takes(.topP) { findings.append("takes no top_p") }
+        if !unknown.isEmpty { findings.append("accepts no \(unknown.joined(separator: ", no ")), so the server's default applies") }
+        if !dialect.takes(.topP) { findings.append("accepts no top_p") }
         findings += dialect.losses
-        if !traits.tellsStops { findings.append("does not tell stop strings, which are looked for here") }
+        if !traits.tellsStops { findings.append("does not report stop strings, so they are matched locally") }
         findings.append(capabilities.contains(.logprobs) ? "scores given texts" : "scores no given texts")
         return findings
     }
@@ -154,9 +154,9 @@ extension OpenAIPolicy {
 
     /// Continues each request's prompt, at most `OpenAIOptions.connections` at a time.
     ///
-    /// Seeds are made of the requests' keys; how far equal seeds give equal completions is the endpoint's affair. `maximumTokens` counts
-    /// the endpoint's tokens. Logprobs are empty where the endpoint does not tell all of them, or they may be of another distribution. A
-    /// prompt that the endpoint does not answer has completions that are missing, with its words, and the others go on.
+    /// Seeds are derived from the requests' keys; whether equal seeds give equal completions depends on the endpoint. `maximumTokens`
+    /// counts the endpoint's tokens. Logprobs are empty if the endpoint does not report all of them, or they may be of another
+    /// distribution. A prompt that the endpoint rejects gets missing completions with its error message, and the others continue.
     /// - Throws: `OpenAIError` or `CancellationError`; `.budgetSpent` once as many tokens were used as the options allow.
     public func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
         try check(options)
@@ -169,7 +169,7 @@ extension OpenAIPolicy {
         return groups
     }
 
-    /// Refuses what the place does not take, where leaving it out would draw from another distribution.
+    /// Rejects options that the endpoint does not accept, if omitting them would change the distribution.
     private func check(_ options: SamplingOptions) throws(OpenAIError) {
         let dialect = connection.dialect.now
         let lacking: [(String, Bool)] = [
@@ -186,7 +186,7 @@ extension OpenAIPolicy {
         guard request.count > 0 else { return [] }
         let (prompt, conversation) = (try text.prompt(of: request.prompt), try text.conversation(in: request.prompt)?.asked)
         let verbatim = [conversation?.tools.map { "\"tools\":" + $0 }, conversation?.arguments.map { "\"chat_template_kwargs\":" + $0 }]
-        // Of several completions together, only tokens that are told can be counted one by one.
+        // Of several completions together, only tokens that are reported can be counted one by one.
         let most = traits.drawsSeveral && traits.tellsTokens ? connection.dialect.now.mostCompletions : 1
         let sendsStops = traits.tellsStops && options.stopStrings.count <= Self.mostStops
         return stride(from: 0, to: request.count, by: most).map { first in
@@ -220,7 +220,7 @@ extension OpenAIPolicy {
             answers?.keep(answer, to: request, at: address.url)
             return completions
         } catch let error as OpenAIError {
-            // What was found out by now is that the place gives fewer at once.
+            // By now the endpoint may be known to return fewer completions per request.
             let most = connection.dialect.now.mostCompletions
             if most < request.count { return try await completions(of: request, by: most, options) }
             guard try await connection.isOfOneRequest(error, plainest: EndpointProbe.plainest(address.model, in: connection.form)) else {
@@ -243,16 +243,16 @@ extension OpenAIPolicy {
 }
 
 extension OpenAIPolicy {
-    /// The logprob of each target after its context, where the endpoint gives a text back with them.
+    /// The logprob of each target after its context, if the endpoint gives a text back with them.
     ///
     /// The endpoint cuts texts into tokens of its own; a logprob goes to the target in which such a token begins, so that sums are right.
-    /// - Throws: `OpenAIError`; `.unsupported` where the endpoint scores nothing, `.request` for what it cannot score: the end of a turn,
-    ///   nothing before the targets, or a border that lies within one of its tokens.
+    /// - Throws: `OpenAIError`; `.unsupported` if the endpoint cannot score texts, `.request` for a sequence that it cannot score: one with
+    ///   the end of a turn, an empty context, or a boundary within one of its tokens.
     public func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] {
         guard case .echo(let room) = traits.scoring else {
             throw OpenAIError.unsupported(
                 url: address.url, what: "logprobs of given texts",
-                remedy: "use a model of this machine, or an endpoint whose completions know echo and logprobs")
+                remedy: "use a local model, or an endpoint whose completions support echo and logprobs")
         }
         return try await TinkerConnection.inTurn(sequences, open: options.connections) { sequence in
             Logprobs(try await logprobs(of: sequence, sampled: room))
@@ -263,7 +263,7 @@ extension OpenAIPolicy {
         if sequence.targets.isEmpty { return [] }
         let all = sequence.context + sequence.targets
         guard !sequence.context.isEmpty, !all.contains(where: Self.isMark) else {
-            throw OpenAIError.request("an endpoint scores text that follows other text, and no ends of turns")
+            throw OpenAIError.request("an endpoint can score only text after a non-empty context, and no end-of-turn tokens")
         }
         let (context, targets) = (text.pieces.bytes(sequence.context), text.pieces.bytes(sequence.targets))
         let asked = EchoReading.request(for: text.decode(all), model: address.model, sampled: room)
@@ -277,10 +277,10 @@ extension OpenAIPolicy {
         case .success(let logprobs): return logprobs
         case .failure(.border):
             throw OpenAIError.request(
-                "the endpoint \(address.url) makes one token of the end of a context and the beginning of what follows, which so has no "
-                    + "logprob of its own; end the context in a line break")
+                "the endpoint \(address.url) merges the end of a context and the start of its continuation into one token, so the "
+                    + "continuation has no logprob of its own; end the context with a line break")
         case .failure(.otherText):
-            throw OpenAIError.inconsistent(url: address.url, reason: "a text did not come back as it was sent")
+            throw OpenAIError.inconsistent(url: address.url, reason: "the echoed text differs from the text that was sent")
         case .failure(.noNumber):
             throw OpenAIError.inconsistent(url: address.url, reason: "a token that is not the first has no logprob")
         }
@@ -289,22 +289,22 @@ extension OpenAIPolicy {
     private static func isMark(_ token: TokenID) -> Bool { (TokenPieces.user...TokenPieces.conversation).contains(token) }
 }
 
-/// Where an OpenAI-compatible endpoint is, and which of its models is meant.
+/// The address of an OpenAI-compatible endpoint and the name of one of its models.
 public struct OpenAIAddress: Sendable, Hashable, CustomStringConvertible {
-    /// Scheme, host, port and path, without a slash at the end: mostly it ends in `/v1`.
+    /// Scheme, host, port and path, without a slash at the end: it usually ends in `/v1`.
     public let url: String
     /// The name by which the endpoint knows the model.
     public let model: String
 
-    /// A model at an address of the web.
+    /// A model at a URL.
     public init(url: String, model: String) {
         (self.url, self.model) = (url, model)
     }
 
-    /// What the name of a model begins with that an endpoint serves.
+    /// The prefix of the names of models that an endpoint serves.
     public static let prefix = "openai+"
 
-    /// Reads `openai+#MODEL` as a model where `OPENAI_BASE_URL` says, else at OpenAI itself; and any name that `init(_:)` reads.
+    /// Reads `openai+#MODEL` as a model at `OPENAI_BASE_URL`, else at OpenAI itself; and any name that `init(_:)` reads.
     public init(_ name: String, environment: [String: String]) throws(OpenAIAddressError) {
         let short = Self.prefix + "#"
         guard name.hasPrefix(short) else {
@@ -330,123 +330,123 @@ public struct OpenAIAddress: Sendable, Hashable, CustomStringConvertible {
         self.init(url: url, model: String(rest[rest.index(after: mark)...]))
     }
 
-    /// Whether what is sent can be read on its way: plain HTTP to another machine.
+    /// Whether requests are sent in cleartext: plain HTTP to another machine.
     var isInClear: Bool { WebPlace.isInClear(url) }
 
     /// As it was written.
     public var description: String { "\(Self.prefix)\(url)#\(model)" }
 }
 
-/// Why a name is not that of a model at an endpoint.
+/// An error in the name of a model at an OpenAI-compatible endpoint.
 public enum OpenAIAddressError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It does not begin as such names do.
+    /// The name lacks the `openai+http://` or `openai+https://` prefix.
     case noEndpoint(String)
-    /// No machine or port is named, or the address holds what an address cannot.
+    /// The host or port is missing or invalid, or the address contains user information or a query.
     case noHost(String)
     /// No model is named.
     case noModel(String)
-    /// The environment names an address that is none.
+    /// `OPENAI_BASE_URL` is not a valid URL.
     case noBase(String)
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         let form = "write openai+http://HOST:PORT/v1#MODEL"
         return switch self {
         case .noEndpoint(let name): "'\(name.shown)' does not begin with openai+http:// or openai+https://; \(form)"
         case .noHost(let name) where name.contains("/openai/deployments/"):
-            "'\(name.shown)' is one of Azure's older addresses; its newer ones are read: write "
+            "'\(name.shown)' is one of Azure's older addresses; only the newer form is supported: write "
                 + "openai+https://NAME.openai.azure.com/openai/v1#DEPLOYMENT"
         case .noHost(let name):
-            "'\(name.shown)' names no machine or no port up to 65535, or has a user or question in it; \(form), "
-                + "and the key in a file"
-        case .noModel(let name): "'\(name.shown)' names no model behind a #; \(form)"
-        case .noBase(let base): "OPENAI_BASE_URL is '\(base.shown)', no address of an endpoint; write https://HOST/v1 there, or \(form)"
+            "'\(name.shown)' has no host, has an invalid port (at most 65535), or contains a user name or a query; \(form), "
+                + "and put the key in a file"
+        case .noModel(let name): "'\(name.shown)' names no model after a #; \(form)"
+        case .noBase(let base): "OPENAI_BASE_URL is '\(base.shown)', which is not a valid URL; set it to https://HOST/v1, or \(form)"
         }
     }
 }
 
-/// Why an endpoint could not be used, or not any further; each says where, what, and what to do.
+/// An error from an OpenAI-compatible endpoint; each message names the URL, the fault and the remedy.
 public enum OpenAIError: Error, Hashable, Sendable {
-    /// Nothing answers.
+    /// The endpoint cannot be reached.
     case unreachable(url: String, reason: String)
     /// No answer came in time.
     case timedOut(url: String, after: Duration)
-    /// The endpoint refuses.
+    /// The endpoint returned an error status.
     case refused(url: String, status: Int, said: String)
-    /// The endpoint wants a key, and either got none or does not take the one it got.
+    /// The endpoint requires a key, and either got none or rejected it.
     case unauthorized(url: String, hadKey: Bool, said: String)
-    /// The account has nothing left to pay with.
+    /// The account is out of credit.
     case noCredit(url: String, status: Int, said: String)
-    /// A prompt was not answered for its content.
+    /// A content filter rejected a prompt.
     case filtered(url: String, status: Int, said: String)
-    /// The answer is not what the API says; `field` names the place in it.
+    /// The response does not follow the API; `field` is the path of the faulty field.
     case unreadable(url: String, field: String, reason: String)
-    /// The endpoint answers something else than was asked for.
+    /// The response does not match the request.
     case inconsistent(url: String, reason: String)
-    /// The endpoint does not do what is asked.
+    /// The endpoint lacks a feature.
     case unsupported(url: String, what: String, remedy: String)
-    /// A key would be sent over a connection that others can read.
+    /// An API key would be sent over an unencrypted connection.
     case keyInClear(url: String)
-    /// As many tokens were used as the user allows.
+    /// The user's token budget is spent.
     case budgetSpent(url: String, used: Int, budget: Int)
     /// A request that no endpoint can serve.
     case request(String)
 }
 
 extension OpenAIError: CustomStringConvertible {
-    /// One sentence for people, with what to do.
+    /// A one-sentence message with the remedy.
     public var description: String {
         switch self {
         case .unreachable(let url, let reason):
             "\(url.shown) cannot be reached: \(reason.shown); check that the server runs and the address is right"
         case .timedOut(let url, let duration):
-            "\(url.shown) gave no answer within \(duration.inWords); check its log, or allow more time for a request"
+            "\(url.shown) did not respond within \(duration.inWords); check its log, or allow more time for a request"
         case .refused(let url, let status, let said): "\(url.shown) answered \(status): \(Self.clause(said))\(Self.remedy(status, said))"
         case .unauthorized(let url, true, let said):
             "\(url.shown) refused the API key that was sent: \(Self.clause(said)); give the right one"
-        case .unauthorized(let url, false, let said): "\(url.shown) wants an API key, and none was sent: \(Self.clause(said)); give one"
+        case .unauthorized(let url, false, let said): "\(url.shown) requires an API key, but none was sent: \(Self.clause(said)); give one"
         case .noCredit(let url, let status, let said):
             "\(url.shown) answered \(status): \(Self.clause(said)); the account has no credit left"
         case .filtered(let url, let status, let said):
-            "\(url.shown) answered \(status): \(Self.clause(said)); its filter does not let the prompt pass"
+            "\(url.shown) answered \(status): \(Self.clause(said)); its content filter rejected the prompt"
         case .unreadable(let url, let field, let reason):
-            "\(url.shown) sent an answer that cannot be read at '\(field.shown)': \(reason.shown); is it an OpenAI-compatible endpoint?"
-        case .inconsistent(let url, let reason): "\(url.shown) answers inconsistently: \(reason.shown); its log may say more"
-        case .unsupported(let url, let what, let remedy): "\(url.shown) does not offer \(what.shown); \(remedy)"
+            "\(url.shown) sent an invalid response at '\(field.shown)': \(reason.shown); is it an OpenAI-compatible endpoint?"
+        case .inconsistent(let url, let reason): "\(url.shown) sent an inconsistent response: \(reason.shown); its log may say more"
+        case .unsupported(let url, let what, let remedy): "\(url.shown) does not support \(what.shown); \(remedy)"
         case .keyInClear(let url):
-            "the API key would be sent to \(url.shown) in clear; use https, or a tunnel that ends on this machine"
+            "the API key would be sent to \(url.shown) unencrypted; use https, or a tunnel that ends on this machine"
         case .budgetSpent(let url, let used, let budget):
-            "\(url.shown) has counted \(used) tokens, and the budget is \(budget); nothing more is asked, so raise "
-                + "backend.tokenBudget to go on"
+            "\(url.shown) has counted \(used) tokens, and the budget is \(budget); no more requests are sent, so raise "
+                + "backend.tokenBudget to continue"
         case .request(let reason): reason
         }
     }
 
-    /// What was said, without the full stop that servers end it in.
+    /// The server's message without its final full stop.
     private static func clause(_ said: String) -> String { (said.hasSuffix(".") ? String(said.dropLast()) : said).shown }
 
-    /// Most servers say themselves what they do not take.
+    /// Most servers name the rejected field themselves.
     private static func refusalRemedy(_ said: String) -> String {
-        if said.contains("context") && said.contains("length") { return "; shorten the prompt, or allow fewer tokens of a response" }
-        return said.count > 20 ? "" : "; it may be too long for the model, or hold what the server does not know"
+        if said.contains("context") && said.contains("length") { return "; shorten the prompt, or allow fewer response tokens" }
+        return said.count > 20 ? "" : "; the request may be too long for the model, or contain an unsupported field"
     }
 
     private static func remedy(_ status: Int, _ said: String) -> String {
         switch status {
-        case 403: "; check what the API key is allowed"
-        case 404: "; check the address, which mostly ends in /v1, and the name of the model"
+        case 403: "; check the API key's permissions"
+        case 404: "; check the address, which usually ends in /v1, and the name of the model"
         case 400, 413, 422: refusalRemedy(said.lowercased())
         case 429: "; the account's limit is reached or the server is busy, so try later"
-        case 500...: "; its log says more"
+        case 500...: "; see its log"
         default: ""
         }
     }
 }
 
-/// Answers of endpoints that were paid for, by what was asked, so that work that ended early need not ask again.
+/// A cache of endpoints' responses by request, so that interrupted work need not pay for them again.
 ///
 /// Each is a line of JSON that names its request by a digest, which holds the seed: so equal requests that are to be answered independently
-/// are told apart even where the endpoint takes no seed.
+/// stay distinct even if the endpoint accepts no seed.
 public final class KeptAnswers: Sendable {
     private struct Line: Codable {
         let request: String
@@ -476,12 +476,12 @@ public final class KeptAnswers: Sendable {
     func keep(_ answer: EndpointAnswer, to request: EndpointRequest, at url: String) {
         guard let name = name(request, url) else { return }
         answers.withLock { $0[name] = answer }
-        // Numbers that JSON cannot hold were none that could be read.
+        // A response with numbers that JSON cannot hold was not usable anyway.
         guard let line = try? JSONEncoder().encode(Line(request: name, answer: answer)) else { return }
         write(String(decoding: line, as: UTF8.self))
     }
 
-    /// The digest of what is wanted, whatever the endpoint takes of it; nil for what could not be sent either.
+    /// The digest of a request, independent of the endpoint's dialect; nil if the request cannot be encoded.
     private func name(_ request: EndpointRequest, _ url: String) -> String? {
         var request = request
         request.dialect = EndpointDialect()

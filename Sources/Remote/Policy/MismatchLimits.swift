@@ -1,11 +1,11 @@
 import Autodidact
 import Foundation
 
-/// How far sampler and trainer may disagree, and what is done beyond.
+/// The limits on the mismatch between sampler and trainer, and the action beyond them.
 public struct MismatchLimits: Sendable, Hashable, Codable, CustomStringConvertible {
-    /// What is done where a limit is passed.
+    /// The action when a limit is exceeded.
     public enum Action: String, Sendable, Hashable, Codable, CaseIterable {
-        /// The reading is shown; training goes on as if there were no difference.
+        /// The reading is shown; training continues as if there were no difference.
         case show
         /// Recorded behavior logprobs are raised until no importance ratio trainer ÷ sampler is above `truncation`: objectives that weigh
         /// by ratios then begin with truncated importance weights. Those that weigh by none are refused.
@@ -14,18 +14,18 @@ public struct MismatchLimits: Sendable, Hashable, Codable, CustomStringConvertib
         case stop
     }
 
-    /// What is done.
+    /// The action when a limit is exceeded.
     public var action: Action
-    /// Of mean |Δ|, nats.
+    /// The limit on mean |Δ|, nats.
     public var meanAbsolute: Double
-    /// Of the largest |Δ|, nats.
+    /// The limit on the largest |Δ|, nats.
     public var maximum: Double
-    /// Of k3, nats.
+    /// The limit on k3, nats.
     public var k3: Double
     /// The largest importance weight under `.truncate`.
     public var truncation: Float
 
-    /// The run stops where the mean passes what coarse formats of today's samplers come to.
+    /// By default the run stops if the mean exceeds the error that is typical of low-precision samplers.
     public init(
         action: Action = .stop, meanAbsolute: Double = 0.05, maximum: Double = 3, k3: Double = 0.02, truncation: Float = 2
     ) {
@@ -36,18 +36,18 @@ public struct MismatchLimits: Sendable, Hashable, Codable, CustomStringConvertib
         self.truncation = truncation
     }
 
-    /// Whether a reading passes one of the limits.
+    /// Whether a reading exceeds one of the limits.
     public func arePassed(by reading: MismatchReading) -> Bool {
         reading.meanAbsolute > meanAbsolute || reading.maximum > maximum || reading.k3 > k3
     }
 
-    /// For people.
+    /// A description for messages.
     public var description: String {
         "mean |Δ| \(meanAbsolute.inWords), largest \(maximum.inWords), k3 \(k3.inWords) nats"
     }
 }
 
-/// How far a sampler's logprobs are from those of the trainer, over the same sampled tokens.
+/// The mismatch between a sampler's logprobs and the trainer's, over the same sampled tokens.
 ///
 /// δ = trainer − sampler, nats. k3 = exp(δ) − δ − 1 ≥ 0 is an estimate of KL(sampler ‖ trainer) over tokens that the sampler drew
 /// (Schulman, "Approximating KL divergence", 2020). It is taken before anything is truncated.
@@ -102,21 +102,21 @@ public struct MismatchReading: Sendable, Hashable, Codable, CustomStringConverti
         tokens == 0 ? [:] : ["mismatch/mean": meanAbsolute, "mismatch/largest": maximum, "mismatch/k3": k3]
     }
 
-    /// For people.
+    /// A description for messages.
     public var description: String {
         "mean |Δ| \(meanAbsolute.inWords), largest \(maximum.inWords), k3 \(k3.inWords) nats over \(tokens) tokens"
     }
 }
 
-/// What a sampler drew by one fixed request, with what the trainer said of it then: by two of them new weights are told from old ones.
+/// A sampler's response to one fixed request, with the trainer's logprobs at that time; comparing two of them detects stale weights.
 struct ProofDraws: Sendable, Hashable {
-    /// What draws say beside earlier ones.
+    /// The result of comparing draws with earlier ones.
     enum Finding: Sendable, Hashable {
-        /// The sampler has gone on.
+        /// The sampler has new weights.
         case new
         /// The trainer has hardly moved since, so that nothing can be seen; the earlier draws are to be kept for the next comparison.
         case undecided
-        /// The sampler says what it said before, though the trainer has moved by so much, mean |Δ| in nats.
+        /// The sampler reports the same logprobs as before, though the trainer has moved by so much, mean |Δ| in nats.
         case stale(Double)
     }
 
@@ -127,12 +127,12 @@ struct ProofDraws: Sendable, Hashable {
 
     /// Of each sample.
     let tokens: [[TokenID]]
-    /// As the sampler said them, over all tokens, nats.
+    /// The sampler's logprobs of all tokens, nats.
     let sampler: [Float]
-    /// As the trainer said them, over all tokens, nats.
+    /// The trainer's logprobs of all tokens, nats.
     let trainer: [Float]
 
-    /// Compares the draws with earlier ones; other tokens come of other weights, or of a service that repeats no sample.
+    /// Compares the draws with earlier ones; other tokens mean other weights, or a service whose samples are not reproducible.
     func compared(with earlier: ProofDraws) -> Finding {
         guard tokens == earlier.tokens else { return .new }
         let moved = MismatchReading(sampler: earlier.trainer, trainer: trainer).meanAbsolute

@@ -3,8 +3,8 @@ import Foundation
 
 /// Gives a model a fresh optimiser at a service that loads weights only together with theirs, as SkyRL-tx 0.3.0 does.
 ///
-/// A step of length 0 along a zero gradient, with β₁ = β₂ = 0, clears both moments of Adam. The service goes on counting steps, so its
-/// bias correction is that of step t where a fresh optimiser is at step k. Learning rate and ε of each later step make up for that.
+/// A step of length 0 along a zero gradient, with β₁ = β₂ = 0, clears both moments of Adam. The service keeps counting steps, so its
+/// bias correction is that of step t while a fresh optimiser is at step k. Learning rate and ε of each later step make up for that.
 struct OptimizerReset: Sendable, Hashable, Codable {
     /// The steps that the weights had made when the moments were last cleared.
     let step: Int
@@ -18,7 +18,7 @@ struct OptimizerReset: Sendable, Hashable, Codable {
         try await ProbeBench(on: model, tokens: tokens).stepWithoutGradient(rate: 0, momentum: 0)
     }
 
-    /// What the service has to be told so that it moves the weights as a fresh optimiser with these parameters would.
+    /// The parameters that make the service move the weights as a fresh optimiser with the given parameters would.
     ///
     /// Adam moves by η (m / a) / (√v / b + ε), with a = 1 − β₁ⁿ and b = √(1 − β₂ⁿ) at step n. So ε′ = ε b_k / b_t, and
     /// η′ = η (a_t / a_k) (b_k / b_t).
@@ -34,9 +34,9 @@ struct OptimizerReset: Sendable, Hashable, Codable {
     }
 }
 
-/// Measures how a service can give saved weights an optimiser that remembers nothing.
+/// Measures how a service can give saved weights a fresh optimiser.
 struct ResetProbe {
-    /// What works there.
+    /// The method that works at the service.
     enum Method: Sendable {
         /// The service loads weights alone.
         case loading

@@ -3,16 +3,16 @@ import Backends
 public import Foundation
 public import LanguageModel
 
-/// A saved state of an adapter: where it is, and how it is known again.
+/// A saved state of an adapter: its checkpoint, and the data that identifies it.
 struct RemoteState: Sendable, Hashable {
-    /// What weights are: hashed as `PolicySnapshot.weightsHash`.
+    /// The identity of the weights, hashed as `PolicySnapshot.weightsHash`.
     struct Weights: Sendable, Hashable, Codable {
         let baseModel: String
         let rank: Int
         let lineage: Lineage
     }
 
-    /// Where weights and optimiser are.
+    /// The checkpoint of weights and optimiser.
     struct Place: Sendable, Hashable, Codable {
         /// As `save_weights` answered.
         let path: String
@@ -22,7 +22,7 @@ struct RemoteState: Sendable, Hashable {
         let memory: Lineage
         /// Logprobs of the fingerprint's tokens under these weights.
         let fingerprint: [Float]
-        /// When the moments there were cleared by a step; nil where they never were.
+        /// When the moments there were cleared by a step; nil if they never were.
         var reset: OptimizerReset?
     }
 
@@ -43,18 +43,18 @@ struct RemoteState: Sendable, Hashable {
 
     init(weights: Weights, place: Place) { (self.weights, self.place) = (weights, place) }
 
-    /// What a run has kept.
+    /// The state in a run's snapshot.
     init(_ snapshot: PolicySnapshot, url: String) throws(TinkerError) {
         do {
             weights = try JSONDecoder().decode(Weights.self, from: Data(snapshot.weights))
             place = try JSONDecoder().decode(Place.self, from: Data(snapshot.optimizer))
         } catch {
-            throw .unusable(reason: "the snapshot is not one of a model at \(url); resume the run with the model that it began with")
+            throw .unusable(reason: "the snapshot does not belong to a model at \(url); resume the run with the model that it began with")
         }
     }
 }
 
-/// What makes tokens of texts for a model that is elsewhere: services take and give tokens alone.
+/// The tokenization for a remote model: services exchange only tokens.
 public protocol RemoteText: Sendable {
     /// The most tokens that the model takes.
     var contextLength: Int { get }
@@ -89,14 +89,14 @@ extension RemoteText {
     public func decodeWithCalls(_ tokens: [TokenID]) -> String { decode(tokens) }
 }
 
-/// The text side of a model from a directory of this machine: configuration and tokenizer, no weights.
+/// The tokenization of a model in a local directory: configuration and tokenizer, no weights.
 public struct LocalText: RemoteText {
     private var conversation: ConversationEncoder
     private let configuration: ModelConfiguration
     private let ends: Set<TokenID>
     private let firstEnd: TokenID?
 
-    /// Reads `config.json`, `tokenizer.json`, and the chat template where there is one.
+    /// Reads `config.json`, `tokenizer.json`, and the chat template if there is one.
     ///
     /// - Parameter conversation: The name of a conversation format; `auto` for the one of the model's own files.
     /// - Throws: `ConfigurationError`, `TokenizerError` or `ConversationError`.
@@ -114,28 +114,28 @@ public struct LocalText: RemoteText {
         ends = Set(listed).union([conversation.endOfTurn].compactMap(\.self))
     }
 
-    /// Reads the directory that a user names, or the base model's where that is a directory of this machine.
+    /// Reads the directory that a user names, or the base model's if that is a local directory.
     ///
-    /// - Throws: `TinkerError.unsupported` where there is neither: services do not hand out tokenizers.
+    /// - Throws: `TinkerError.unsupported` if there is neither: services do not hand out tokenizers.
     public init(
         for address: ServiceAddress, directory: URL? = nil, conversation name: String = ConversationFormat.automatic
     ) throws {
         guard let directory = directory ?? Self.folder(of: address) else {
             throw TinkerError.unsupported(
-                url: address.url, what: "handing out the tokenizer of \(address.baseModel)",
+                url: address.url, what: "downloading the tokenizer of \(address.baseModel)",
                 remedy: "name a directory with its config.json and tokenizer.json")
         }
         try self.init(directory, conversation: name)
     }
 
-    /// The directory of a service's base model, where it is one of this machine and has a tokenizer; nil elsewhere.
+    /// The directory of a service's base model, if it is local and has a tokenizer; otherwise nil.
     public static func folder(of address: ServiceAddress) -> URL? {
         let folder = URL(fileURLWithPath: address.baseModel)
         let isThere = FileManager.default.fileExists(atPath: folder.appendingPathComponent("tokenizer.json").path)
         return address.baseModel.hasPrefix("/") && isThere ? folder : nil
     }
 
-    /// The same text side with a system message in every prompt, as `ConversationEncoder.instructed(_:)` adds it.
+    /// The same tokenization with a system message in every prompt, as `ConversationEncoder.instructed(_:)` adds it.
     public func instructed(_ instruction: String) -> LocalText {
         var text = self
         text.conversation = conversation.instructed(instruction)
@@ -145,7 +145,7 @@ public struct LocalText: RemoteText {
     /// The name of the conversation format.
     public var conversationName: String { conversation.format.name }
 
-    /// What tells the model's own chat template from others, where that is the format.
+    /// The digest of the model's own chat template, if that is the format.
     public var templateDigest: String? { conversation.format.templateDigest }
 
     /// The model's positions.
@@ -181,7 +181,7 @@ public struct LocalText: RemoteText {
     public func decode(_ tokens: [TokenID]) -> String { conversation.tokenizer.decode(tokens) }
 }
 
-/// How weights came about: the digest of base, adapter and every optimiser step since, which names them without reading them.
+/// The training history of weights: a digest of base, adapter and every optimiser step since, which identifies them without reading them.
 ///
 /// Weights at a service cannot be hashed. Equal steps from equal weights have equal lineages, and no two ways of learning share one.
 struct Lineage: Sendable, Hashable, Codable {
@@ -199,7 +199,7 @@ struct Lineage: Sendable, Hashable, Codable {
 
     /// After a step along the slopes of these sequences.
     ///
-    /// - Parameter memory: How the optimiser's moments came about: as the weights did, unless they were forgotten on the way.
+    /// - Parameter memory: The lineage of the optimiser's moments: that of the weights, unless the optimiser was reset.
     func after(_ load: GradientRequest, _ adam: OptimStep.Adam, memory: Lineage) -> Lineage {
         var bytes = Array((digest + memory.digest).utf8)
         func add(_ number: UInt32) { bytes.append(contentsOf: (0..<4).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }) }
@@ -250,18 +250,18 @@ struct StalenessCheck: Sendable, Hashable {
 }
 
 extension CarriedSequence {
-    /// How much is asked of the sequence.
+    /// The sum of the slopes' magnitudes.
     fileprivate var totalSlope: Double { slopes.reduce(0) { $0 + Double(abs($1)) } }
 }
 
-/// Tokens by whose logprobs weights are known again.
+/// Tokens whose logprobs identify weights.
 struct Fingerprint: Sendable, Hashable {
     /// Any text will do that has some tokens.
     private static let text = "The quick brown fox jumps over the lazy dog. 0123456789 ABCabc"
 
     let tokens: [TokenID]
 
-    /// The fingerprint of a model with these texts; shorter where the model knows few characters.
+    /// The fingerprint of a model with these texts; shorter if the model knows few characters.
     init(of text: any RemoteText) throws(TinkerError) {
         let tokens = Self.text.flatMap { (try? text.encode(String($0))) ?? [] }
         guard Set(tokens).count > 1, text.contextLength > ProbeReadings.second else {
@@ -270,14 +270,14 @@ struct Fingerprint: Sendable, Hashable {
         self.tokens = Array(tokens.prefix(min(32, text.contextLength - 1)))
     }
 
-    /// What is scored.
+    /// The sequence to score.
     var sequence: ScoredSequence { ScoredSequence(context: [tokens[0]], targets: Array(tokens.dropFirst())) }
 }
 
 /// The weights that a sampler serves.
 struct ServedWeights: Sendable {
     let lineage: Lineage
-    /// What to sample by.
+    /// The model path for sampling requests.
     let path: String
     /// Whether the next completions are compared with the trainer.
     var isCompared = false

@@ -3,12 +3,12 @@ import Foundation
 import Randomness
 
 extension TinkerPolicy {
-    /// Continues each request's prompt by the weights as they are now, which are brought to the sampler first.
+    /// Continues each request's prompt with the current weights, which are pushed to the sampler first.
     ///
-    /// A request's samples draw from consecutive seeds, the first of which is made of its key. Stop strings are looked for here, so that
-    /// the service draws on to the end of the text or to `maximumTokens`. At temperatures other than 1 or with truncation, `drawnLogprobs`
-    /// is empty: services do not tell them.
-    /// - Throws: `TinkerError`; `.mismatch` where sampler and trainer disagree by more than the options allow.
+    /// A request's samples use consecutive seeds, the first of which is derived from its key. Stop strings are matched locally, so the
+    /// service samples to the end of the text or to `maximumTokens`. At temperatures other than 1 or with truncation, `drawnLogprobs` is
+    /// empty: services do not report them.
+    /// - Throws: `TinkerError`; `.mismatch` if sampler and trainer disagree by more than the options allow.
     public func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
         try check()
         for request in requests {
@@ -37,7 +37,7 @@ extension TinkerPolicy {
         return requests.map { $0.count > 0 ? done.popFirst() ?? [] : [] }
     }
 
-    /// Shows the first comparison since the sampler got its weights, and acts where it passes a limit.
+    /// Reports the first comparison since the sampler got its weights, and acts if it exceeds a limit.
     private func judge(_ draws: [Draw]) throws(TinkerError) {
         let compared = draws.filter { $0.trainer != nil }
         let reading = MismatchReading(sampler: compared.flatMap(\.reported), trainer: compared.flatMap { $0.trainer ?? [] })
@@ -70,12 +70,12 @@ extension TinkerPolicy {
         _ outcome: Sample.Outcome, for request: SamplingRequest, _ options: SamplingOptions
     ) throws(TinkerError) -> [Draw] {
         guard outcome.sequences.count == request.count else {
-            throw .inconsistent(url: url, reason: "\(request.count) samples were asked for, and \(outcome.sequences.count) came")
+            throw .inconsistent(url: url, reason: "\(request.count) samples were requested, but \(outcome.sequences.count) were returned")
         }
         var draws: [Draw] = []
         for sequence in outcome.sequences {
             guard let logprobs = sequence.logprobs, logprobs.count == sequence.tokens.count else {
-                throw .unreadable(url: url, field: "sequences.logprobs", reason: "there is not one for each token")
+                throw .unreadable(url: url, field: "sequences.logprobs", reason: "there must be one for each token")
             }
             let known = logprobs.compactMap(\.self)
             guard known.count == logprobs.count, known.allSatisfy(\.isFinite) else {
@@ -83,7 +83,7 @@ extension TinkerPolicy {
             }
             let ended = sequence.tokens.last.map(text.stopTokens.contains) ?? false
             guard sequence.tokens.count <= options.maximumTokens, ended || sequence.stopReason == "length" else {
-                throw .inconsistent(url: url, reason: "a sample is longer than asked for, or was stopped without the token that ends it")
+                throw .inconsistent(url: url, reason: "a sample is longer than requested, or stopped without a stop token")
             }
             let cut = StopStrings(options.stopStrings, text: text).end(in: sequence.tokens)
             let count = cut ?? sequence.tokens.count
@@ -99,7 +99,7 @@ extension TinkerPolicy {
 extension TinkerPolicy {
     /// The logprob of each target after its context.
     ///
-    /// - Throws: `TinkerError`; `.notFinite` where one is not, `.request` for a sequence that does not fit.
+    /// - Throws: `TinkerError`; `.notFinite` if one is not, `.request` for a sequence that does not fit.
     public func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] {
         try check()
         for sequence in sequences { try check(sequence) }
@@ -135,7 +135,7 @@ extension PassOutcome {
     /// The logprobs at all positions of each sequence, which must be as many as were asked about.
     func logprobs(positions: [Int], url: String) throws(TinkerError) -> [[Float]] {
         guard outputs.count == positions.count else {
-            throw .inconsistent(url: url, reason: "a pass over \(positions.count) sequences answers for \(outputs.count)")
+            throw .inconsistent(url: url, reason: "a pass over \(positions.count) sequences returned \(outputs.count) results")
         }
         var all: [[Float]] = []
         for (place, (output, count)) in zip(outputs, positions).enumerated() {
@@ -158,13 +158,13 @@ extension TinkerPolicy {
     private static let noise = 1e-4
     /// Mean |Δ| beyond which a sampler serves another model and not the same weights in a coarser format, nats.
     ///
-    /// Whatever is below is for `MismatchLimits` to judge, by the first completions.
+    /// `MismatchLimits` judges smaller differences, by the first completions.
     private static let strangeness = 1.0
 
-    /// Brings the weights as they are now to the sampler, and proves that it serves them.
+    /// Pushes the current weights to the sampler, and verifies that it serves them.
     ///
-    /// A path is never sampled by again once the model has gone on: SkyRL-tx 0.3.0 loads what is sampled by into the place where the model
-    /// is trained.
+    /// A path is never sampled from again once the model has changed: SkyRL-tx 0.3.0 loads the sampled weights into the slot in which the
+    /// model is trained.
     func serve() async throws -> ServedWeights {
         if let served, served.lineage == lineage { return served }
         pushes += 1
@@ -176,10 +176,10 @@ extension TinkerPolicy {
         return new
     }
 
-    /// Compares sampler and trainer on the same tokens: those by which new weights are told from the ones served before, or the
+    /// Compares sampler and trainer on the same tokens: those that distinguish the new weights from the ones served before, or the
     /// fingerprint's.
     ///
-    /// Where steps or a restored state moved them since then by more than the two computations differ, a sampler that is much nearer to the
+    /// If steps or a restored state moved them since then by more than the two computations differ, a sampler that is much nearer to the
     /// old logprobs serves the old weights.
     private func prove(_ path: String) async throws {
         guard traits.readsPrompts else { return try await proveBySamples(path) }
@@ -202,12 +202,12 @@ extension TinkerPolicy {
             numSamples: 1, prompt: ModelInput(tokens),
             params: .init(maxTokens: 1, seed: 1, stop: [], temperature: 1, topK: -1, topP: 1), modelPath: path, promptLogprobs: true)
         guard let known = try await model.sample([request]).first?.logprobs(ofPrompt: tokens.count) else {
-            throw TinkerError.unreadable(url: url, field: "prompt_logprobs", reason: "there is not one for each token after the first")
+            throw TinkerError.unreadable(url: url, field: "prompt_logprobs", reason: "there must be one for each token after the first")
         }
         return Array(known.suffix(sequence.targets.count))
     }
 
-    /// A sampler that tells nothing of prompts is judged by what it draws: the same request each time, so that draws can be compared with
+    /// A sampler without prompt logprobs is judged by its samples: the same request each time, so that draws can be compared with
     /// those of earlier weights.
     private func proveBySamples(_ path: String) async throws {
         let context = fingerprint.tokens
@@ -221,7 +221,7 @@ extension TinkerPolicy {
         let trainer = try await Self.logprobs(of: scored, by: model, limits: options.limits)
         let sampler = sequences.map { ($0.logprobs ?? []).compactMap(\.self) }
         guard zip(sampler, trainer).allSatisfy({ $0.count == $1.count }) else {
-            throw TinkerError.unreadable(url: url, field: "sequences.logprobs", reason: "there is not one for each token")
+            throw TinkerError.unreadable(url: url, field: "sequences.logprobs", reason: "there must be one for each token")
         }
         let reading = MismatchReading(sampler: sampler.flatMap(\.self), trainer: trainer.flatMap(\.self))
         guard reading.meanAbsolute <= allowed else { throw TinkerError.staleSampler(url: url, difference: reading.meanAbsolute) }
@@ -235,7 +235,7 @@ extension TinkerPolicy {
 }
 
 extension TinkerPolicy {
-    /// Has the service save weights and optimiser, and says where they are and how they are known again.
+    /// Has the service save weights and optimiser, and returns their checkpoint and fingerprint.
     ///
     /// A state that this process has saved before is not saved twice.
     public func snapshot() async throws -> PolicySnapshot { try await state().snapshot }
@@ -256,25 +256,25 @@ extension TinkerPolicy {
         state.weights == weights(lineage) && state.isWhole && state.place.memory == memory
     }
 
-    /// What names weights of this model.
+    /// The identity of this model's weights with a lineage.
     func weights(_ lineage: Lineage) -> RemoteState.Weights {
         RemoteState.Weights(baseModel: session.address.baseModel, rank: options.rank, lineage: lineage)
     }
 
-    /// The logprobs by which weights are known again.
+    /// The logprobs that identify the current weights.
     func fingerprintNow() async throws -> [Float] {
         try await Self.logprobs(of: [fingerprint.sequence], by: model, limits: options.limits)[0]
     }
 
-    /// The lineage of an optimiser that remembers nothing.
+    /// The lineage of a fresh optimiser.
     var noMemory: Lineage { Lineage(baseModel: session.address.baseModel, adapter: options.adapter) }
 
-    /// A copy of the policy as it is now: another adapter at the same service, that nobody trains.
+    /// A copy of the policy as it is now: another adapter at the same service, which is never trained.
     public func frozen() async throws -> any Policy { try await duplicate(of: try await state()) }
 
-    /// A copy of the policy as it is now that learns on its own, from an optimiser without memory.
+    /// A copy of the policy as it is now that learns on its own, from a fresh optimiser.
     ///
-    /// - Throws: `TinkerError.unsupported` where the optimiser has a memory that the service can neither leave out nor clear.
+    /// - Throws: `TinkerError.unsupported` if the optimiser has moments that the service can neither leave out nor clear.
     public func copy() async throws -> any TrainablePolicy {
         let state = try await state()
         if memory == noMemory { return try await duplicate(of: state) }
@@ -292,27 +292,27 @@ extension TinkerPolicy {
         return copy
     }
 
-    /// Becomes what another policy knows how to load.
+    /// Loads a state that another policy has saved.
     private func take(_ state: RemoteState, from other: TinkerPolicy) async throws {
         (saved, resetMethod) = await (other.saved, other.resetMethod)
         try await load(state)
     }
 }
 
-/// A sample as it came, with what the trainer says of it.
+/// A sample as it was received, with the trainer's logprobs.
 struct Draw: Sendable, Hashable {
     let tokens: [TokenID]
-    /// As the sampler said them, nats.
+    /// The sampler's logprobs, nats.
     let reported: [Float]
     let stopReason: StopReason
-    /// As the trainer says, nats; nil where it was not asked.
+    /// The trainer's logprobs, nats; nil if they were not requested.
     var trainer: [Float]?
 
-    /// As the domain takes it.
+    /// The sample as a `Completion`.
     ///
     /// - Parameters:
-    ///   - isOwn: Whether the sampler said the logprobs of the full vocabulary at temperature 1; else the trainer's are taken.
-    ///   - truncation: The largest ratio trainer ÷ sampler that is left standing; nil leaves all.
+    ///   - isOwn: Whether the sampler reported the logprobs of the full vocabulary at temperature 1; else the trainer's are taken.
+    ///   - truncation: The largest ratio trainer ÷ sampler that is left unchanged; nil leaves all.
     func completion(_ options: SamplingOptions, isOwn: Bool, truncation: Float?) -> Completion {
         var logprobs = isOwn ? reported : trainer ?? reported
         if let truncation, isOwn, let trainer {
@@ -326,7 +326,7 @@ struct Draw: Sendable, Hashable {
 
 /// Which completions of a call the trainer is asked about.
 struct SamplerCheck: Sendable, Hashable {
-    /// Whether the sampler says logprobs of the model's own distribution.
+    /// Whether the sampler reports logprobs of the model's own distribution.
     let isOwn: Bool
     private let isCompared: Bool
     private let isTruncating: Bool
@@ -335,7 +335,7 @@ struct SamplerCheck: Sendable, Hashable {
         (self.isOwn, isCompared, isTruncating) = (isOwn, served.isCompared, served.isTruncating)
     }
 
-    /// All where the sampler's are of another kind or have to be moved; some where the weights are new; else none.
+    /// All if the sampler's logprobs are of another kind or have to be adjusted; some if the weights are new; otherwise none.
     func scored(of count: Int, atMost most: Int) -> Range<Int> {
         if !isOwn || isTruncating { return 0..<count }
         return 0..<(isCompared ? 0 : min(count, most))
@@ -358,7 +358,7 @@ struct StopStrings {
         longest = strings.map(\.utf8.count).max() ?? 0
     }
 
-    /// How many tokens there are up to and with the first that completes a stop string; nil where none does.
+    /// How many tokens there are up to and with the first that completes a stop string; nil if none does.
     func end(in tokens: [TokenID]) -> Int? {
         guard !strings.isEmpty else { return nil }
         for count in tokens.indices.map({ $0 + 1 }) {
@@ -370,7 +370,7 @@ struct StopStrings {
     }
 }
 
-/// The samples of a call, by request and member, with what the trainer says of some of them.
+/// The samples of a call, by request and member, with the trainer's logprobs for some of them.
 struct SampledGroups: Sendable {
     private let prompts: [[TokenID]]
     private(set) var groups: [[Draw]]
@@ -393,7 +393,7 @@ struct SampledGroups: Sendable {
         places[range].map { ScoredSequence(context: prompts[$0.group], targets: groups[$0.group][$0.member].tokens) }
     }
 
-    /// Keeps what the trainer says of some of them.
+    /// Stores the trainer's logprobs for some of them.
     mutating func keep(_ logprobs: [Logprobs<FullVocabulary>], of range: Range<Int>) {
         for (place, values) in zip(places[range], logprobs) { groups[place.group][place.member].trainer = values.values }
     }

@@ -1,11 +1,11 @@
 public import Autodidact
 import Texts
 
-/// A model at a training service of the Tinker API as a policy: sampled, scored and trained elsewhere, with the same recipes.
+/// A policy for a model at a training service of the Tinker API: sampled, scored and trained remotely, with the same recipes.
 ///
 /// Objectives are evaluated here, on logprobs of a fresh forward pass, and their slopes are sent to the service when the step is made
-/// (`CarriedSequence`). Until then nothing has changed there, so a step either is made as a whole, or the policy says that it does not know
-/// and refuses everything but `restore`. One task at a time may use it.
+/// (`CarriedSequence`). Until then nothing has changed there, so either a step is made as a whole, or the policy's state is unknown
+/// and it refuses everything but `restore`. One task at a time may use it.
 public actor TinkerPolicy: TrainablePolicy {
     /// As the command line names it.
     public nonisolated let name: String
@@ -15,15 +15,15 @@ public actor TinkerPolicy: TrainablePolicy {
     let traits: ServiceTraits
     let session: Session
     let fingerprint: Fingerprint
-    /// Whether it was opened, and is no copy.
+    /// Whether it was opened, and is not a copy.
     let isSessionOwner: Bool
-    /// Told how far sampler and trainer disagree, each time the sampler has got new weights.
+    /// Called with the mismatch between sampler and trainer each time the sampler has got new weights.
     let onReading: @Sendable (MismatchReading) -> Void
 
     var model: RemoteModel
-    /// How the weights came about.
+    /// The training history of the weights.
     var lineage: Lineage
-    /// How the optimiser's moments came about: as the weights did, unless they were forgotten on the way.
+    /// The lineage of the optimiser's moments: that of the weights, unless the optimiser was reset.
     var memory: Lineage
     /// Sequences with slopes for the next step.
     var accumulated: [CarriedSequence] = []
@@ -31,17 +31,17 @@ public actor TinkerPolicy: TrainablePolicy {
     var isFinite = true
     /// Why the model's state is not known; nil while it is.
     var doubt: String?
-    /// What the sampler serves.
+    /// The weights that the sampler serves.
     var served: ServedWeights?
-    /// By which the weights are told from those that the sampler got last; kept where a state is restored.
+    /// Distinguishes the current weights from those that the sampler got last; kept when a state is restored.
     var stalenessCheck: StalenessCheck?
-    /// What the sampler drew to prove its weights, where it tells nothing of prompts.
+    /// The samples that verified the sampler's weights, if it has no prompt logprobs.
     var drawn: ProofDraws?
     /// States saved or loaded by this process.
     var saved: [RemoteState] = []
     /// How the service gives weights a fresh optimiser; nil until that is asked for.
     var resetMethod: ResetProbe.Method?
-    /// When the optimiser's moments were cleared by a step; nil where they never were.
+    /// When the optimiser's moments were cleared by a step; nil if they never were.
     var reset: OptimizerReset?
     var pushes = 0
     /// How far sampler and trainer disagreed since that was last asked.
@@ -91,13 +91,13 @@ public actor TinkerPolicy: TrainablePolicy {
     /// The text of tokens, without special tokens.
     public nonisolated func decode(_ tokens: [TokenID]) -> String { text.decode(tokens) }
 
-    /// Takes the model off the service and, for the policy that was opened, ends the session.
+    /// Unloads the model and, for the policy that was opened, ends the session.
     ///
-    /// What was saved stays there.
+    /// Saved checkpoints stay at the service.
     public func close() async throws {
         let ending: Session.Ending = Task.isCancelled ? .interrupted : doubt == nil ? .success : .errored
         doubt = "it was closed"
-        // The service takes it off by itself where this fails, once the heartbeats have ended.
+        // If this fails, the service unloads the model by itself once the heartbeats have ended.
         let failure: (any Error)?
         do {
             try await model.unload()
@@ -115,19 +115,19 @@ public actor TinkerPolicy: TrainablePolicy {
 
     var url: String { session.address.url }
 
-    /// Stops where the state of the model is not known.
+    /// Throws if the state of the model is not known.
     func check() throws(TinkerError) {
         if let doubt { throw .unusable(reason: doubt + "; restore a saved state, or resume the run") }
     }
 }
 
 extension TinkerPolicy {
-    /// Connects to a service, measures what it really does, and makes an adapter.
+    /// Connects to a service, measures its behaviour, and makes an adapter.
     ///
     /// - Parameters:
-    ///   - key: Sent as `X-API-Key`, never in clear to another machine.
+    ///   - key: Sent as `X-API-Key`, never unencrypted to another machine.
     ///   - text: Of the same model as the service's base model.
-    ///   - onReading: Told how far sampler and trainer disagree.
+    ///   - onReading: Called with the mismatch between sampler and trainer.
     /// - Throws: `TinkerError`, or `CancellationError`.
     public static func open(
         _ address: ServiceAddress, key: Secret?, text: any RemoteText, options: TinkerOptions, pacing: Pacing,
@@ -138,7 +138,7 @@ extension TinkerPolicy {
         return try await open(address, over: transport, text: text, options: options, pacing: pacing, onReading: onReading)
     }
 
-    /// As `open`, over any transport, which is closed where this fails.
+    /// As `open`, over any transport, which is closed if this fails.
     static func open(
         _ address: ServiceAddress, over transport: any Transport, text: any RemoteText, options: TinkerOptions, pacing: Pacing,
         onReading: @escaping @Sendable (MismatchReading) -> Void = { _ in }
@@ -158,7 +158,7 @@ extension TinkerPolicy {
                 name: address.description, text: text, options: options, traits: traits, session: session, model: model,
                 lineage: lineage, fingerprint: fingerprint, isSessionOwner: true, onReading: onReading)
         } catch {
-            // The first error says more than one of closing what was half opened.
+            // The first error is more informative than an error from closing the half-opened session.
             do { if let opened { try await opened.close(.errored) } else { try await connection.close() } } catch {}
             throw error
         }
@@ -169,10 +169,10 @@ extension TinkerPolicy {
     /// How far slopes of a built-in loss may be from the objective's, as a share of the largest: rounding of the logprobs on the wire.
     private static let slopeTolerance: Float = 1e-3
 
-    /// Evaluates the objective and makes a step along its gradient and what was accumulated before.
+    /// Evaluates the objective and makes a step along its gradient and the gradients accumulated before.
     ///
-    /// Where the service computes the objective itself, one pass does for both, and its slopes at the logprobs that come back are held
-    /// against the objective's before the step is made.
+    /// If the service computes the objective itself, one pass does for both, and its slopes at the logprobs that come back are compared
+    /// with the objective's before the step is made.
     /// - Throws: `TinkerError`, as `optimizerStep`.
     public func learn(
         from batch: TrainingBatch, objective: any Objective, parameters: OptimizerParameters
@@ -202,7 +202,7 @@ extension TinkerPolicy {
         let largest = pairs.reduce(0) { max($0, abs($1.1)) }
         guard pairs.allSatisfy({ abs($0 - $1) <= slopeTolerance * largest }) else {
             throw .inconsistent(
-                url: url, reason: "at the logprobs that came back, the loss that was sent is not the objective, or not finite")
+                url: url, reason: "at the returned logprobs, the service's loss differs from the objective or is not finite")
         }
     }
 }
@@ -213,7 +213,7 @@ extension TinkerPolicy {
 
     /// Has the service load a saved state, and proves by its fingerprint that it did.
     ///
-    /// The weights of one state go with their own optimiser or with one that remembers nothing, and with no other.
+    /// The weights of one state go with their own optimiser or with a fresh one, and with no other.
     /// - Throws: `TinkerError`.
     public func restore(_ snapshot: PolicySnapshot) async throws {
         let state = try RemoteState(snapshot, url: url)
@@ -229,7 +229,7 @@ extension TinkerPolicy {
         try await load(state)
     }
 
-    /// Loads a state; nothing is changed where it cannot be.
+    /// Loads a state; if that is impossible, nothing changes.
     func load(_ state: RemoteState) async throws {
         if state.isWhole {
             try await replace { try await self.loadWhole(state.place.path) }
@@ -241,10 +241,10 @@ extension TinkerPolicy {
         guard state.place.memory == noMemory else {
             throw TinkerError.unsupported(
                 url: url, what: "the weights of one state with the optimiser of another",
-                remedy: "use a schedule that keeps the optimiser with the weights, or forgets it")
+                remedy: "use a schedule that keeps the optimiser with the weights, or resets it")
         }
         guard let known = saved.first(where: { $0.weights == state.weights && $0.isWhole }) else {
-            throw TinkerError.unusable(reason: "it is not known where the weights of the snapshot are; restore them whole first")
+            throw TinkerError.unusable(reason: "the checkpoint of the snapshot's weights is unknown; restore their full state first")
         }
         switch try await measuredResetMethod() {
         case .loading:
@@ -258,7 +258,7 @@ extension TinkerPolicy {
             reset = OptimizerReset(step: known.weights.lineage.steps, count: (known.place.reset?.count ?? 0) + 1)
         case .unsupported:
             throw TinkerError.unsupported(
-                url: url, what: "weights of a model that has learned, without its optimiser's memory",
+                url: url, what: "loading trained weights without their optimiser state",
                 remedy: "keep the optimiser, copy the model that the run began with, or use a newer service")
         }
         try await settle(weights: known.weights, memory: noMemory, fingerprint: known.place.fingerprint)
@@ -272,8 +272,8 @@ extension TinkerPolicy {
         return method
     }
 
-    /// Does something after which the model is another; gradients that a failed step may have left at the service are cleared before, by
-    /// a step of length 0, whose trace in the optimiser what is loaded replaces.
+    /// Runs an operation that replaces the model. Gradients that a failed step may have left at the service are cleared first by a step of
+    /// length 0, whose effect on the optimiser the loaded state overwrites.
     private func replace(_ body: () async throws -> Void) async throws {
         let wasInDoubt = doubt != nil
         doubt = "a saved state was being loaded"
@@ -294,7 +294,7 @@ extension TinkerPolicy {
         try await loadIntoNew(path, optimizer: true)
     }
 
-    /// Always into a new model: what a model keeps of its own memory is not said anywhere.
+    /// Always into a new model: the API does not specify whether an existing model keeps its optimiser state.
     private func loadAlone(_ path: String) async throws { try await loadIntoNew(path, optimizer: false) }
 
     private func loadIntoNew(_ path: String, optimizer: Bool) async throws {
@@ -302,11 +302,11 @@ extension TinkerPolicy {
         model = try await session.model(options.adapter, loading: path, optimizer: optimizer)
     }
 
-    /// The model is what it should be, or an error says that it is not.
+    /// Verifies that the model is in the expected state, or throws.
     private func settle(weights: RemoteState.Weights, memory: Lineage, fingerprint: [Float]) async throws {
         let now = try await fingerprintNow()
         guard now.count == fingerprint.count else {
-            throw TinkerError.unusable(reason: "the snapshot has another fingerprint; it was made with other files of the model")
+            throw TinkerError.unusable(reason: "the snapshot has a different fingerprint; it was made with different model files")
         }
         let difference = MismatchReading(sampler: fingerprint, trainer: now)
         guard difference.meanAbsolute <= Self.fingerprintTolerance else {
@@ -319,7 +319,8 @@ extension TinkerPolicy {
 extension TinkerPolicy {
     /// How far logprobs of a training pass may be from those of the forward pass before it, mean |Δ| in nats.
     ///
-    /// Equal weights, tokens and machine: what is beyond rounding of coarse formats is another sequence's answer, or other weights.
+    /// Weights, tokens and machine are equal, so a difference beyond low-precision rounding means another sequence's result, or other
+    /// weights.
     private static let passTolerance = 0.05
 
     /// Evaluates the objective on fresh logprobs and keeps its slopes for the next step.
@@ -337,12 +338,12 @@ extension TinkerPolicy {
         return ObjectiveReport(loss: value.loss, metrics: value.metrics, tokens: batch.tokens)
     }
 
-    /// Sends all slopes and makes one step of Adam along them; clears them whatever comes of it.
+    /// Sends all slopes and makes one step of Adam along them; clears them whatever the outcome.
     ///
-    /// A slope that is not finite is noticed here, and the step is not made. The norm of the gradient is what the service says it is, and
-    /// not a number where it says nothing.
-    /// - Throws: `TinkerError`; `.unsupported` before anything is sent where a parameter would have no effect, `.uncertain` or
-    ///   `.inconsistent` where the service may hold half a step, after which only `restore` is possible.
+    /// A slope that is not finite is noticed here, and the step is not made. The gradient's norm is the one that the service reports, and
+    /// NaN if it reports none.
+    /// - Throws: `TinkerError`; `.unsupported` before anything is sent if a parameter would have no effect, `.uncertain` or
+    ///   `.inconsistent` if the service may hold half a step, after which only `restore` is possible.
     public func optimizerStep(_ parameters: OptimizerParameters) async throws -> OptimizerReport {
         try check()
         let (sequences, isFinite) = (accumulated, isFinite)
@@ -354,17 +355,17 @@ extension TinkerPolicy {
         return try await step(along: load, adam) { computed in try self.check(computed, of: load) }
     }
 
-    /// Sends a load, looks at the logprobs at which the service computed its gradient, [N][T], and makes the step.
+    /// Sends the gradients, checks the logprobs at which the service computed them, [N][T], and makes the step.
     ///
-    /// Whatever fails on the way leaves the policy in doubt.
+    /// Any failure leaves the policy's state unknown.
     func step(
         along load: GradientRequest, _ adam: OptimStep.Adam, check: ([[Float]]) throws -> Void
     ) async throws -> OptimizerReport {
         guard let divisor = traits.divisor(of: load.loss) else {
-            throw TinkerError.unsupported(url: url, what: "the loss \(load.loss.rawValue)", remedy: "leave objectives to slopes")
+            throw TinkerError.unsupported(url: url, what: "the loss \(load.loss.rawValue)", remedy: "set backend.builtInLosses=false")
         }
         let chunks = load.chunks(dividedBy: divisor)
-        doubt = "a step was under way and did not end"
+        doubt = "a step was interrupted"
         do {
             let outcomes = try await model.forwardBackward(chunks, loss: load.loss, isKnownAgain: traits.knowsRequestsAgain)
             let positions = try zip(chunks, outcomes).flatMap { try $1.logprobs(positions: $0.map(\.positions), url: url) }
@@ -391,30 +392,31 @@ extension TinkerPolicy {
         let reading = MismatchReading(sampler: load.sequences.flatMap(\.logprobs), trainer: computed.flatMap(\.self))
         guard reading.meanAbsolute <= Self.passTolerance else {
             throw .inconsistent(
-                url: url, reason: "the training pass has other logprobs than the forward pass before it (\(reading))")
+                url: url, reason: "the training pass's logprobs differ from those of the forward pass before it (\(reading))")
         }
     }
 
-    /// Refuses to learn with these parameters where they ask for clipping and the service would leave it out.
+    /// Refuses to learn with these parameters if they ask for clipping and the service would leave it out.
     ///
     /// - Throws: `TinkerError.unsupported`, unless the options let steps be made without.
     public nonisolated func checkClipping(_ parameters: OptimizerParameters) throws(TinkerError) {
         guard parameters.maximumGradientNorm.isFinite, !traits.clipsGradients, options.clipping == .required else { return }
         throw .unsupported(
-            url: session.address.url, what: "clipping of gradients, which every step asks for at norm \(parameters.maximumGradientNorm)",
+            url: session.address.url, what: "gradient clipping, which every step asks for at norm \(parameters.maximumGradientNorm)",
             remedy: "train without it: --set backend.clipping=if-supported")
     }
 
-    /// Refuses an objective in which truncated importance weights would have no effect; critics learn from labels, whatever is truncated.
+    /// Refuses an objective in which truncated importance weights would have no effect; critics learn from labels, regardless of
+    /// truncation.
     func check(_ objective: any Objective) throws(TinkerError) {
         guard isSessionOwner, options.mismatch.action == .truncate, !objective.requirements.contains(.behaviorLogprobs) else { return }
-        throw .request("importance weights are to be truncated, and the objective weighs by none: --set backend.mismatch=show or stop")
+        throw .request("importance weights are to be truncated, but the objective uses none: --set backend.mismatch=show or stop")
     }
 
-    /// The service's form of the parameters; refuses what would have no effect.
+    /// The service's form of the parameters; rejects those that would have no effect.
     func adam(_ parameters: OptimizerParameters) throws(TinkerError) -> OptimStep.Adam {
         try checkClipping(parameters)
-        // Nobody can try it: a service may shrink all of its adapters with it, frozen copies and those of others among them.
+        // It cannot be probed: a service may shrink all of its adapters with it, including frozen copies and those of other users.
         guard parameters.weightDecay == 0 else { throw .unsupported(url: url, what: "weight decay of one adapter", remedy: "set it to 0") }
         return OptimStep.Adam(
             learningRate: parameters.learningRate, beta1: parameters.beta1, beta2: parameters.beta2, eps: parameters.epsilon,
@@ -424,16 +426,16 @@ extension TinkerPolicy {
 }
 
 extension OptimStep.Outcome {
-    /// The norm of the gradient before clipping, where the service tells it under one of the usual names.
+    /// The norm of the gradient before clipping, if the service tells it under one of the usual names.
     fileprivate var gradientNorm: Double {
         let named = (metrics ?? [:]).filter { $0.key.contains("grad_norm") }.min { $0.key < $1.key }
         return named?.value ?? .nan
     }
 }
 
-/// How a policy at a service is trained and watched.
+/// The options for training and monitoring a policy at a training service.
 public struct TinkerOptions: Sendable, Hashable, Codable {
-    /// What is done where a service does not clip gradients though a step asks for it.
+    /// The action if a service cannot clip gradients although a step asks for it.
     public enum Clipping: String, Sendable, Hashable, Codable, CaseIterable {
         /// The step is refused.
         case required
@@ -443,21 +445,21 @@ public struct TinkerOptions: Sendable, Hashable, Codable {
 
     /// The rank of the adapter.
     public var rank: Int
-    /// Of the adapter's first weights.
+    /// The seed of the adapter's initial weights.
     public var seed: Int
-    /// Whether gradients must be clipped where a step asks for it.
+    /// Whether gradients must be clipped if a step asks for it.
     public var clipping: Clipping
     /// How far sampler and trainer may disagree.
     public var mismatch: MismatchLimits
     /// How many completions are scored by the trainer each time the sampler has got new weights, at least 1.
     public var comparedCompletions: Int
-    /// The most bytes of one request, counted as JSON.
+    /// The maximum size of one request in bytes, counted as JSON.
     public var requestBytes: Int
     /// Whether objectives that the service computes itself are left to it, which saves a pass a step
     /// and costs some measuring at connection.
     public var usesBuiltInLosses: Bool
-    /// Whether adapters that are done with stay at the service: a cluster of SkyRL-tx 0.3.0 breaks where one is taken off, because only its
-    /// first process is told.
+    /// Whether adapters stay loaded after use: a cluster of SkyRL-tx 0.3.0 breaks if one is unloaded, because only its first process is
+    /// notified.
     public var keepsAdapters: Bool
 
     /// An adapter of rank 32 with the limits of `MismatchLimits`.

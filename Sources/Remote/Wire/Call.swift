@@ -1,6 +1,6 @@
 import Foundation
 
-/// A request to a training service: its body, and what the service answers at once.
+/// A request to a training service: its body, and the type of the immediate response.
 ///
 /// The names of all fields are those of the Tinker REST API, as its SDK 0.43 sends them and SkyRL-tx 0.3.0 reads them.
 protocol Call: Encodable, Sendable {
@@ -8,7 +8,7 @@ protocol Call: Encodable, Sendable {
 
     /// Below `/api/v1/`.
     static var path: String { get }
-    /// What a repeated request would do.
+    /// The effect of repeating the request.
     var repetition: Repetition { get }
 
     /// The path in a dialect.
@@ -28,21 +28,21 @@ protocol PromisedCall: Call, Hashable where Answer == Promise {
     associatedtype Outcome: Decodable & Sendable
 }
 
-/// What happens where a service gets the same request twice, because the answer to the first was lost.
+/// The effect of a service getting the same request twice, because the response to the first was lost.
 enum Repetition: Sendable, Hashable {
-    /// Nothing that matters: it reads, or what it makes is used by nobody else.
+    /// None that matters: the request only reads, or nothing else uses its result.
     case harmless
-    /// It would change the model twice, unless the service knows the number (`seq_id`) again.
+    /// It would change the model twice, unless the service deduplicates it by `seq_id`.
     case numbered
     /// The service refuses the second (409), because the name is taken; so the first was accepted.
     case named
 }
 
-/// What a queued request is known by.
+/// The handle of a queued request.
 struct Promise: Codable, Sendable, Hashable {
-    /// What `retrieve_future` asks for.
+    /// The id to pass to `retrieve_future`.
     let requestID: String
-    /// The model that the request is about, where the service says so.
+    /// The model that the request is about, if the service says so.
     let modelID: String?
 
     enum CodingKeys: String, CodingKey {
@@ -62,7 +62,7 @@ struct RetrieveFuture: Codable, Sendable, Hashable {
     }
 }
 
-/// What an answer to `RetrieveFuture` says before it is read as a result.
+/// The status fields of a response to `RetrieveFuture`, which are read before its result.
 struct FutureState: Decodable, Sendable, Hashable {
     /// `try_again` while the request waits or runs.
     let type: String?
@@ -80,7 +80,7 @@ struct FutureState: Decodable, Sendable, Hashable {
     }
 }
 
-/// Opens a session: what keeps models of a client loaded while it sends heartbeats.
+/// Opens a session, which keeps a client's models loaded while it sends heartbeats.
 struct CreateSession: Call, Decodable, Hashable {
     static let path = "create_session"
     var repetition: Repetition { .harmless }
@@ -98,7 +98,7 @@ struct CreateSession: Call, Decodable, Hashable {
 
     struct Answer: Codable, Sendable, Hashable {
         let sessionID: String
-        /// What the operator has to say; shown to people.
+        /// A message from the operator, shown to the user.
         let infoMessage: String?
         let warningMessage: String?
         let errorMessage: String?
@@ -128,7 +128,7 @@ struct SessionHeartbeat: Call, Decodable, Hashable {
     struct Answer: Codable, Sendable, Hashable {}
 }
 
-/// What a service offers, read by GET.
+/// The capabilities of a service, read by GET.
 struct ServerCapabilities: Codable, Sendable, Hashable {
     static let path = "get_server_capabilities"
 
@@ -159,12 +159,12 @@ struct ServerCapabilities: Codable, Sendable, Hashable {
 /// There is no field for alpha: services fix it at 32.
 struct CreateModel: PromisedCall, Decodable, Hashable {
     static let path = "create_model"
-    /// A second adapter would stand unused until the session ends.
+    /// A second adapter would stay unused until the session ends.
     var repetition: Repetition { .harmless }
 
     struct LoRA: Codable, Sendable, Hashable {
         let rank: Int
-        /// Of the adapter's first weights.
+        /// The seed of the adapter's initial weights.
         let seed: Int
     }
 
@@ -192,7 +192,7 @@ struct CreateModel: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Takes an adapter off the service.
+/// Unloads an adapter.
 struct UnloadModel: PromisedCall, Decodable, Hashable {
     static let path = "unload_model"
     var repetition: Repetition { .harmless }
@@ -208,7 +208,7 @@ struct UnloadModel: PromisedCall, Decodable, Hashable {
     struct Outcome: Codable, Sendable, Hashable {}
 }
 
-/// Asks what a model is.
+/// Asks for a model's description.
 struct GetInfo: Call, Decodable, Hashable {
     static let path = "get_info"
     var repetition: Repetition { .harmless }
@@ -242,9 +242,9 @@ struct GetInfo: Call, Decodable, Hashable {
     }
 }
 
-/// Saves weights in the form that others read, under a name that is free.
+/// Saves weights in the export format, under an unused name.
 ///
-/// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and what it saves for its sampler can be fetched instead.
+/// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and the weights that it saves for its sampler can be fetched instead.
 struct SaveWeightsExternal: PromisedCall, Decodable, Hashable {
     static let path = "save_weights_external"
     /// The least that services allow: an hour, which is enough to fetch it.
@@ -272,13 +272,13 @@ struct SaveWeightsExternal: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Where the files of weights can be fetched that `SaveWeightsExternal` saved.
+/// The download URLs of the files that `SaveWeightsExternal` saved.
 struct ExternalWeightsPlaces: Codable, Sendable, Hashable {
     /// Addresses by the files' names.
     let urls: [String: String]
 }
 
-/// Where one file can be fetched.
+/// The download URL of one file.
 struct FilePlace: Codable, Sendable, Hashable {
     let url: String
 }

@@ -73,7 +73,7 @@ struct ProtobufMessage {
                 value |= UInt64(byte & 0x7F) << shift
                 if byte < 0x80 { return value }
             }
-            throw ProtobufError(field: name, reason: "a number in it is cut off or too long")
+            throw ProtobufError(field: name, reason: "a varint is truncated or too long")
         }
         func take(_ count: UInt64) throws(ProtobufError) -> ArraySlice<UInt8> {
             guard count <= rest.count else { throw ProtobufError(field: name, reason: "a field is longer than the message") }
@@ -118,7 +118,7 @@ struct ProtobufMessage {
     func packed<Integer: FixedWidthInteger>(_ number: Int, of: Integer.Type) throws(ProtobufError) -> [Integer] {
         let (bytes, width) = (bytes(number), Integer.bitWidth / 8)
         guard bytes.count.isMultiple(of: width) else {
-            throw ProtobufError(field: name, reason: "\(bytes.count) bytes are no whole number of values of \(width) bytes")
+            throw ProtobufError(field: name, reason: "\(bytes.count) bytes are not a whole number of \(width)-byte values")
         }
         return stride(from: bytes.startIndex, to: bytes.endIndex, by: width).map { start in
             bytes[start..<start + width].reversed().reduce(0) { $0 << 8 | Integer(truncatingIfNeeded: $1) }
@@ -126,7 +126,7 @@ struct ProtobufMessage {
     }
 }
 
-/// Why a protobuf message cannot be read.
+/// An error in decoding a protobuf message.
 struct ProtobufError: Error, Hashable {
     let field: String
     let reason: String

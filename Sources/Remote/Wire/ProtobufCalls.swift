@@ -49,7 +49,7 @@ extension Datum {
         var tensors = [("target_tokens", ProtobufElement.int64, targets.count, ProtobufWriter.packed(targets.map { Int64($0) }))]
         for (name, tensor) in [("advantages", lossInputs.advantages), ("logprobs", lossInputs.logprobs), ("weights", lossInputs.weights)] {
             guard let values = tensor?.data else { continue }
-            guard values.allSatisfy(\.isFinite) else { throw .request("a request cannot be written: a number in '\(name)' is not finite") }
+            guard values.allSatisfy(\.isFinite) else { throw .request("a request cannot be encoded: a number in '\(name)' is not finite") }
             tensors.append((name, .float32, values.count, ProtobufWriter.packed(values.map(\.bitPattern))))
         }
         for (name, element, count, bytes) in tensors.sorted(by: { $0.0 < $1.0 }) {

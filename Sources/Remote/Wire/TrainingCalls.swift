@@ -7,7 +7,7 @@ enum LossName: String, Codable, Sendable, Hashable {
     case ppo
 }
 
-/// What a forward or backward pass is made over.
+/// The input of a forward or backward pass.
 struct PassInput: Codable, Sendable, Hashable {
     let data: [Datum]
     let lossName: LossName
@@ -35,7 +35,7 @@ struct Forward: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Adds the gradient of a loss to what the next step applies.
+/// Adds the gradient of a loss to the gradients of the next step.
 struct ForwardBackward: PromisedCall, Decodable, Hashable {
     static let path = "forward_backward"
     typealias Outcome = PassOutcome
@@ -52,10 +52,10 @@ struct ForwardBackward: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// What a pass says of each sequence.
+/// The result of a pass for each sequence.
 struct PassOutcome: Codable, Sendable, Hashable {
     struct Sequence: Codable, Sendable, Hashable {
-        /// Numbers in which the service may have put null for what is not finite.
+        /// Numbers in which the service may have put null for values that are not finite.
         struct Values: Codable, Sendable, Hashable {
             let data: [Float?]
         }
@@ -108,7 +108,7 @@ struct OptimStep: PromisedCall, Decodable, Hashable {
         case type
     }
 
-    /// What a step comes to: metrics, which a service may leave out; SkyRL-tx 0.3.0 says null.
+    /// The result of a step: metrics, which a service may leave out; SkyRL-tx 0.3.0 says null.
     struct Outcome: Codable, Sendable, Hashable {
         let metrics: [String: Double]?
 
@@ -119,7 +119,7 @@ struct OptimStep: PromisedCall, Decodable, Hashable {
             case outputs = "loss_fn_outputs"
         }
 
-        /// Results that say nothing but what they are of.
+        /// Requests whose results hold nothing but their type.
         private static let others: Set = [LoadWeights.path, UnloadModel.path]
 
         init(metrics: [String: Double]?) { self.metrics = metrics }
@@ -132,7 +132,7 @@ struct OptimStep: PromisedCall, Decodable, Hashable {
             let named = type.flatMap { Self.others.contains($0) ? CodingKeys.type : nil }
             if let foreign = fields.first(where: { container.contains($0) }) ?? named {
                 throw DecodingError.dataCorruptedError(
-                    forKey: foreign, in: container, debugDescription: "this is the result of another request than a step")
+                    forKey: foreign, in: container, debugDescription: "this is the result of a request other than optim_step")
             }
             metrics = try container.decodeIfPresent([String: Double].self, forKey: .metrics)
         }
@@ -144,7 +144,7 @@ struct OptimStep: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Saves weights and optimiser under a name that is free; names have ASCII letters, digits, `-` and `_`, 255 at most.
+/// Saves weights and optimiser under an unused name; names have ASCII letters, digits, `-` and `_`, 255 at most.
 struct SaveWeights: PromisedCall, Decodable, Hashable {
     static let path = "save_weights"
     var repetition: Repetition { .named }
@@ -167,7 +167,7 @@ struct SaveWeights: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Saves weights in the form that the sampler takes, under a name that is free.
+/// Saves weights in the form that the sampler takes, under an unused name.
 struct SaveWeightsForSampler: PromisedCall, Decodable, Hashable {
     static let path = "save_weights_for_sampler"
     var repetition: Repetition { .named }
@@ -250,13 +250,13 @@ struct CreateModelFromWeights: PromisedCall, Decodable, Hashable {
     }
 }
 
-/// Loads what `SaveWeights` saved into an existing model; legacy dialect only.
+/// Loads a checkpoint of `SaveWeights` into an existing model; legacy dialect only.
 ///
 /// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always,
-/// and takes the optimiser whatever `optimizer` says.
+/// and takes the optimiser regardless of `optimizer`.
 struct LoadWeights: PromisedCall, Decodable, Hashable {
     static let path = "load_weights"
-    /// Twice the same state is that state.
+    /// Loading the same state twice has the same result.
     var repetition: Repetition { .harmless }
 
     let modelID: String
@@ -275,7 +275,7 @@ struct LoadWeights: PromisedCall, Decodable, Hashable {
     struct Outcome: Codable, Sendable, Hashable {}
 }
 
-/// Asks whether saved weights are there: 425 while they are written, 404 where there are none.
+/// Asks whether saved weights exist: 425 while they are being written, 404 if there are none.
 struct WeightsInfo: Call, Decodable, Hashable {
     static let path = "weights_info"
     var repetition: Repetition { .harmless }
@@ -322,7 +322,7 @@ struct TensorData<Element: Codable & Sendable & Hashable & TensorElement>: Codab
     }
 }
 
-/// What a tensor holds.
+/// An element type of tensors.
 protocol TensorElement {
     static var dtype: String { get }
 }
@@ -335,9 +335,9 @@ extension TokenID: TensorElement {
     static var dtype: String { "int64" }
 }
 
-/// One sequence of a training request: what the model reads, and all that the loss needs about each position.
+/// One sequence of a training request: the model's input, and all that the loss needs about each position.
 ///
-/// Position t reads token t and is held to `targetTokens[t]`, the token after it.
+/// Position t reads token t and is trained to predict `targetTokens[t]`, the token after it.
 struct Datum: Codable, Sendable, Hashable {
     struct LossInputs: Codable, Sendable, Hashable {
         let targetTokens: TensorData<TokenID>
@@ -369,10 +369,10 @@ struct Datum: Codable, Sendable, Hashable {
 /// Asks for continuations of a prompt, by saved weights.
 struct Sample: PromisedCall, Decodable, Hashable {
     static let path = "asample"
-    /// The seed stands in it.
+    /// The request contains its seed.
     var repetition: Repetition { .harmless }
 
-    /// Every field is always sent: services differ in what they take for missing ones.
+    /// Every field is always sent: services differ in their defaults for missing ones.
     struct Params: Codable, Sendable, Hashable {
         let maxTokens: Int
         /// Sample i of a request draws from seed + i (SkyRL-tx).
@@ -417,7 +417,7 @@ struct Sample: PromisedCall, Decodable, Hashable {
     struct Outcome: Codable, Sendable, Hashable {
         struct Sequence: Codable, Sendable, Hashable {
             let tokens: [TokenID]
-            /// Of each token, nats; null where not finite.
+            /// Of each token, nats; null if not finite.
             let logprobs: [Float?]?
             /// `stop` or `length`.
             let stopReason: String

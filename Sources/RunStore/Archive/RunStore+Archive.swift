@@ -8,13 +8,13 @@ extension RunStore {
     ///
     /// It is verified whole before it takes its name, so a damaged run is refused; nothing is left behind on failure.
     ///
-    /// - Parameter destination: A folder that is not there yet; or, where the name ends in `.tar`, a file of that format which holds
+    /// - Parameter destination: A folder that is not there yet; or, if the name ends in `.tar`, a file of that format which holds
     ///   such a folder under the run's name.
-    /// - Returns: What the verification of the archive read.
-    /// - Throws: `archiveExists`, `archiveDiffers`, `unknownRun`, `runInUse`; damage; what the disk says.
+    /// - Returns: The result of verifying the archive.
+    /// - Throws: `archiveExists`, `archiveDiffers`, `unknownRun`, `runInUse`; damage; disk errors.
     public func archive(_ runID: String, to destination: URL) throws(StoreError) -> StoreVerification {
         if artifacts.disk.exists(destination) { throw .archiveExists(file: destination.path) }
-        // Nobody may let go of artifacts meanwhile.
+        // No artifact may be deleted meanwhile.
         let lock = try RunLock(run: runID, file: lockFile(of: runID))
         defer { withExtendedLifetime(lock) {} }
         let parent = destination.deletingLastPathComponent()
@@ -80,7 +80,7 @@ extension RunStore {
     }
 }
 
-/// Files as one file of the POSIX ustar format (IEEE Std 1003.1, "pax", ustar interchange format).
+/// A writer of tar files in the POSIX ustar format (IEEE Std 1003.1, "pax", ustar interchange format).
 enum TarFile {
     private static let block = 512
     /// The most bytes of a file: eleven octal digits.
@@ -103,7 +103,7 @@ enum TarFile {
         try output.commit()
     }
 
-    /// What is not in the file as it is in the folder, in a sentence; nil where all is.
+    /// The first difference between the file and the folder, in a sentence; nil if there is none.
     static func difference(from folder: URL, in file: URL, disk: any Disk) throws(StoreError) -> String? {
         try StoreError.wrapping { () throws(DiskError) in
             let archive = try disk.read(file)
@@ -112,10 +112,10 @@ enum TarFile {
                 let data = try source.map { (url) throws(DiskError) in try disk.read(url) } ?? Data()
                 let expected = try header(source == nil ? name + "/" : name, size: data.count, isFolder: source == nil) + data
                 let end = offset + expected.count
-                guard end <= archive.count, archive[offset..<end] == expected else { return "\(name) is not in it as it was written" }
+                guard end <= archive.count, archive[offset..<end] == expected else { return "\(name) is missing or differs" }
                 offset = end + padding(after: data.count)
             }
-            return archive.count == offset + 2 * block ? nil : "it does not end where it should"
+            return archive.count == offset + 2 * block ? nil : "it has the wrong length"
         }
     }
 

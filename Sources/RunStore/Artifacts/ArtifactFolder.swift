@@ -9,14 +9,14 @@ struct ArtifactFolder: Sendable {
     let folder: URL
     let disk: any Disk
 
-    /// Where the artifact of a digest lies.
+    /// The file of a digest's artifact.
     func file(_ hash: String) -> URL {
         folder.appendingPathComponent(String(hash.prefix(2))).appendingPathComponent(hash)
     }
 
     /// The bytes of a digest.
     ///
-    /// - Throws: `missingArtifact`, `damagedArtifact`, or what the disk says.
+    /// - Throws: `missingArtifact`, `damagedArtifact`, or a disk error.
     func read(_ hash: String) throws(StoreError) -> [UInt8] {
         let file = file(hash)
         guard disk.exists(file) else { throw .missingArtifact(file: file.path) }
@@ -26,7 +26,7 @@ struct ArtifactFolder: Sendable {
         return bytes
     }
 
-    /// Writes an artifact so that it is on the medium when this returns.
+    /// Writes an artifact so that it is durable when this returns.
     func write(_ bytes: [UInt8], hash: String) throws(StoreError) {
         try StoreError.wrapping { () throws(DiskError) in
             let file = file(hash)
@@ -48,7 +48,7 @@ struct ArtifactFolder: Sendable {
         }
     }
 
-    /// Removes every file that is not one of `known`: what a crash left behind.
+    /// Removes every file that is not one of `known`: leftovers of a crash.
     func removeAll(except known: Set<String>) throws(StoreError) {
         try StoreError.wrapping { () throws(DiskError) in
             for name in try disk.contents(of: folder) where name.count == 2 {
@@ -71,12 +71,12 @@ struct ArtifactFolder: Sendable {
 
 /// The artifacts that runs refer to.
 ///
-/// Used inside write transactions only: their lock is what keeps files and rows together.
+/// Used inside write transactions only: their lock keeps files and rows consistent.
 struct ArtifactTable {
     let db: Database
     let folder: ArtifactFolder
 
-    /// Stores both parts of a state: first the files, on the medium, then the rows that make them known.
+    /// Stores both parts of a state: first the files, durably, then the rows that make them known.
     func store(_ hashed: HashedSnapshot) throws {
         try store(hashed.snapshot.weights, hash: hashed.stored.weights, kind: "weights")
         try store(hashed.snapshot.optimizer, hash: hashed.stored.optimizer, kind: "optimizer")
@@ -84,21 +84,21 @@ struct ArtifactTable {
 
     private func store(_ bytes: [UInt8], hash: String, kind: String) throws {
         let isKnown = try Bool.fetchOne(db, sql: "SELECT EXISTS (SELECT 1 FROM artifact WHERE hash = ?)", arguments: [hash]) ?? false
-        // A file without a row may not have reached the medium; one with a row may have been damaged since.
+        // A file without a row may not have reached the disk; one with a row may have been damaged since.
         if try !isKnown || !folder.holds(hash) { try folder.write(bytes, hash: hash) }
         if !isKnown {
             try db.execute(sql: "INSERT INTO artifact (hash, bytes, kind) VALUES (?, ?, ?)", arguments: [hash, bytes.count, kind])
         }
     }
 
-    /// Forgets what nothing refers to any more.
+    /// Deletes the rows of artifacts that nothing refers to any more.
     func forgetUnreferenced() throws {
         try db.execute(sql: "DELETE FROM artifact WHERE hash NOT IN (\(Self.references))")
     }
 
     /// Removes the files that nothing refers to and that have no row, among them those of transactions that were never committed.
     ///
-    /// Must be the only thing in its transaction: what is forgotten in the same one could come back by a roll-back.
+    /// Must be alone in its transaction: rows that are deleted in the same one could come back by a rollback.
     func removeForgottenFiles() throws {
         // Rows and references say the same; reading both keeps a damaged row from costing a good file.
         let known = try String.fetchAll(db, sql: "SELECT hash FROM artifact UNION \(Self.references)")

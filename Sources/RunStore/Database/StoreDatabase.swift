@@ -4,10 +4,10 @@ import SQLiteAccess
 
 /// The SQLite file of a store: opened once, read by many, written by one at a time.
 ///
-/// Its write lock is also what guards the artifacts: they are written and removed only inside a write transaction, so no process
+/// Its write lock also guards the artifacts: they are written and removed only inside a write transaction, so no process
 /// can remove a file that another one is about to refer to.
 struct StoreDatabase: Sendable {
-    /// Where the file lies; named in errors.
+    /// The file's path, for errors.
     let path: String
     private let pool: DatabasePool
 
@@ -15,25 +15,25 @@ struct StoreDatabase: Sendable {
     ///
     /// - Parameters:
     ///   - isExpected: Whether something else in the folder shows that the file must be there.
-    ///   - format: What the file is.
+    ///   - format: The kind of database.
     init(file: URL, isExpected: Bool, format: StoreFormat = Schema.format) throws(StoreError) {
         path = file.path
         do {
             try Self.inspect(file, isExpected: isExpected, format: format)
             pool = try DatabasePool(path: path, patience: Self.patience)
             try pool.writeWithoutTransaction { [path] db in
-                // The pool asks for the write-ahead log, and SQLite may answer with another journal: by that a loss of power could undo
-                // what was acknowledged.
+                // The pool asks for the write-ahead log, and SQLite may answer with another journal mode, in which a power loss could undo
+                // acknowledged commits.
                 guard try String.fetchOne(db, sql: "PRAGMA journal_mode") == "wal" else {
                     throw StoreError.database(
                         file: path, action: "open",
-                        reason: "its write-ahead log could not be set up; try again, or name a folder on a disk of this machine with "
+                        reason: "its write-ahead log could not be set up; try again, or name a folder on a local disk with "
                             + "--store")
                 }
                 try Self.checkVersion(try String.fetchOne(db, sql: "SELECT sqlite_version()") ?? "")
                 try db.execute(sql: "PRAGMA synchronous = FULL")
-                // Before any table, so that a store whose making was cut short is known for one. It is also a commit at each opening:
-                // what a killed process committed and had not synchronised is on the medium before artifacts are removed because of it.
+                // Before any table, so that a store whose creation was interrupted is recognised as one. It is also a commit at each
+                // opening: a killed process's unsynchronised commits become durable before artifacts are removed because of them.
                 try db.execute(sql: "PRAGMA application_id = \(format.applicationID)")
                 try Self.settle(db)
             }
@@ -43,7 +43,7 @@ struct StoreDatabase: Sendable {
         }
     }
 
-    /// One snapshot of the database, whatever is written meanwhile.
+    /// One snapshot of the database, unaffected by concurrent writes.
     func read<T>(_ action: String, _ body: (Database) throws -> T) throws(StoreError) -> T {
         do {
             return try pool.read(body)
@@ -52,7 +52,7 @@ struct StoreDatabase: Sendable {
         }
     }
 
-    /// One transaction: committed and on the medium when this returns, rolled back when it throws.
+    /// One transaction: committed and durable when this returns, rolled back when it throws.
     func write<T>(_ action: String, _ body: (Database) throws -> T) throws(StoreError) -> T {
         do {
             return try pool.write(body)
@@ -70,33 +70,33 @@ struct StoreDatabase: Sendable {
     /// How long to wait for another process, which may be writing large weights.
     private static let patience = Duration.seconds(60)
 
-    /// Copies what earlier processes left in the write-ahead log into the database.
+    /// Checkpoints the write-ahead log that earlier processes left.
     ///
-    /// Where a synchronisation of the log failed, the system may show its pages and never write them. What is committed after them would
-    /// be lost with them; pages of the database are written anew.
+    /// If a sync of the log failed, the system may show its pages and never write them. Later commits would be lost with them; pages of the
+    /// database are written anew.
     private static func settle(_ db: Database) throws {
         do {
             try db.checkpoint()
         } catch let error where error.resultCode == .busy {
-            // Another process is doing so: it opened the store before this one and has settled what was left.
+            // Another process is doing so: it opened the store before this one and has checkpointed the old log.
         }
     }
 
-    /// Refuses what must not be touched, before anything is written.
+    /// Refuses a file that must not be touched, before anything is written.
     private static func inspect(_ file: URL, isExpected: Bool, format: StoreFormat) throws {
         let isThere = FileManager.default.fileExists(atPath: file.path)
         let size = isThere ? try FileManager.default.attributesOfItem(atPath: file.path)[.size] as? Int : nil
         guard let size, size > 0 else {
             if isExpected {
                 throw StoreError.damagedDatabase(
-                    file: file.path, reason: "it is \(size == nil ? "missing" : "empty"), but artifacts lie beside it")
+                    file: file.path, reason: "it is \(size == nil ? "missing" : "empty"), but its folder holds artifacts")
             }
             return
         }
         do {
             try refuse(file, access: .reading, format: format)
         } catch let error as DatabaseError where error.extendedResultCode == .readOnlyRollback {
-            // A crash cut a transaction short: only who may write can undo it, and nothing can be read before that.
+            // A crash interrupted a transaction: only a writer can roll it back, and nothing can be read before that.
             try refuse(file, access: .writing, format: format)
         }
     }
@@ -114,11 +114,11 @@ struct StoreDatabase: Sendable {
     }
 }
 
-/// What one of a store's databases is: how to tell it, and how its earlier formats become the newest.
+/// The format of one of a store's databases: its application id, its version and its migrations.
 struct StoreFormat: Sendable {
     /// The format that this program writes; equal to the number of the last migration.
     let version: Int
-    /// Tells the file from any other SQLite file.
+    /// Distinguishes the file from any other SQLite file.
     let applicationID: Int
     /// Brings a database from the format before to the one of that number.
     let migration: @Sendable (Database, Int) throws -> Void
@@ -141,24 +141,24 @@ struct StoreFormat: Sendable {
 
 /// The tables of a store, as numbered migrations that are never edited.
 ///
-/// Texts that a model or a task wrote are blobs of UTF-8, because SQLite's texts end at a NUL character. Small columns stand before
+/// Texts that a model or a task wrote are blobs of UTF-8, because SQLite's texts end at a NUL character. Small columns come before
 /// blobs, so that sums over episodes do not read the blobs.
 enum Schema {
     /// The format that this program writes; equal to the number of the last migration.
     static let version = 4
     /// The first SQLite with strict tables.
     static let leastSQLite = [3, 37]
-    /// "Auto" in ASCII: tells a store from any other SQLite file.
+    /// "Auto" in ASCII: distinguishes a store from any other SQLite file.
     static let applicationID = 0x4175_746F
 
-    /// What the database of runs is.
+    /// The format of the database of runs.
     static let format = StoreFormat(version: version, applicationID: applicationID, migration: migrate)
 
     private static func migrate(_ db: Database, to format: Int) throws {
         switch format {
         case 1: try db.execute(sql: first)
         case 2:
-            // What an environment thought of turns before the last, where it judged any: JSON.
+            // An environment's verdicts on turns before the last, if it judged any: JSON.
             try db.execute(sql: "ALTER TABLE episode ADD COLUMN turn_verdicts BLOB")
         case 3:
             try db.execute(sql: third)
@@ -170,7 +170,7 @@ enum Schema {
         }
     }
 
-    // Generations and episodes of earlier formats keep a null: what was not recorded when it was made cannot be vouched for.
+    // Generations and episodes of earlier formats keep a null: data that was not recorded at the time cannot be vouched for.
     private static let third = """
         ALTER TABLE run ADD COLUMN rollbacks INTEGER NOT NULL DEFAULT 0;
         ALTER TABLE generation ADD COLUMN lineage TEXT;
@@ -258,7 +258,7 @@ enum Schema {
         """
 }
 
-/// What format 3 does to the digests of runs; never edited, as the migration that it is part of.
+/// The change of format 3 to the digests of runs; like its migration, it is never edited.
 enum RunDigestMigration {
     /// Makes the digest of each whole run cover its figures and the number of its rollbacks.
     ///
@@ -281,7 +281,7 @@ enum RunDigestMigration {
     }
 }
 
-/// Records as JSON text, the form in which they lie in the database: sorted keys, exact numbers, non-finite ones as words.
+/// Records as JSON text, the form in which they are stored in the database: sorted keys, exact numbers, non-finite ones as words.
 struct RecordCoding {
     /// Named in errors.
     let file: String
@@ -317,7 +317,7 @@ struct RowReader {
     let row: Row
     /// Named in errors.
     let file: String
-    /// What the row holds, named in errors.
+    /// The name of the row's record, for errors.
     let record: String
 
     func value<T: DatabaseValueConvertible>(_ column: String, as type: T.Type = T.self) throws(StoreError) -> T {
@@ -337,12 +337,12 @@ struct RowReader {
         return choice
     }
 
-    /// A text of any characters, stored as UTF-8; nothing stands for an empty one.
+    /// A text of any characters, stored as UTF-8; NULL is read as empty.
     func text(_ column: String) throws(StoreError) -> String {
         String(decoding: try bytes(column), as: UTF8.self)
     }
 
-    /// A blob; nothing stands for an empty one.
+    /// A blob; NULL is read as empty.
     func bytes(_ column: String) throws(StoreError) -> Data {
         try optional(column) ?? Data()
     }
@@ -362,12 +362,12 @@ enum NumberBlob {
         data(words: numbers.lazy.map(\.bitPattern))
     }
 
-    /// The integers, or nil where the bytes are not whole words.
+    /// The integers, or nil if the bytes are not whole words.
     static func integers(_ data: Data) -> [Int32]? {
         words(data).map { $0.map { Int32(bitPattern: $0) } }
     }
 
-    /// The numbers, bit for bit, or nil where the bytes are not whole words.
+    /// The numbers, bit for bit, or nil if the bytes are not whole words.
     static func floats(_ data: Data) -> [Float]? {
         words(data).map { $0.map { Float(bitPattern: $0) } }
     }

@@ -5,13 +5,13 @@ import SQLiteAccess
 extension RunStore {
     /// Episodes of one generation in the order in which they were committed, each checked against its digest.
     ///
-    /// All of them together are checked against the generation's too. None where there is no such generation.
+    /// All of them together are checked against the generation's too. Empty if there is no such generation.
     ///
     /// - Parameters:
     ///   - verdict: Only those of this verdict; nil for all.
     ///   - offset: How many of them to leave out first.
     ///   - limit: The most to return; nil for no limit.
-    /// - Throws: `episodesNotKept` where they were let go of; damage.
+    /// - Throws: `episodesNotKept` if they were deleted; damage.
     public func episodes(
         of runID: String, generation: Int, verdict: VerdictKind? = nil, offset: Int = 0, limit: Int? = nil
     ) throws(StoreError) -> [Episode] {
@@ -100,7 +100,7 @@ struct EpisodeWriter {
         ordinal += 1
     }
 
-    /// The row of a problem, made where the run has not met it; two problems of one id may still differ in level or wording.
+    /// The row of a problem, inserted if it is new to the run; two problems of one id may still differ in level or wording.
     private mutating func key(of problem: Problem) throws -> Int64 {
         if let key = problems[problem] { return key }
         let rows = try Row.fetchAll(
@@ -132,7 +132,7 @@ struct EpisodeReader {
     private let record: String
     private let rows: RowCursor
     private var problems: [Int64: Problem] = [:]
-    /// The digest of the episodes read so far; nil where one of them has none.
+    /// The digest of the episodes read so far; nil if one of them has none.
     private(set) var digest: EpisodesDigest? = EpisodesDigest()
 
     /// The episodes of a run that a query for rows of `episode` gives.
@@ -177,7 +177,7 @@ struct EpisodeReader {
 
     /// Refuses episodes, read to the end, that are not all those that their generation was committed with.
     func checkWhole(count: Int, of generation: RowReader, _ coding: RecordCoding) throws(StoreError) {
-        guard try generation.value("episodes") == count else { throw generation.damage("\(count) of its episodes are there") }
+        guard try generation.value("episodes") == count else { throw generation.damage("\(count) episodes were found") }
         guard let text: String = try generation.optional("lineage") else { return }
         let lineage = try coding.value(StoredLineage.self, from: text, record: "the lineage of \(generation.record)")
         guard digest?.hexadecimal == lineage.episodes else { throw generation.damage("its episodes are not those that were committed") }
@@ -236,7 +236,7 @@ enum EpisodeDigest {
 
     /// One value with its kind and length, so that no two lists of values give the same bytes.
     ///
-    /// SQLite keeps no NaN, no sign of a zero and not always an empty blob, so those count as what comes back.
+    /// SQLite keeps no NaN, no sign of a zero and not always an empty blob, so those are hashed as SQLite returns them.
     private static func append(_ value: DatabaseValue, to bytes: inout [UInt8]) {
         switch value {
         case .null: append(Data(), tag: 0, to: &bytes)
@@ -267,21 +267,21 @@ struct EpisodesDigest {
         bytes.append(contentsOf: digest)
     }
 
-    /// SHA-256 in hexadecimal; that of nothing where there are no episodes.
+    /// SHA-256 in hexadecimal; that of nothing if there are no episodes.
     var hexadecimal: String { ContentHash.hexadecimal(of: bytes) }
 }
 
-/// How the rewards and lengths of a generation's episodes are spread.
+/// Histograms of the rewards and lengths of a generation's episodes.
 public struct EpisodeHistograms: Sendable, Hashable, Codable {
     /// The generation.
     public let generation: Int
-    /// Judged episodes by reward: ten equal parts of 0...1, the last with its upper end.
+    /// Judged episodes by reward: ten equal bins of 0...1, the last with its upper end.
     public let rewards: [Int]
     /// Episodes that could not be judged; no part of `rewards`.
     public let unscorable: Int
-    /// Tokens by which neighbouring parts of `lengths` differ; the same for all generations of a run.
+    /// The width of a bin of `lengths` in tokens; the same for all generations of a run.
     public let tokensPerBin: Int
-    /// Episodes by sampled tokens: part `i` holds those from `i * tokensPerBin` up to the next.
+    /// Episodes by sampled tokens: bin `i` holds those from `i * tokensPerBin` up to the next.
     public let lengths: [Int]
 }
 
@@ -290,7 +290,7 @@ extension RunStore {
     ///
     /// Every episode is read and checked for it.
     ///
-    /// - Parameter lengthBins: About how many parts the lengths fall into.
+    /// - Parameter lengthBins: About how many bins the lengths fall into.
     public func histograms(of runID: String, lengthBins: Int = 20) throws(StoreError) -> [EpisodeHistograms] {
         precondition(lengthBins > 0, "\(lengthBins) length bins")
         var spreads: [(generation: Int, rewards: [Double?], lengths: [Int])] = []
@@ -330,7 +330,7 @@ struct StoredProblem {
     }
 }
 
-/// What a verdict says, without its particulars.
+/// The kind of a verdict, without its score and feedback.
 public enum VerdictKind: String, Sendable, Hashable, Codable, CaseIterable {
     /// The response was found correct.
     case correct
@@ -363,7 +363,7 @@ struct StoredVerdict {
         self.feedback = feedback
     }
 
-    /// The verdict; a score that is not a number is not kept by SQLite, and is read as what it was.
+    /// The verdict; SQLite stores a NaN score as NULL, which is read back as NaN.
     var verdict: Verdict {
         switch kind {
         case .correct: .correct(score: score ?? .nan, feedback: feedback)
@@ -387,7 +387,7 @@ enum TurnLayout {
         }
     }
 
-    /// The turns, or nil where the arrays do not add up.
+    /// The turns, or nil if the arrays do not add up.
     static func turns(_ numbers: [Int32], tokens: [TokenID], logprobs: [Float]) -> [Turn]? {
         guard numbers.count.isMultiple(of: 3) else { return nil }
         var turns: [Turn] = []
@@ -415,7 +415,7 @@ enum TurnLayout {
 struct TurnVerdicts: Codable {
     private let verdicts: [Int: Verdict]
 
-    /// Those of an episode; nil where no turn was judged by itself.
+    /// Those of an episode; nil if no turn was judged by itself.
     init?(_ turns: [Turn]) {
         verdicts = Dictionary(uniqueKeysWithValues: turns.enumerated().compactMap { index, turn in turn.verdict.map { (index, $0) } })
         if verdicts.isEmpty { return nil }

@@ -33,16 +33,16 @@ extension ExportedMessage {
     }
 }
 
-/// A turn of the policy as data sets know it: what stood before it, what was said, and what is known of it.
+/// A turn of the policy for a data set: its context, its text and its verdict.
 struct ExportedTurn {
-    /// What was said before, from the problem's prompt on.
+    /// The earlier messages, from the problem's prompt on.
     let context: [ExportedMessage]
     /// The same as plain text.
     let plainContext: String
     let text: String
     /// Its place among the policy's turns, from 1 up.
     let number: Int
-    /// What was thought of this very turn: of the last that on the episode, of an earlier one only where it was judged.
+    /// The verdict on this turn: the episode's for the last turn; for an earlier one only if it was judged.
     let verdict: Verdict?
     /// Whether the policy wrote it.
     let isOwn: Bool
@@ -66,7 +66,7 @@ struct ExportedTurn {
 extension Episode {
     /// The policy's turns in order.
     ///
-    /// - Throws: What the reader throws; it is asked only where there are several.
+    /// - Throws: The reader's error; it is used only if there are several turns.
     func exportedTurns(_ reader: any TurnReader) throws -> [ExportedTurn] {
         var exported: [ExportedTurn] = []
         let (system, question) = reader.opening(for: problem.prompt)
@@ -96,25 +96,25 @@ extension Episode {
     }
 }
 
-/// Reads the texts of an episode's turns, which are kept as tokens, and says in which form the policy was asked.
+/// A decoder of an episode's turns, which are stored as tokens; it also knows the format in which the policy was prompted.
 ///
 /// Of an episode of one turn only the form is asked for: its prompt and response are kept as texts.
 public protocol TurnReader: Sendable {
     /// Whether the policy was asked in turns of a conversation; else in plain text.
     var isConversational: Bool { get }
 
-    /// What the model's chat template has to be told for the prompts to be those that the policy saw; empty where it needs nothing.
+    /// The chat template's arguments that reproduce the prompts that the policy saw; empty if it needs none.
     var templateArguments: [String: Bool] { get }
 
-    /// What a turn of the policy says, without special tokens.
+    /// The text of a turn of the policy, without special tokens.
     func said(_ tokens: [TokenID]) -> String
 
     /// Tokens as plain text with special tokens spelled out, so that a tokenizer finds them again.
     func spelled(_ tokens: [TokenID]) -> String
 
-    /// What the environment says in the tokens between two turns of the policy.
+    /// The environment's message in the tokens between two turns of the policy.
     ///
-    /// - Throws: Where the tokens do not follow the form.
+    /// - Throws: If the tokens do not follow the format.
     func observed(_ tokens: [TokenID]) throws -> String
 
     /// The system message, if any, and the user's text with which the policy was asked this prompt.

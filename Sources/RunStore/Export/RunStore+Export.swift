@@ -4,18 +4,18 @@ import SQLiteAccess
 import Texts
 
 extension RunStore {
-    /// Writes what a run's verified episodes give as a data set: JSON lines with the columns that TRL expects, and nothing else.
+    /// Writes a run's verified episodes as a data set: JSON lines with the columns that TRL expects, and nothing else.
     ///
-    /// Line by line, `provenance` says where each row came from. Never exported are episodes without a verdict, those on problems that are
+    /// Line by line, `provenance` records each row's origin. Never exported are episodes without a verdict, those on problems that are
     /// not of the training split or that were evaluated, and those of generations that the run itself may not learn from
     /// (`ActiveGenerations`).
     ///
     /// - Parameters:
-    ///   - form: Which columns, and what is taken.
+    ///   - form: The columns, and the episodes that are selected.
     ///   - isUnique: Whether a row that is the same as an earlier one is left out.
     ///   - reader: Reads the turns of the run's policy.
     ///   - destination: A file that appears whole or not at all, and `provenance` with it.
-    /// - Throws: `nothingToExport` where there is no row in this form; damage; what the disk says.
+    /// - Throws: `nothingToExport` if there is no row in this form; damage; disk errors.
     public func exportEpisodes(
         of runID: String, as form: DatasetForm, unique isUnique: Bool = false, reading reader: any TurnReader, to destination: URL,
         provenance: URL
@@ -55,7 +55,7 @@ extension RunStore {
 }
 
 extension ExportCount {
-    /// Why there is no row, and what there may be instead.
+    /// The reason why there is no row, with an alternative.
     fileprivate func reason(_ form: DatasetForm) -> String {
         let judged = episodes - unscorable - heldOut
         if episodes == 0 {
@@ -63,23 +63,23 @@ extension ExportCount {
                 ? "no generation has episodes that may be learned from"
                 : "its episodes are no longer kept; start runs that keep more with --set store.keepEpisodes=N"
         }
-        guard judged > 0 else { return "none of its \(episodes) episodes was judged, and what was not judged teaches nothing" }
+        guard judged > 0 else { return "none of its \(episodes) episodes was judged, and only judged episodes are exported" }
         switch form {
         case .kto: return "no turn of its \(judged) judged episodes can be labelled"
         case .sft, .messages:
             let left = cutOff + mixed > 0 ? " (\(cutOff) right but cut off, \(mixed) right after a turn that was not)" : ""
             return "none of its \(judged) judged episodes is right to the end\(left), so there is nothing to imitate; "
-                + "--form kto takes what is wrong too"
+                + "--form kto also exports wrong answers"
         case .preference:
-            return "in no generation has a problem both a right and a wrong answer, so there are no pairs; --form kto needs none, and "
+            return "no problem of any generation has both a right and a wrong answer, so there are no pairs; --form kto needs none, and "
                 + "more samples of each problem (recipe.samplesPerProblem) make them likelier"
         }
     }
 }
 
-/// What episodes are exported as: a data set whose columns have the names that TRL expects.
+/// The format of an exported data set, whose columns have the names that TRL expects.
 public enum DatasetForm: String, Sendable, Hashable, Codable, CaseIterable {
-    /// `prompt` and `completion`: what was judged right, to be imitated; a turn a row.
+    /// `prompt` and `completion`: answers that were judged right, to be imitated; one turn per row.
     case sft
     /// `messages`: whole episodes that were judged right, to be imitated.
     case messages
@@ -89,7 +89,7 @@ public enum DatasetForm: String, Sendable, Hashable, Codable, CaseIterable {
     case kto
 }
 
-/// One row of a data set; what a form does not have is left out.
+/// One row of a data set; columns that a form does not have are omitted.
 struct DatasetRow: Encodable {
     /// A text, or the messages that hold it.
     enum Content: Encodable {
@@ -125,13 +125,13 @@ struct DatasetRow: Encodable {
 struct DatasetRows {
     let reader: any TurnReader
 
-    /// What a turn answers and what it says; with a label where one is given.
+    /// A turn's prompt and completion, with a label if one is given.
     func completion(_ turn: ExportedTurn, label: Bool? = nil) -> DatasetRow {
         DatasetRow(
             prompt: prompt(of: turn), completion: reply(turn), label: label, templateArguments: arguments(of: turn), tools: turn.tools)
     }
 
-    /// Two answers to what the first of them answers.
+    /// Two answers to the first one's prompt.
     func pair(chosen: ExportedTurn, rejected: ExportedTurn) -> DatasetRow {
         DatasetRow(
             prompt: prompt(of: chosen), chosen: reply(chosen), rejected: reply(rejected), templateArguments: arguments(of: chosen),
@@ -168,7 +168,7 @@ final class DatasetFiles {
     private let provenance: URL
     private let encoder = JSONEncoder()
     private var lines = (rows: Data(), origins: Data())
-    /// The rows that were written, where none may come twice.
+    /// The rows that were written, if duplicates are omitted.
     private var known: Set<Data>?
 
     init(_ destination: URL, provenance: URL, isUnique: Bool) throws(DiskError) {
@@ -179,7 +179,7 @@ final class DatasetFiles {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     }
 
-    /// Adds a row and where it came from, unless it is known and none may come twice.
+    /// Adds a row and its provenance, unless it is a duplicate that is to be omitted.
     ///
     /// - Returns: Whether it was added.
     func add(_ row: DatasetRow, from origin: some Encodable) throws -> Bool {
@@ -211,7 +211,7 @@ final class DatasetFiles {
     }
 }
 
-/// Takes in a run's episodes in order and writes the rows that they give in one form.
+/// Receives a run's episodes in order and writes the rows that they give in one form.
 struct DatasetWriter {
     private let form: DatasetForm
     private let manifest: RunManifest
@@ -228,7 +228,7 @@ struct DatasetWriter {
         self.evaluated = evaluated
     }
 
-    /// Takes in an episode of a generation; generations follow each other.
+    /// Adds an episode of a generation; generations follow each other.
     mutating func add(_ episode: Episode, generation: Int) throws {
         if generation != self.generation {
             try writePairs()
@@ -251,12 +251,12 @@ struct DatasetWriter {
         }
     }
 
-    /// Writes what is still held back.
+    /// Writes the pending rows.
     mutating func finish() throws { try writePairs() }
 
     private mutating func add(_ turn: ExportedTurn, of episode: Episode) throws {
         if let verdict = turn.verdict, verdict.exportedReward == nil { return }
-        // A turn that was not judged by itself is as right as what it led to.
+        // A turn that was not judged by itself is as right as its episode.
         let isRight = turn.verdict?.isCorrect ?? episode.verdict.isCorrect
         if isRight && turn.isCutOff {
             count.cutOff += 1
@@ -306,7 +306,7 @@ struct DatasetWriter {
     }
 }
 
-/// What an export wrote, and what it left out.
+/// The counts of the rows that an export wrote, and of the episodes that it left out.
 public struct ExportCount: Sendable, Hashable, Codable {
     /// Rows written, with as many lines of provenance.
     public internal(set) var rows = 0
@@ -322,7 +322,7 @@ public struct ExportCount: Sendable, Hashable, Codable {
     public internal(set) var cutOff = 0
     /// Right episodes with a turn that was judged wrong: as `messages` that turn would be imitated too.
     public internal(set) var mixed = 0
-    /// Rows that were the same as an earlier one, where these were to be left out.
+    /// Rows that were the same as an earlier one, if these were to be left out.
     public internal(set) var repeated = 0
     /// Generations whose episodes the run may not learn from: those that failed safety, and those that a rollback took back.
     public internal(set) var barred: [Int] = []
@@ -331,16 +331,16 @@ public struct ExportCount: Sendable, Hashable, Codable {
 }
 
 extension Verdict {
-    /// The reward, where there is one that can be written down: what could not be judged has none.
+    /// The reward, if it is finite; an unscorable verdict has none.
     var exportedReward: Double? { reward.flatMap { $0.isFinite ? $0 : nil } }
 }
 
-/// Collects what one generation answered to each prompt, and pairs right with wrong.
+/// Collects one generation's answers to each prompt, and pairs right with wrong.
 ///
 /// The same weights, or those of neighbouring steps, wrote both sides. Every text is used once: with r different right answers and w
 /// wrong ones there are min(r, w) pairs, in the order of the episodes. A text that was judged both ways takes no side.
 struct PreferencePairing {
-    /// An answer with where it came from.
+    /// An answer with its provenance.
     typealias Answer = (turn: ExportedTurn, origin: RowProvenance)
 
     private struct Answers {
@@ -351,7 +351,7 @@ struct PreferencePairing {
     private var places: [[ExportedMessage]: Int] = [:]
     private var answers: [Answers] = []
 
-    /// Takes in a judged answer.
+    /// Adds a judged answer.
     mutating func add(_ answer: Answer, isRight: Bool) {
         let place = places[answer.turn.context] ?? answers.count
         if place == answers.count {
@@ -376,7 +376,7 @@ struct PreferencePairing {
     }
 }
 
-/// Where a row, or one side of a pair, came from: exactly enough to find its episode in the store and to make it again.
+/// The provenance of a row, or of one side of a pair: exactly enough to find its episode in the store and to reproduce it.
 struct RowProvenance: Encodable {
     let run: String
     let generation: Int
@@ -389,7 +389,7 @@ struct RowProvenance: Encodable {
     let turn: Int
     /// The verifier and its version, as the run recorded them.
     let verifier: String?
-    /// What it gave this very turn; absent for an earlier turn of a right episode that was not judged by itself.
+    /// The verifier's reward for this turn; absent for an earlier turn of a right episode that was not judged by itself.
     let reward: Double?
     let feedback: String?
     /// SHA-256 of the weights that wrote it, and the optimiser steps taken since.
@@ -412,7 +412,7 @@ struct RowProvenance: Encodable {
     }
 }
 
-/// Where both sides of a pair came from.
+/// The provenance of both sides of a pair.
 struct PairProvenance: Encodable {
     let chosen: RowProvenance
     let rejected: RowProvenance

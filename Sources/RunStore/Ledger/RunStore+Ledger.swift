@@ -62,7 +62,7 @@ extension RunStore {
         try database.write("finish run \(runID)") { db in
             var run = try openRun(runID, in: db)
             guard summary.weightsHash == run.incumbent.weights else {
-                throw StoreError.contradiction(run: runID, reason: "the summary is of other weights than the incumbent's")
+                throw StoreError.contradiction(run: runID, reason: "the summary does not belong to the incumbent's weights")
             }
             run.summary = text
             run.spent = try coding.text(of: RunExpense(seconds: summary.seconds, wall: summary.wallSeconds), record: "the expense")
@@ -112,10 +112,10 @@ extension RunStore {
                 "is '\(generation.decision.outcome.rawValue)' and comes with\(promoted == nil ? "out" : "") a new incumbent")
         }
         if let promoted, promoted.stored.weights != generation.candidateHash {
-            throw contradiction("names another candidate than the one that it promotes")
+            throw contradiction("names a different candidate from the one that it promotes")
         }
         guard generation.incumbentHash == promoted?.stored.weights ?? run.incumbent.weights else {
-            throw contradiction("names another incumbent than the one that it leaves")
+            throw contradiction("names a different incumbent from the one that it leaves")
         }
         guard generation.episodes == episodes.count else {
             throw contradiction("counts \(generation.episodes) episodes and comes with \(episodes.count)")
@@ -125,10 +125,10 @@ extension RunStore {
 
 /// The ledger of one run.
 ///
-/// While it exists nobody else writes that run.
+/// While it exists no other ledger writes that run.
 ///
-/// A call is one SQLite transaction, and the artifacts that it refers to are on the medium before it is committed. Calls cannot be
-/// cancelled half-way: what takes a moment is better finished than lost.
+/// A call is one SQLite transaction, and the artifacts that it refers to are durable before it is committed. Calls cannot be
+/// cancelled half-way: a short commit is better finished than lost.
 public struct StoredLedger: RunLedger {
     /// The run's name.
     public let runID: String
@@ -157,7 +157,7 @@ public struct StoredLedger: RunLedger {
         uncommitted.clear()
     }
 
-    /// Commits a generation: its record, its episodes and, where it was promoted, the new incumbent.
+    /// Commits a generation: its record, its episodes and, if it was promoted, the new incumbent.
     public func commit(
         _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, spent: RunExpense
     ) async throws(StoreError) {
@@ -175,9 +175,9 @@ public struct StoredLedger: RunLedger {
         return episodes
     }
 
-    /// The state of the incumbent before the present one; the base's where there was none.
+    /// The state of the incumbent before the present one; the base's if there was none.
     ///
-    /// - Throws: `weightsNotKept` where the run keeps only the incumbent's.
+    /// - Throws: `weightsNotKept` if the run keeps only the incumbent's.
     public func previousIncumbent() async throws(StoreError) -> PolicySnapshot { try store.previousIncumbent(of: runID) }
 
     /// Closes the run with its sealed result.
@@ -185,9 +185,9 @@ public struct StoredLedger: RunLedger {
         try store.finish(runID, summary)
     }
 
-    /// What is committed of the run.
+    /// The committed state of the run.
     ///
-    /// - Throws: `RunLedgerError` where the run has not begun or is finished; `StoreError` where anything is missing or damaged.
+    /// - Throws: `RunLedgerError` if the run has not begun or is finished; `StoreError` if anything is missing or damaged.
     public func resumePoint() async throws -> ResumePoint {
         do {
             return try store.resumePoint(of: runID)
@@ -200,14 +200,14 @@ public struct StoredLedger: RunLedger {
 }
 
 extension RunStore {
-    /// The ledger of a run that is to begin or to go on; what crashes left behind is cleared away first.
+    /// The ledger of a run that is to begin or to resume; leftovers of crashes are removed first.
     ///
     /// - Parameters:
     ///   - retaining: How many promoted states besides the base and the incumbent keep weights and optimiser, so that a rollback can
     ///     go back to them; the base and the incumbent always do.
     ///   - episodes: How many of the newest generations keep their episodes; nil for all.
-    ///   - clock: Tells how long the run is worked on.
-    /// - Throws: `runInUse` where somebody writes the run now; `invalidRunID`.
+    ///   - clock: Measures how long the run is worked on.
+    /// - Throws: `runInUse` if the run is being written; `invalidRunID`.
     public func ledger(
         _ runID: String, retaining retained: Int = 0, episodes: Int? = nil, clock: any WorldClock = SystemClock()
     ) throws(StoreError) -> StoredLedger {
@@ -222,18 +222,18 @@ extension RunStore {
 
     /// Removes the files that no committed run refers to.
     func removeForgottenFiles() throws(StoreError) {
-        try database.write("clear away artifacts") { db in try ArtifactTable(db: db, folder: artifacts).removeForgottenFiles() }
+        try database.write("remove unused artifacts") { db in try ArtifactTable(db: db, folder: artifacts).removeForgottenFiles() }
     }
 }
 
-/// What a run keeps besides its base and its incumbent.
+/// The retention policy: the states and episodes that a run keeps besides its base and its incumbent.
 struct Retention: Hashable {
     /// How many other promoted states keep weights and optimiser.
     let states: Int
     /// How many of the newest generations keep their episodes; nil for all.
     let episodes: Int?
 
-    /// Lets go of the states of all but the incumbent and the newest others.
+    /// Releases the states of all but the incumbent and the newest others.
     ///
     /// The base and the incumbent are referred to by the run itself, so no number here can cost them.
     func releaseStates(of run: StoredRun, in db: Database) throws {
@@ -246,7 +246,7 @@ struct Retention: Hashable {
             arguments: [run.key, run.incumbent.weights, run.key, run.incumbent.weights, states])
     }
 
-    /// Lets go of the episodes of all but the newest generations, and of the problems that only they refer to.
+    /// Deletes the episodes of all but the newest generations, and of the problems that only they refer to.
     func releaseEpisodes(of run: StoredRun, in db: Database) throws {
         guard let episodes, run.generations > episodes else { return }
         let last = run.generations - episodes
@@ -263,7 +263,7 @@ struct Retention: Hashable {
 extension RunStore {
     /// Makes the state after an earlier generation the run's state again, weights and optimiser bit for bit, in one transaction.
     ///
-    /// Nothing is taken out of the record: an unfinished run goes on with the generation after the last committed one, and a rollback
+    /// Nothing is taken out of the record: an unfinished run resumes with the generation after the last committed one, and a rollback
     /// can be undone by one to the later generation while its weights are kept. If all its generations are committed, resuming it seals
     /// the incumbent that the rollback chose. A finished run stays finished, because choosing another state by its sealed result would
     /// make that result worthless.
@@ -290,7 +290,7 @@ extension RunStore {
                 throw StoreError.unknownGeneration(run: runID, given: target, last: run.generations)
             }
             guard ends[target].incumbent != present.incumbent else {
-                let made = present.incumbent == 0 ? "its base" : "what generation \(present.incumbent) made"
+                let made = present.incumbent == 0 ? "its base" : "the one from generation \(present.incumbent)"
                 throw StoreError.nothingToRollBack(run: runID, reason: "after generation \(target) its incumbent was \(made), as it is now")
             }
             let state = try state(of: ends[target].incumbent, of: run, generations)
@@ -313,7 +313,7 @@ extension RunStore {
         }
     }
 
-    /// The state of the incumbent before the present one; the base's where there was none.
+    /// The state of the incumbent before the present one; the base's if there was none.
     func previousIncumbent(of runID: String) throws(StoreError) -> PolicySnapshot {
         let state = try database.read("read run \(runID)") { db in
             let run = try stored(runID, in: db)
@@ -339,7 +339,7 @@ extension RunStore {
 }
 
 extension RunStore {
-    /// The lineage of a run's incumbent, from what was committed with each generation.
+    /// The lineage of a run's incumbent, from the records committed with each generation.
     public func lineage(of runID: String) throws(StoreError) -> RunHistory {
         let (run, generations) = try database.read("read run \(runID)") { db in
             let run = try stored(runID, in: db)
@@ -362,7 +362,7 @@ extension RunStore {
     {
         generations.filter { $0.record.decision.outcome == .promoted }.map { generation in
             let record = generation.record, line = ends[record.number]
-            // The incumbent before it is what stood at the end of the generation before it on its line.
+            // Its parent is the incumbent at the end of the preceding generation on its line.
             let parent = ends[line.generations.last { $0 < record.number } ?? 0].incumbent
             let read = (generation.lineage?.earlier ?? []) + [record.number]
             return RunHistory.Step(

@@ -5,7 +5,7 @@ import Synchronization
 
 /// The row of a run.
 ///
-/// Its digest covers all that decides how the run goes on, so a changed bit is noticed before it is used.
+/// Its digest covers all that decides how the run continues, so a changed bit is noticed before it is used.
 struct StoredRun {
     let key: Int64
     let id: String
@@ -32,7 +32,7 @@ struct StoredRun {
 
     /// The run of this exact name, or nil.
     ///
-    /// - Throws: `damagedRecord` where the row is not what was once written.
+    /// - Throws: `damagedRecord` if the row differs from the one that was written.
     static func find(_ id: String, in db: Database, file: String) throws -> StoredRun? {
         guard let row = try Row.fetchOne(db, sql: "SELECT * FROM run WHERE id = ?", arguments: [id]) else { return nil }
         let reader = RowReader(row: row, file: file, record: "run \(id)")
@@ -70,7 +70,7 @@ struct StoredRun {
             ])
     }
 
-    /// Writes what changes in the course of a run.
+    /// Writes the columns that change in the course of a run.
     func update(in db: Database) throws {
         try db.execute(
             sql: """
@@ -108,11 +108,11 @@ struct StoredRun {
 /// A committed generation as it is stored.
 struct StoredGeneration {
     let record: GenerationRecord
-    /// Where it came from; nil in what formats before 3 wrote.
+    /// Its lineage; nil in formats before 3.
     let lineage: StoredLineage?
-    /// The incumbent that it made, where it made one and its state is still kept.
+    /// The incumbent that it made, if it made one and its state is still kept.
     let state: StoredSnapshot?
-    /// Whether its episodes were let go of.
+    /// Whether its episodes were deleted.
     let isCollected: Bool
 
     /// Adds a generation; `state` is the incumbent that it made, if it made one.
@@ -144,7 +144,7 @@ struct StoredGeneration {
         }
         guard generations.count == run.generations else {
             throw StoreError.damagedRecord(
-                file: coding.file, record: "run \(run.id)", reason: "\(generations.count) of \(run.generations) generations are there")
+                file: coding.file, record: "run \(run.id)", reason: "\(generations.count) of \(run.generations) generations were found")
         }
         return generations
     }
@@ -174,7 +174,7 @@ struct StoredGeneration {
     }
 }
 
-/// Where a committed generation came from: stored beside its record, and covered by the same digest.
+/// The lineage of a committed generation: stored beside its record, and covered by the same digest.
 struct StoredLineage: Codable, Hashable {
     /// SHA-256 of the weights of the incumbent that it began with.
     let parent: String
@@ -200,7 +200,7 @@ final class UncommittedTime: Sendable {
     /// Not a task, since the threads of tasks are busy with the run.
     private let queue = DispatchQueue(label: "autodidact.uncommitted")
 
-    /// The time of a run that begins, or goes on, now.
+    /// The time of a run that begins, or resumes, now.
     ///
     /// - Parameter earlier: Seconds that were spent since the last commit before.
     init(of lock: RunLock, earlier: Double, clock: any WorldClock) {
@@ -232,11 +232,11 @@ final class UncommittedTime: Sendable {
         }
     }
 
-    /// What cannot be written is missing in a list of runs, which is no reason to end one.
+    /// A failed write only makes the time in a list of runs too short, which is no reason to end the run.
     private func write(_ seconds: Double) { try? lock.write(uncommittedSeconds: seconds) }
 }
 
-/// Which earlier episodes were read since the last commit: what the next generation learned from besides its own.
+/// Which earlier episodes were read since the last commit: the next generation learned from them besides its own.
 final class EpisodesRead: Sendable {
     private let numbers = Mutex<Set<Int>>([])
 
@@ -254,18 +254,18 @@ final class EpisodesRead: Sendable {
     }
 }
 
-/// What is said of an evaluation in one line of a list.
+/// The headline figures of an evaluation, for one line of a list.
 ///
 /// Without intervals: a claim needs the whole evaluation.
 public struct HeadlineFigures: Sendable, Hashable, Codable {
     /// Problems evaluated.
     public let n: Int
-    /// Mean over problems of the share of correct samples; nil where no sample could be judged.
+    /// Mean over problems of the share of correct samples; nil if no sample could be judged.
     public let meanAtK: Double?
-    /// Share of problems whose greedy response was correct; nil where none could be judged.
+    /// Share of problems whose greedy response was correct; nil if none could be judged.
     public let greedy: Double?
 
-    /// The headline of an evaluation; what could not be judged is left out.
+    /// The headline of an evaluation; unscorable samples are left out.
     public init(_ evaluation: EvaluationResult) {
         n = evaluation.outcomes.count
         meanAtK = Self.mean(evaluation.outcomes.filter { $0.judged > 0 }.map { Double($0.correct) / Double($0.judged) })
@@ -277,7 +277,7 @@ public struct HeadlineFigures: Sendable, Hashable, Codable {
     }
 }
 
-/// The headlines of a run.
+/// The headline figures of a run.
 public struct RunFigures: Sendable, Hashable, Codable {
     /// The base on the held-out problems.
     public internal(set) var baseline: HeadlineFigures
@@ -291,8 +291,8 @@ public struct RunFigures: Sendable, Hashable, Codable {
     public internal(set) var before: HeadlineFigures?
     /// The final incumbent on them.
     public internal(set) var after: HeadlineFigures?
-    /// The generation that the last rollback by hand went back to; nil where there was none, where a candidate was promoted since, or
-    /// where the incumbent is the one of the sealed result.
+    /// The generation that the last rollback by hand went back to; nil if there was none, if a candidate was promoted since, or
+    /// if the incumbent is the one of the sealed result.
     public internal(set) var rolledBackTo: Int?
     /// The caveats of the result once the run is finished, and until then those that its generations recorded; nil if there are none.
     var caveats: [String]?
@@ -303,7 +303,7 @@ public struct RunFigures: Sendable, Hashable, Codable {
         promotions = 0
     }
 
-    /// What the figures of a run must be, from all of its records.
+    /// The figures of a run, computed from all of its records.
     init(
         baseline: EvaluationResult, records: [GenerationRecord], rollbacks: [RunRollback], summary: RunSummary?, incumbentHash: String
     ) {
@@ -334,7 +334,7 @@ public struct RunFigures: Sendable, Hashable, Codable {
         (rolledBackTo, caveats) = (nil, summary.caveats)
     }
 
-    /// Takes a rollback by hand into account; `evaluation` is that of the incumbent that stands again, which may be the one that the
+    /// Takes a rollback by hand into account; `evaluation` is that of the incumbent that is restored, which may be the one that the
     /// sealed result is of.
     mutating func rollBack(to generation: Int, incumbent evaluation: EvaluationResult, isSealed: Bool = false) {
         incumbent = HeadlineFigures(evaluation)

@@ -14,7 +14,7 @@ import struct Foundation.URL
 
 /// An open file, closed when it goes out of scope and never inherited by a child process.
 ///
-/// The system's calls are restarted when interrupted and say what failed.
+/// System calls are restarted when interrupted, and errors name the failed action.
 struct FileDescriptor: ~Copyable {
     private let number: Int32
     private let path: String
@@ -30,7 +30,7 @@ struct FileDescriptor: ~Copyable {
         self.calls = calls
     }
 
-    /// Opens a file that is there to be locked, making it where there is none.
+    /// Opens a file that is there to be locked, making it if there is none.
     init(lockFile: URL) throws(DiskError) {
         try self.init(lockFile.path, flags: O_RDWR | O_CREAT, action: "open")
     }
@@ -66,15 +66,15 @@ struct FileDescriptor: ~Copyable {
         }
     }
 
-    /// What was opened.
+    /// The status of the open file (`fstat`).
     borrowing func status() throws(DiskError) -> FileStatus {
         var status = stat()
-        guard unsafe fstat(number, &status) == 0 else { throw DiskError(action: "look at", path: path, errorNumber: errno) }
+        guard unsafe fstat(number, &status) == 0 else { throw DiskError(action: "stat", path: path, errorNumber: errno) }
         return FileStatus(
             isFile: status.st_mode & S_IFMT == S_IFREG, permissions: Int(status.st_mode & 0o7777), isRemoved: status.st_nlink == 0)
     }
 
-    /// Waits until everything written has reached the medium.
+    /// Waits until everything written has reached the disk (`fsync`).
     borrowing func synchronize() throws(DiskError) {
         var result: Int32
         repeat { result = calls.synchronize(number) } while result == -EINTR
@@ -113,11 +113,11 @@ struct FileDescriptor: ~Copyable {
     }
 }
 
-/// What the system says of an opened file.
+/// The status of an open file.
 struct FileStatus {
     /// Whether it is a file, and not a folder, device or pipe.
     let isFile: Bool
-    /// Who may do what: the low twelve bits of its mode.
+    /// The permissions: the low twelve bits of its mode.
     let permissions: Int
     /// Whether it has no name any more.
     let isRemoved: Bool
@@ -133,10 +133,10 @@ package protocol SystemCalls: Sendable {
     /// How many of the bytes were written; may be fewer than given.
     func write(_ number: Int32, _ bytes: UnsafeRawBufferPointer) -> Int
 
-    /// Waits until everything written has reached the medium.
+    /// Waits until everything written has reached the disk (`fsync`).
     func synchronize(_ number: Int32) -> Int32
 
-    /// Gives a file another name, in place of what had it.
+    /// Renames a file, replacing any file of that name.
     func rename(_ path: String, to name: String) -> Int32
 
     /// Makes one directory.
@@ -199,14 +199,14 @@ package struct RealCalls: SystemCalls {
     private func result(_ value: Int32) -> Int32 { value < 0 ? -errno : value }
 }
 
-/// The right to write a run, given back by the system when the process that holds it ends in any way.
+/// The lock for writing a run, which the system releases when its process ends in any way.
 final class RunLock: Sendable {
     private let descriptor: FileDescriptor
     private let file: URL
 
     /// Takes the lock of a run.
     ///
-    /// - Throws: `StoreError.runInUse` with the holder's process id where another process, or another ledger here, holds it.
+    /// - Throws: `StoreError.runInUse` with the holder's process id if another process, or another ledger here, holds it.
     init(run: String, file: URL) throws(StoreError) {
         self.file = file
         descriptor = try Self.taken(run: run, file: file)
@@ -217,13 +217,13 @@ final class RunLock: Sendable {
         try descriptor.overwriteBeginning(with: LockNote(seconds: seconds).data)
     }
 
-    /// For how long a run has been worked on since its last commit; 0 where nobody noted it.
+    /// For how long a run has been worked on since its last commit; 0 if nothing was recorded.
     static func uncommittedSeconds(in file: URL) throws(DiskError) -> Double {
         guard SystemDisk().exists(file) else { return 0 }
         return LockNote(try FileDescriptor(lockFile: file).readToEnd(atMost: LockNote.length)).seconds
     }
 
-    /// Removes the file; whoever has opened it already takes the lock of a new one instead.
+    /// Removes the file; a process that has already opened it takes the lock of a new one instead.
     func removeFile() throws(StoreError) {
         try StoreError.wrapping { () throws(DiskError) in try SystemDisk().remove(file) }
     }
@@ -240,7 +240,7 @@ final class RunLock: Sendable {
             if let holder = try holder(afterTaking: descriptor) {
                 throw .runInUse(run: run, process: holder.process)
             }
-            // A file that was removed between opening and locking keeps nobody out.
+            // A file that was removed between opening and locking excludes no other process.
             if try !isRemoved(descriptor) { return descriptor }
         }
     }
@@ -249,7 +249,7 @@ final class RunLock: Sendable {
         do throws(DiskError) { return try descriptor.status().isRemoved } catch { throw .disk(error) }
     }
 
-    /// Nil once the lock is taken, or what the holder wrote of itself; tries more than once, because a list of runs holds each lock for
+    /// Nil once the lock is taken, or the holder's note; tries more than once, because a list of runs holds each lock for
     /// an instant.
     private static func holder(afterTaking descriptor: borrowing FileDescriptor) throws(StoreError) -> LockNote? {
         do throws(DiskError) {
@@ -270,9 +270,9 @@ final class RunLock: Sendable {
     }
 }
 
-/// What stands in the lock file of a run: who writes the run, and how long it has been worked on since its last commit.
+/// The contents of a run's lock file: the process that writes the run, and the time worked since the last commit.
 private struct LockNote {
-    /// The process that holds the lock, or held it last; nil where the file does not tell.
+    /// The process that holds the lock, or held it last; nil if the file does not say.
     let process: Int?
     let seconds: Double
 
@@ -297,14 +297,14 @@ private struct LockNote {
     }
 }
 
-/// Where a store may lie.
+/// The check that a store is on a local file system.
 ///
-/// SQLite's write-ahead log needs memory that all processes of a store share, and locks that hold among them: file systems of other
-/// machines give neither for certain (sqlite.org/wal.html).
+/// SQLite's write-ahead log needs memory that all processes of a store share, and locks that hold among them: network file systems
+/// guarantee neither (sqlite.org/wal.html).
 enum StorePlace {
-    /// The file system of other machines that a folder lies on, or would lie on; nil for one of this machine.
+    /// The type of the network file system that a folder is on, or would be on; nil for a local one.
     static func networkFileSystem(of folder: URL) -> String? {
-        // What a system does not list is taken for its own; there the log itself is tried.
+        // Without a list of mounts the folder counts as local; setting up the log is then the test.
         guard let mounts = try? String(contentsOfFile: "/proc/self/mountinfo", encoding: .utf8) else { return nil }
         var place = folder.standardizedFileURL
         while !FileManager.default.fileExists(atPath: place.path), place.path != "/" { place.deleteLastPathComponent() }
@@ -338,9 +338,9 @@ enum StorePlace {
 extension Secret {
     /// The secret in a file that its owner alone can read.
     ///
-    /// Permissions and content are those of one opened file, so nobody can exchange it in between.
+    /// Permissions and content are those of one opened file, so it cannot be swapped in between.
     ///
-    /// - Throws: `SecretError.readableByOthers` where group or others may do anything with it; else `unreadable`, or as `init(_:from:)`.
+    /// - Throws: `SecretError.readableByOthers` if group or others may do anything with it; else `unreadable`, or as `init(_:from:)`.
     public init(file path: String) throws(SecretError) {
         let (status, content) = try Self.content(of: path)
         guard status.isFile else { throw .unreadable(path: path, reason: "it is a folder, device or pipe; name a file") }
@@ -352,7 +352,7 @@ extension Secret {
     /// Room for a secret in UTF-32 with blank lines around it.
     private static let mostBytes = 8 * longest
 
-    /// What the file is and, where it may be taken, what it holds, as far as it is read.
+    /// The file's status and, if it is acceptable, its contents up to the size limit.
     private static func content(of path: String) throws(SecretError) -> (FileStatus, Data) {
         do throws(DiskError) {
             let file = try FileDescriptor(path, flags: O_RDONLY | O_NONBLOCK, action: "read")

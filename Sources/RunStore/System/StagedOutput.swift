@@ -11,15 +11,15 @@ package final class StagedOutput {
     package let companionDestination: URL?
     private let folder: URL
     private let lock: FileDescriptor
-    /// What `commit()` has renamed, in order.
+    /// The outputs that `commit()` has renamed, in order.
     private var placed: [URL] = []
 
-    /// Where the output is to be written.
+    /// The staging path to which the output is to be written.
     package var url: URL { Self.staged(destination, in: folder) }
-    /// Where its companion is to be written.
+    /// The staging path of its companion.
     package var companion: URL? { companionDestination.map { Self.staged($0, in: folder) } }
 
-    /// Prepares the hidden folder, after removing what a killed process has left.
+    /// Prepares the hidden folder, after removing the leftovers of a killed process.
     ///
     /// - Throws: Also if another process is writing the same output.
     package init(_ destination: URL, companion: URL? = nil) throws(DiskError) {
@@ -32,7 +32,7 @@ package final class StagedOutput {
         }
         let (files, note) = (folder.appendingPathComponent(Self.filesName), folder.appendingPathComponent(Self.noteName))
         if disk.exists(note) {
-            // The process was killed between the two renames, and nobody has replaced the companion since.
+            // The process was killed between the two renames, and the companion has not been replaced since.
             if let companion, disk.exists(Self.staged(destination, in: folder)), try disk.read(note) == Self.identity(of: companion) {
                 try disk.remove(companion)
             }
@@ -45,7 +45,7 @@ package final class StagedOutput {
     }
 
     deinit {
-        // What cannot be removed now is removed by the next output of this name.
+        // A folder that cannot be removed now is removed by the next output of this name.
         try? SystemDisk().remove(folder)
     }
 
@@ -79,14 +79,14 @@ package final class StagedOutput {
 
     private func rename(_ source: URL, to name: URL) throws(DiskError) {
         guard !SystemDisk().exists(name) else {
-            throw DiskError(action: "create", path: name.path, reason: "it has appeared meanwhile and is not replaced; choose another path")
+            throw DiskError(action: "create", path: name.path, reason: "it was created in the meantime; choose another path")
         }
         let result = RealCalls().rename(source.path, to: name.path)
         guard result == 0 else { throw DiskError(action: "rename", path: name.path, errorNumber: -result) }
         placed.append(name)
     }
 
-    /// What tells a file from a later one of the same name; nil if there is no such file.
+    /// An identity that distinguishes a file from a later one of the same name; nil if there is no such file.
     private static func identity(of url: URL) -> Data? {
         guard let attributes = try? FileManager.default.attributesOfItem(atPath: url.path) else { return nil }
         let changed = (attributes[.modificationDate] as? Date)?.timeIntervalSince1970

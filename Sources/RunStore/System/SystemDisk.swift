@@ -11,9 +11,9 @@ public import struct Foundation.Data
     import Musl
 #endif
 
-/// The real disk.
+/// The real disk of this machine.
 ///
-/// What it says is done has reached the medium.
+/// An operation is durable once it has returned.
 public struct SystemDisk: Disk {
     private let calls: any SystemCalls
 
@@ -41,7 +41,7 @@ public struct SystemDisk: Disk {
     }
 
     /// Makes a directory with its parents; each new name is synchronised in the directory above it, and so is that of the directory
-    /// itself where it is there already, because whoever made it may have failed or been killed before that.
+    /// itself if it exists already, because its creator may have failed or been killed before that.
     public func createDirectory(_ url: URL) throws(DiskError) {
         var failure = make(url)
         let parent = url.deletingLastPathComponent()
@@ -77,7 +77,7 @@ public struct SystemDisk: Disk {
         }
     }
 
-    /// Makes one directory; 0 or what the system said.
+    /// Makes one directory; returns 0 or the error number.
     private func make(_ url: URL) -> Int32 {
         -calls.makeDirectory(url.path)
     }
@@ -106,9 +106,9 @@ public struct SystemClock: WorldClock {
     }
 }
 
-/// A file written under a temporary name that takes its real name only once it is whole and on the medium.
+/// A file written under a temporary name that takes its real name only once it is complete and durable.
 ///
-/// Without `commit()` nothing is left behind, and what had the name before stays.
+/// Without `commit()` nothing is left behind, and an existing file of that name stays.
 final class AtomicFile {
     private let destination: URL
     private let temporary: String
@@ -149,13 +149,13 @@ final class AtomicFile {
     }
 }
 
-/// A file that grows at its end, such as a log; made where there is none, and kept where there is one.
+/// An append-only file, such as a log; it is created if it does not exist.
 ///
-/// It is not synchronised: what a crash of the machine takes with it is the end of a log, nothing that was promised.
+/// It is not synchronised: a crash of the machine may lose the end of a log, but nothing that was promised.
 public final class AppendedFile: Sendable {
     private let descriptor: FileDescriptor
 
-    /// Opens the file at `path`; a pipe that nobody reads is an error at once.
+    /// Opens the file at `path`; a pipe without a reader is an error at once.
     public init(_ path: String) throws(DiskError) {
         descriptor = try FileDescriptor(path, flags: O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK, action: "append to")
     }
@@ -167,7 +167,7 @@ public final class AppendedFile: Sendable {
 }
 
 extension DiskError {
-    /// The failure that the system reports as `errorNumber`, with what to do about it where that is known.
+    /// The failure that the system reports as `errorNumber`, with a remedy if one is known.
     init(action: String, path: String, errorNumber: Int32) {
         let reason = unsafe String(cString: strerror(errorNumber))
         self.init(action: action, path: path, reason: Self.remedy(for: errorNumber).map { "\(reason); \($0)" } ?? reason)
@@ -186,7 +186,7 @@ extension DiskError {
     private static func remedy(for errorNumber: Int32) -> String? {
         switch errorNumber {
         case ENOSPC, EDQUOT: "free some space there, then resume"
-        case EROFS: "choose a folder on a disk that can be written"
+        case EROFS: "choose a folder on a writable disk"
         case EACCES, EPERM: "choose a folder that you may write to, or change its permissions"
         case EMFILE, ENFILE: "raise the limit on open files (ulimit -n)"
         default: nil

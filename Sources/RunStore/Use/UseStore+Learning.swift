@@ -2,7 +2,7 @@ public import Autodidact
 import Foundation
 import SQLiteAccess
 
-/// A stretch of learning: lessons that a run learns from, and what came of it.
+/// A round of learning: the lessons that a run learns from, and its outcome.
 public struct LearningRound: Sendable, Hashable {
     /// From 1 up.
     public let number: Int
@@ -18,23 +18,23 @@ public struct LearningRound: Sendable, Hashable {
 public struct ServedWeights: Sendable, Hashable {
     /// From 0 up, in time.
     public let number: Int
-    /// What names them.
+    /// The weights' identifier.
     public let weights: String
     /// The run whose incumbent they are; nil for the model that was served first.
     public let run: String?
-    /// The number of those that a rollback leads to; nil where there are none.
+    /// The number of those that a rollback leads to; nil if there are none.
     public let before: Int?
 }
 
-/// The right to learn in a store, which one server has at a time.
+/// The lock for learning in a store, which one server holds at a time.
 ///
-/// The system takes it back when the process that has it ends in any way.
+/// The system releases it when its process ends in any way.
 public final class LearningRight: Sendable {
     private let lock: RunLock
 
-    /// Takes the right for the store in a folder.
+    /// Takes the lock for the store in a folder.
     ///
-    /// - Throws: `StoreError.learnsAlready` where another process has it.
+    /// - Throws: `StoreError.learnsAlready` if another process has it.
     public init(in store: RunStore) throws(StoreError) {
         let file = store.folder.appendingPathComponent("locks").appendingPathComponent("learn.lock")
         do {
@@ -46,9 +46,9 @@ public final class LearningRight: Sendable {
     }
 }
 
-/// What was learned and what was served.
+/// The rounds of learning and the served weights.
 extension UseStore {
-    /// The round that has no outcome yet; nil where there is none.
+    /// The round that has no outcome yet; nil if there is none.
     public func openRound() throws(StoreError) -> LearningRound? {
         try database.read("read the rounds of learning") { db in
             try Row.fetchOne(db, sql: "SELECT * FROM learning_round WHERE closed IS NULL ORDER BY number DESC").map { row in
@@ -62,7 +62,7 @@ extension UseStore {
 
     /// Begins a round.
     ///
-    /// - Parameter prepare: Writes what the round needs. A round that is open has all of that, whenever a process ends.
+    /// - Parameter prepare: Writes the round's input files. A round that is open has all of that, whenever a process ends.
     public func beginRound(
         lessons: Int, at time: Double, after prepare: (LearningRound) throws -> Void = { _ in }
     ) throws -> LearningRound {
@@ -85,7 +85,7 @@ extension UseStore {
         }
     }
 
-    /// Ends a round with what came of it; `promoted` are weights that are served from now on, in the same transaction.
+    /// Ends a round with its outcome; `promoted` are weights that are served from now on, in the same transaction.
     public func end(
         _ round: Int, outcome: String, reason: String, at time: Double, serving promoted: (weights: String, run: String)?
     ) throws(StoreError) {
@@ -104,7 +104,7 @@ extension UseStore {
 
     /// Takes an open round back, as if it had never begun.
     public func abandon(_ round: Int) throws(StoreError) {
-        try database.write("take a round back") { db in
+        try database.write("abandon a round of learning") { db in
             try db.execute(sql: "DELETE FROM learning_round WHERE number = ? AND closed IS NULL", arguments: [round])
         }
     }
@@ -116,7 +116,7 @@ extension UseStore {
         }
     }
 
-    /// When the last round began that learned something; what is known since is new.
+    /// When the last round began that learned something; later lessons are new.
     public func lastLearned() throws(StoreError) -> Double {
         try database.read("read the rounds of learning") { db in
             let sql = "SELECT opened FROM learning_round WHERE closed IS NOT NULL AND outcome <> 'failed' ORDER BY number DESC"
@@ -124,23 +124,23 @@ extension UseStore {
         }
     }
 
-    /// What is served; `first` names the model's own weights, which are noted where nothing was served yet.
+    /// The served weights; `first` names the model's own weights, which are recorded if nothing was served yet.
     public func serving(first weights: String, at time: Double) throws(StoreError) -> ServedWeights {
         if let last = try lastServed() { return last }
-        try database.write("note what is served") { db in
+        try database.write("record the served weights") { db in
             try db.execute(sql: "INSERT INTO served (number, time, weights) VALUES (0, ?, ?)", arguments: [time, weights])
         }
         return ServedWeights(number: 0, weights: weights, run: nil, before: nil)
     }
 
-    /// What names the weights that were served first; nil where nothing was.
+    /// The identifier of the weights that were served first; nil if none were.
     public func firstServed() throws(StoreError) -> String? {
-        try database.read("read what was served") { db in try served(in: db, "WHERE number = 0", [])?.weights }
+        try database.read("read the served weights") { db in try served(in: db, "WHERE number = 0", [])?.weights }
     }
 
-    /// The weights that a rollback would lead to; nil where there are none.
+    /// The weights that a rollback would lead to; nil if there are none.
     public func servedBefore() throws(StoreError) -> ServedWeights? {
-        try database.read("read what was served") { db in
+        try database.read("read the served weights") { db in
             guard let last = try served(in: db, "ORDER BY number DESC LIMIT 1", []), let before = last.before else { return nil }
             return try served(in: db, "WHERE number = ?", [before])
         }
@@ -153,7 +153,7 @@ extension UseStore {
             try db.execute(
                 sql: "INSERT INTO served (number, time, weights, run, before) VALUES (?, ?, ?, ?, ?)",
                 arguments: [last + 1, time, earlier.weights, earlier.run, earlier.before])
-            // What is being learned began from weights that are served no more.
+            // An open round began from weights that are no longer served.
             try db.execute(
                 sql: "UPDATE learning_round SET closed = ?, outcome = 'given up', reason = ?, weights = ? WHERE closed IS NULL",
                 arguments: [time, "the weights that it began with were rolled back", earlier.weights])
@@ -166,7 +166,7 @@ extension UseStore {
         }
     }
 
-    /// What came of the last rounds, the newest first.
+    /// The outcomes of the last rounds, the newest first.
     public func decisions(last count: Int) throws(StoreError) -> [UseReport.Decision] {
         try database.read("read the rounds of learning") { db in
             try Row.fetchAll(
@@ -181,7 +181,7 @@ extension UseStore {
     }
 
     private func lastServed() throws(StoreError) -> ServedWeights? {
-        try database.read("read what was served") { db in try served(in: db, "ORDER BY number DESC LIMIT 1", []) }
+        try database.read("read the served weights") { db in try served(in: db, "ORDER BY number DESC LIMIT 1", []) }
     }
 
     private func served(in db: Database, _ rest: String, _ arguments: StatementArguments) throws -> ServedWeights? {

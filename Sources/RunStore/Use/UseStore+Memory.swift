@@ -8,9 +8,9 @@ extension UseStore {
     /// So many entries are ranked at most to find those like a question.
     private static let mostRanked = 2000
 
-    /// Brings what the memory has of a question to what may be taught of it: without a right answer, there is no entry.
+    /// Updates a question's memory entry to match its lesson: without a right answer, there is no entry.
     ///
-    /// What somebody has edited by hand stays as it is.
+    /// An entry that a user has edited by hand stays as it is.
     public func remember(_ lesson: UseReport.Lesson?, of question: String) throws(StoreError) {
         try remember([question: lesson])
     }
@@ -26,7 +26,7 @@ extension UseStore {
         let comparable = question.collapsingSpace.withoutNUL
         let known = try Row.fetchOne(db, sql: "SELECT id, answer, is_edited FROM memory WHERE question = ?", arguments: [comparable])
         if let known, try reader(known).value("is_edited", as: Bool.self) { return }
-        // What is only better than other responses is no answer to give word for word.
+        // A response that was only preferred to others is not an answer to repeat word for word.
         guard let lesson, let right = lesson.right, lesson.isSaidRight else { return try forgetEntry(of: comparable, in: db) }
         let origin = lesson.people == 0 ? MemoryEntry.verified : lesson.people == 1 ? "1 person" : "\(lesson.people) people"
         let onTrial = MemoryEntry.Standing.onTrial.rawValue
@@ -80,7 +80,7 @@ extension UseStore {
         Set(text.lowercased().split { !$0.isLetter && !$0.isNumber }.prefix(64)).sorted().map { "\"\($0)\"" }
     }
 
-    /// The rarest of some words, as many as stand in few enough entries: those in most of them tell nothing, and would take long to rank.
+    /// The rarest of some words, as many as occur in few enough entries: common ones carry no information, and would take long to rank.
     private func telling(_ words: [String], in db: Database) throws -> [String] {
         let sql = "SELECT count(*) FROM (SELECT 1 FROM memory_words WHERE memory_words MATCH ? LIMIT ?)"
         let counts = try words.map { word in
@@ -132,21 +132,21 @@ extension UseStore {
         }
     }
 
-    /// The entries whose answers somebody has written by hand.
+    /// The entries whose answers a user has written by hand.
     public func editedEntries() throws(StoreError) -> [MemoryEntry] {
         try database.read("read the memory") { db in
             try Row.fetchAll(db, sql: "SELECT * FROM memory WHERE is_edited = 1 ORDER BY id").map(entry)
         }
     }
 
-    /// The entry of this number; nil where there is none.
+    /// The entry of this number; nil if there is none.
     public func entry(_ id: MemoryEntry.ID) throws(StoreError) -> MemoryEntry? {
         try database.read("read the memory") { db in
             try Row.fetchOne(db, sql: "SELECT * FROM memory WHERE id = ?", arguments: [id]).map(entry)
         }
     }
 
-    /// Puts another answer in an entry's place, which no feedback changes from then on; false where there is no such entry.
+    /// Puts another answer in an entry's place, which no feedback changes from then on; false if there is no such entry.
     public func overwrite(_ id: MemoryEntry.ID, with answer: String, at time: Double) throws(StoreError) -> Bool {
         try database.write("overwrite an entry") { db in
             try db.execute(

@@ -3,9 +3,9 @@ public import Foundation
 import SQLiteAccess
 import Texts
 
-/// What is kept of a served model's use: answers, what people said of them, memory, and the weights that were served.
+/// The store of a served model's use: answers, users' feedback, memory, and the weights that were served.
 ///
-/// It lies beside the runs, in a database of its own: a run that writes large weights holds the lock of the other, and answers must not
+/// It is beside the runs, in a database of its own: a run that writes large weights holds the lock of the other, and answers must not
 /// wait for that.
 ///
 /// ```swift
@@ -21,11 +21,11 @@ public struct UseStore: Sendable {
     let path: String
     let database: StoreDatabase
 
-    /// Answers that are kept without anybody having said anything of them; older ones are let go of.
+    /// The number of answers without feedback that are kept; older ones are deleted.
     static let mostUnjudged = 100_000
     private static let fileName = "use.sqlite"
 
-    /// Opens the records of the store in a folder, which is there; makes them where there are none.
+    /// Opens the records of the store in an existing folder, and creates them if there are none.
     ///
     /// - Throws: As `RunStore`.
     public init(folder: URL) throws(StoreError) {
@@ -41,7 +41,7 @@ public struct UseStore: Sendable {
 }
 
 extension UseStore {
-    /// Keeps answers; `verdicts` has whether the task's verifier finds the first response of each right, nil where it cannot say.
+    /// Keeps answers; `verdicts` has whether the task's verifier finds the first response of each right, nil if it cannot judge.
     public func add(_ answers: [RecordedAnswer], verdicts: [Bool?] = []) throws(StoreError) {
         try database.write("keep answers") { db in
             let statement = try db.cachedStatement(
@@ -70,17 +70,17 @@ extension UseStore {
         }
     }
 
-    /// The answer of this id; nil where there is none.
+    /// The answer of this id; nil if there is none.
     public func answer(_ id: RecordedAnswer.ID) throws(StoreError) -> RecordedAnswer? {
         try database.read("find answer \(id.shown)") { db in
             try Row.fetchOne(db, sql: "SELECT * FROM answer WHERE id = ?", arguments: [id]).map(answer)
         }
     }
 
-    /// Keeps what somebody says of a response; what they said of it before no longer counts.
+    /// Stores a user's feedback on a response, replacing that user's earlier feedback on it.
     ///
-    /// - Parameter verdicts: What the task's verifier finds; nothing where it cannot say.
-    /// - Returns: False where there is no such answer.
+    /// - Parameter verdicts: The verdicts of the task's verifier; nil for any that it cannot give.
+    /// - Returns: False if there is no such answer.
     @discardableResult
     public func add(_ feedback: Feedback, verdicts: FeedbackVerdicts = FeedbackVerdicts()) throws(StoreError) -> Bool {
         try database.write("keep feedback") { db in
@@ -144,7 +144,7 @@ extension UseStore {
     public func counts() throws(StoreError) -> (answers: Int, feedback: Int) {
         try database.read("count answers") { db in
             (
-                // Also those that were let go of.
+                // Also those that were deleted.
                 try Int.fetchOne(db, sql: "SELECT coalesce(max(key), 0) FROM answer") ?? 0,
                 try Int.fetchOne(db, sql: "SELECT count(*) FROM feedback") ?? 0
             )
@@ -179,7 +179,7 @@ extension UseStore {
         }
     }
 
-    /// Forgets a question: its answers, what was said of them, and what the memory has of it.
+    /// Forgets a question: its answers, their feedback, and its memory entry.
     public func forget(_ question: String) throws(StoreError) {
         let wanted = question.collapsingSpace
         try database.write("forget a question") { db in
@@ -201,7 +201,7 @@ extension UseStore {
         do {
             responses = try JSONDecoder().decode([String].self, from: try reader.bytes("responses"))
         } catch {
-            throw reader.damage("its responses are no JSON")
+            throw reader.damage("its responses are not valid JSON")
         }
         let recalled: String = try reader.value("recalled")
         var answer = RecordedAnswer(
@@ -232,7 +232,7 @@ extension UseStore {
 }
 
 extension Feedback.Statement {
-    /// Whether the response is said to be right; nil where it is only compared.
+    /// Whether the response is said to be right; nil if it is only compared.
     var isRight: Bool? {
         switch self {
         case .verdict(let isRight): isRight
@@ -264,7 +264,7 @@ extension Feedback.Statement {
     }
 }
 
-/// What the task's verifier finds of that which feedback is about; nil where it cannot say.
+/// The task verifier's verdicts on the response and the correction of some feedback; nil if it cannot judge.
 public struct FeedbackVerdicts: Sendable, Hashable {
     /// Whether the response is right that is meant.
     public var response: Bool?
@@ -276,7 +276,7 @@ public struct FeedbackVerdicts: Sendable, Hashable {
 }
 
 extension Feedback {
-    /// Whether a verifier says the same; nil where it gave no verdict on what is meant.
+    /// Whether a verifier agrees; nil if it gave no verdict on the response or correction in question.
     package func isConfirmed(by verdicts: FeedbackVerdicts) -> Bool? {
         switch statement {
         case .verdict(let isRight): verdicts.response.map { $0 == isRight }
@@ -286,7 +286,7 @@ extension Feedback {
         }
     }
 
-    /// What it says of responses to the question, each by itself; what the verifier can judge is not left to people.
+    /// The feedback as statements on single responses to the question; the verifier's verdicts take precedence over the user's.
     package func statements(on answer: RecordedAnswer, verdicts: FeedbackVerdicts) -> [LessonBook.Statement] {
         guard answer.responses.indices.contains(choice) else { return [] }
         let meant = answer.responses[choice]

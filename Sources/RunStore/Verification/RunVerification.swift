@@ -3,14 +3,14 @@ import Foundation
 import SQLiteAccess
 import Texts
 
-/// The verification of one run; each check adds what it finds and lets the others go on.
+/// The verification of one run; each check adds its findings and lets the others continue.
 struct RunVerification {
     private let store: RunStore
     private let db: Database
     private let runID: String
-    /// What was found so far, also in runs before.
+    /// The findings so far, including those of earlier runs.
     private(set) var result: StoreVerification
-    /// Artifacts that were hashed already, with what is wrong with them: runs share some.
+    /// Artifacts that were hashed already, with their errors: runs share some.
     private(set) var hashed: [String: StoreError?]
 
     init(of runID: String, in store: RunStore, _ db: Database, after result: StoreVerification, hashed: [String: StoreError?]) {
@@ -40,7 +40,7 @@ struct RunVerification {
         }
     }
 
-    /// What a run's row holds besides its generations: decodable, and in agreement with them.
+    /// Checks the records in a run's row: they must decode, and agree with its generations.
     private mutating func checkRecords(of run: StoredRun, _ records: [GenerationRecord], _ rollbacks: [RunRollback]) throws {
         let coding = store.coding
         _ = try coding.value(RunManifest.self, from: run.manifest, record: "the manifest of run \(runID)")
@@ -51,11 +51,11 @@ struct RunVerification {
         let expected = RunFigures(
             baseline: baseline, records: records, rollbacks: rollbacks, summary: summary, incumbentHash: run.incumbent.weights)
         if figures != expected {
-            add("the figures of run \(runID) are not those of its records")
+            add("the figures of run \(runID) do not match its records")
         }
     }
 
-    /// One incumbent follows from the other, down to the one that stands.
+    /// Checks that each incumbent follows from the one before, down to the current one.
     private mutating func checkChain(of run: StoredRun, _ generations: [StoredGeneration], _ rollbacks: [RunRollback]) {
         let (ends, present) = ActiveGenerations.lines(generations.map(\.record), rollbacks: rollbacks)
         func hash(of number: Int) -> String { number == 0 ? run.base.weights : generations[number - 1].record.candidateHash }
@@ -68,11 +68,11 @@ struct RunVerification {
             guard committed < generations.count else { break }
             let generation = generations[committed], record = generation.record, name = "generation \(record.number) of run \(runID)"
             if let lineage = generation.lineage, lineage.parent != hash(of: standing.incumbent) {
-                add("\(name) names another incumbent before it than the one that stood")
+                add("\(name) names the wrong previous incumbent")
             }
             standing = ends[record.number]
             if record.incumbentHash != hash(of: standing.incumbent) {
-                add("\(name) leaves another incumbent than the one that follows from its decision")
+                add("\(name) has an incumbent that does not follow from its decision")
             }
         }
         if run.incumbent.weights != hash(of: present.incumbent) {
@@ -82,7 +82,7 @@ struct RunVerification {
 
     private mutating func checkRollback(_ rollback: RunRollback, from: String, to: String) {
         guard rollback.fromHash != from || rollback.toHash != to else { return }
-        add("the rollback of run \(runID) to generation \(rollback.to) names other weights than those of its generations")
+        add("the rollback of run \(runID) to generation \(rollback.to) names weights that do not match its generations")
     }
 
     /// The episodes of a generation: decodable, whole, and counted as its record counts them.
@@ -99,11 +99,11 @@ struct RunVerification {
         }
         result.episodes += count
         if generation.isCollected {
-            if count > 0 { add("\(name) still has episodes that were let go of") }
+            if count > 0 { add("\(name) still has episodes that are marked as deleted") }
             return
         }
         if reader.digest != nil { result.digestedEpisodes += count }
-        if count != record.episodes { add("\(count) of \(record.episodes) episodes of \(name) are there") }
+        if count != record.episodes { add("\(count) of \(record.episodes) episodes of \(name) were found") }
         if let lineage = generation.lineage, reader.digest?.hexadecimal != lineage.episodes {
             add("the episodes of \(name) are not those that were committed")
         }
@@ -135,7 +135,7 @@ struct RunVerification {
         }
     }
 
-    /// What `check` returns; nil where it failed, with a finding that says why.
+    /// The result of `check`; nil if it failed, with a finding that says why.
     @discardableResult
     private mutating func attempt<T>(_ check: (inout Self) throws -> T) -> T? {
         do {
@@ -153,12 +153,12 @@ struct RunVerification {
 }
 
 extension RunStore {
-    /// Reads everything that is kept of the given runs, or of all, and says what is not as it was written.
+    /// Reads everything that is kept of the given runs, or of all, and reports anything missing or corrupt.
     ///
-    /// The database as a whole is checked too: its pages and indices, and that no row refers to one that is not there. A finding does
+    /// The database as a whole is checked too: its pages and indices, and that no row refers to a missing one. A finding does
     /// not end the search.
     ///
-    /// - Throws: Only where the store cannot be read at all.
+    /// - Throws: Only if the store cannot be read at all.
     public func verify(runs names: [String]? = nil) throws(StoreError) -> StoreVerification {
         var (result, runs) = try database.read("verify the store") { db in
             var result = StoreVerification()
@@ -167,7 +167,7 @@ extension RunStore {
             }
             for row in try Row.fetchAll(db, sql: "PRAGMA foreign_key_check") {
                 let (table, other) = (row["table"].flatMap(String.fromDatabaseValue), row["parent"].flatMap(String.fromDatabaseValue))
-                result.add("a row of \(table ?? "a table") refers to a row of \(other ?? "another") that is not there", file: database.path)
+                result.add("a row of \(table ?? "a table") refers to a row of \(other ?? "another") that is missing", file: database.path)
             }
             return (result, try String.fetchAll(db, sql: "SELECT id FROM run ORDER BY key"))
         }
@@ -187,15 +187,15 @@ extension RunStore {
     }
 }
 
-/// What a verification of a store found.
+/// The result of verifying a store.
 public struct StoreVerification: Sendable, Hashable, Codable {
-    /// One thing that is not as it was written.
+    /// One missing or corrupt item.
     public struct Finding: Sendable, Hashable, Codable {
-        /// The run that it concerns; nil where it is the whole store.
+        /// The run that it concerns; nil if it is the whole store.
         public let run: String?
         /// The file that it is in.
         public let file: String
-        /// What is wrong, in a sentence that names it.
+        /// The fault, in a sentence that names the item.
         public let problem: String
     }
 
@@ -207,13 +207,13 @@ public struct StoreVerification: Sendable, Hashable, Codable {
     public internal(set) var episodes = 0
     /// Of these, how many have a digest that they were checked against; formats before 3 wrote none.
     public internal(set) var digestedEpisodes = 0
-    /// What is wrong; empty where nothing is.
+    /// The faults; empty if there are none.
     public internal(set) var findings: [Finding] = []
 
     /// Nothing looked at yet.
     public init() {}
 
-    /// What stands for a store that could not even be opened.
+    /// The result for a store that could not even be opened.
     public init(unopened file: String, error: StoreError) {
         findings = [Finding(run: nil, file: file, problem: "\(error)")]
     }

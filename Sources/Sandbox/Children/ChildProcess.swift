@@ -16,36 +16,36 @@ import Synchronization
     import Darwin
 #endif
 
-/// A child of Autodidact, from its start to its end; killed with all that it started when this value is stopped.
+/// A child process, from its start to its end; stopping it kills it with all its descendants.
 ///
-/// How far that reaches is known from what was started (`Hold`).
+/// Which descendants a kill reaches depends on how it was started (`Hold`).
 final class ChildProcess: Sendable {
-    /// What it writes to its output.
+    /// Its standard output.
     let output: OutputBuffer
-    /// What it writes to its errors.
+    /// Its standard error.
     let errors: OutputBuffer
     private let inputs: AsyncStream<[UInt8]>.Continuation
     private let stops: AsyncStream<Void>.Continuation
     let life: Task<SandboxedProgram.Ending, any Error>
 
-    /// What a kill reaches.
+    /// The scope of a kill.
     enum Hold: Sendable {
         /// All that the child started: it is a sandbox, whose process namespace ends with it.
         case namespace
-        /// All that it started: it is a keeper, which is told to end its descendants.
+        /// All that it started: it is a keeper, which is signalled to end its descendants.
         case keeper
-        /// Its process group, without what has left that.
+        /// Its process group, without processes that have left it.
         case group
     }
 
-    /// What is written to a sandbox's output before anything that a model wrote may run there.
+    /// The line that a sandbox writes before any code of a model may run in it.
     static let ready = Array("ready".utf8)
 
-    /// Starts a command with nothing inherited but what is named: no descriptors but the standard ones, a session of its own.
+    /// Starts a command in a session of its own, with only the given environment and the standard descriptors.
     ///
     /// - Parameters:
-    ///   - folder: Where it starts; where Autodidact was started if nil.
-    ///   - hold: What it is, and so what a kill of it reaches.
+    ///   - folder: The working directory; Autodidact's own if nil.
+    ///   - hold: The kind of child, and so the scope of a kill.
     init(
         _ command: [String], environment: [String: String] = [:], folder: String? = "/", hold: Hold, output: OutputBuffer,
         errors: OutputBuffer
@@ -98,7 +98,7 @@ final class ChildProcess: Sendable {
             let isOverrun = result.closureResult
             switch result.terminationStatus {
             case .exited(let code): return .exited(code)
-            // A keeper ends by a signal where somebody killed it; we do, where the program left more than it could end in its time.
+            // A keeper ends by a signal if it was killed; we kill it if the program left more processes than it could end in time.
             case .signaled where hold == .keeper && !isOverrun: return .lost
             case .signaled(let signal): return .signalled(signal)
             }
@@ -108,7 +108,7 @@ final class ChildProcess: Sendable {
     /// Hands over bytes to read; order is kept.
     func send(_ bytes: [UInt8]) { inputs.yield(bytes) }
 
-    /// Ends what there is to read.
+    /// Closes its standard input.
     func finishInput() { inputs.finish() }
 
     /// Kills the process with all that it started; done at once, waited for by `end()`.
@@ -118,7 +118,7 @@ final class ChildProcess: Sendable {
         stops.finish()
     }
 
-    /// Kills it and waits until it is gone; how it ended, where it could be started.
+    /// Kills it and waits until it is gone; how it ended, if it could be started.
     @discardableResult
     func end() async -> Result<SandboxedProgram.Ending, any Error> {
         stop()
@@ -126,12 +126,12 @@ final class ChildProcess: Sendable {
     }
 }
 
-/// What a child comes to.
+/// The outcome of a child.
 extension ChildProcess {
     /// Far more than a start takes on a busy machine.
     private static let startLimit = Duration.seconds(60)
 
-    /// Whether what held it was ended from outside; ends it.
+    /// Whether its keeper was killed from outside; ends the child.
     var isLost: Bool {
         get async {
             guard case .success(.lost) = await end() else { return false }
@@ -139,11 +139,11 @@ extension ChildProcess {
         }
     }
 
-    /// Waits for the line that proves that the sandbox stands.
+    /// Waits for the line that proves that the sandbox is set up.
     func awaitReady() async throws(SandboxError) {
         let reading = await output.line(within: Self.startLimit)
         guard reading != .line(Self.ready) else { return }
-        // Where it ended by itself, its errors are read to their end first: they say why.
+        // If it ended by itself, its errors are read to their end first: they say why.
         if reading != .closed { stop() }
         let result = await life.result
         var reason = errors.text.trimmingCharacters(in: .whitespacesAndNewlines)
@@ -169,12 +169,12 @@ extension ChildProcess {
     }
 }
 
-/// What moves between Autodidact and a child.
+/// The input and output of a child.
 extension ChildProcess {
-    /// What a part of a child's life ended with.
+    /// The way in which one of a child's I/O tasks ended.
     enum Part { case closed, stop, fed }
 
-    /// Reads to the end, or to the limit, where the program is to be stopped.
+    /// Reads to the end, or to the limit, if the program is to be stopped.
     static func follow(_ written: SubprocessOutputSequence, into buffer: OutputBuffer) async -> Part {
         defer { buffer.close() }
         do {
@@ -186,24 +186,24 @@ extension ChildProcess {
         return .closed
     }
 
-    /// Writes until there is no more, or nobody reads.
+    /// Writes until there is no more, or the pipe is closed.
     static func feed(_ writer: StandardInputWriter, from inputs: AsyncStream<[UInt8]>) async -> Part {
         do {
             for await bytes in inputs { _ = try await writer.write(bytes) }
             try await writer.finish()
         } catch {
-            // Whoever no longer reads has ended, or does not want to: its output tells.
+            // A child that stops reading has ended or ignores its input: its output shows which.
             return .fed
         }
         return .fed
     }
 }
 
-/// What a child has written so far, up to a limit, for one reader at a time.
+/// A bounded buffer of a child's output, for one reader at a time.
 ///
-/// Memory is bounded by the limit, whatever the child writes.
+/// Memory is bounded by the limit, however much the child writes.
 final class OutputBuffer: Sendable {
-    /// What a reader is told.
+    /// The result of a read.
     enum Reading: Sendable, Hashable {
         /// The next line, without its newline.
         case line([UInt8])
@@ -220,19 +220,19 @@ final class OutputBuffer: Sendable {
         var total = 0
         var isClosed = false
         var isFlooded = false
-        /// Where the search for a newline goes on.
+        /// The index at which the search for a newline resumes.
         var searched = 0
         var reader: (id: Int, continuation: CheckedContinuation<Reading, Never>, wantsLine: Bool)?
         var nextID = 0
     }
 
-    /// What a limit counts.
+    /// The quantity that a limit bounds.
     private enum Limit {
         /// All that was ever written; more is a flood.
         case written(Int)
-        /// What was written and not read; more is a flood.
+        /// The unread bytes; more is a flood.
         case unread(Int)
-        /// What is kept; the oldest goes where more comes.
+        /// The retained bytes; the oldest are dropped when more arrive.
         case latest(Int)
     }
 
@@ -248,7 +248,7 @@ final class OutputBuffer: Sendable {
     /// A buffer that never floods and keeps the last bytes only.
     init(latest count: Int) { limit = .latest(count) }
 
-    /// Takes what was read; false where the limit is passed.
+    /// Appends bytes; false if the limit is passed.
     func append(_ piece: [UInt8]) -> Bool {
         wake { state in
             let room: Int
@@ -279,7 +279,7 @@ final class OutputBuffer: Sendable {
     /// Waits for the end of the output.
     func end(within limit: Duration) async -> Reading { await read(wantsLine: false, within: limit) }
 
-    /// What has been written and not been read as lines.
+    /// The output that has not been read as lines.
     var text: String { String(decoding: state.withLock { $0.bytes }, as: UTF8.self) }
 
     /// Whether something was written that has not been read.
@@ -317,7 +317,7 @@ final class OutputBuffer: Sendable {
         }
     }
 
-    /// Tells the reader of that number, if it still waits, that time is up.
+    /// Notifies the reader of that number, if it still waits, that time is up.
     private func expire(_ id: Int) {
         let reader = state.withLock { state in
             guard state.reader?.id == id else { return nil as CheckedContinuation<Reading, Never>? }
@@ -327,7 +327,7 @@ final class OutputBuffer: Sendable {
         reader?.resume(returning: .late)
     }
 
-    /// Changes the state and tells the reader what it waits for, if that is there now.
+    /// Changes the state, and resumes the reader if its result is now available.
     @discardableResult
     private func wake<Value: Sendable>(_ change: (inout sending State) -> Value) -> Value {
         let (value, answer) = state.withLock { state in
@@ -344,7 +344,7 @@ final class OutputBuffer: Sendable {
     }
 
     private static func reading(_ state: inout State, wantsLine: Bool) -> Reading? {
-        // What came before a flood came all the same: the line that says that a sandbox stands, for one.
+        // Lines from before a flood are still delivered, such as the one that says that a sandbox is ready.
         if wantsLine, let place = state.bytes[state.searched...].firstIndex(of: UInt8(ascii: "\n")) {
             let line = Array(state.bytes[..<place])
             state.bytes.removeSubrange(...place)
@@ -377,14 +377,14 @@ final class AsyncSemaphore: Sendable {
         state = Mutex(State(free: max(1, count)))
     }
 
-    /// Does the work when its turn has come, or at once where the task was cancelled: the work itself looks whether it was.
+    /// Runs the work when its turn has come, or at once if the task was cancelled: the work itself checks for that.
     func pass<Result: Sendable>(_ work: () async -> Result) async -> Result {
         let hasTurn = await enter()
         defer { if hasTurn { leave() } }
         return await work()
     }
 
-    /// Waits for a turn, which `leave()` ends; false, without a turn, where the task was cancelled while it waited.
+    /// Waits for a turn, which `leave()` ends; false, without a turn, if the task was cancelled while it waited.
     func enter() async -> Bool {
         let id = state.withLock { state in
             state.nextID += 1
@@ -411,7 +411,7 @@ final class AsyncSemaphore: Sendable {
         }
     }
 
-    /// Ends a turn; who has waited longest is next.
+    /// Ends a turn; the task that has waited longest is next.
     func leave() {
         let next = state.withLock { state -> CheckedContinuation<Bool, Never>? in
             guard !state.waiting.isEmpty else {

@@ -5,7 +5,7 @@ import Texts
 
 /// The file of a verifier's program, with its content's hash at the beginning of the work.
 ///
-/// Of a script the hash is the script's, not its interpreter's: it is the script that judges. What either loads is not looked at.
+/// Of a script the hash is the script's, not its interpreter's: it is the script that judges. Files that either loads are not hashed.
 struct CommandProgram: Sendable {
     /// As the user gave it.
     let path: String
@@ -17,7 +17,7 @@ struct CommandProgram: Sendable {
     /// The program at a path, absolute or from the working folder.
     ///
     /// - Parameter search: The folders in which `env` looks for interpreters, as in `PATH`.
-    /// - Throws: `CommandVerifierError` where there is none that can be run, with all that keeps it from it.
+    /// - Throws: `CommandVerifierError` if there is no runnable program, with all the causes.
     init(_ path: String, search: String = "/usr/bin:/bin") throws(CommandVerifierError) {
         self.path = path
         place = URL(fileURLWithPath: path).standardizedFileURL.path
@@ -27,7 +27,7 @@ struct CommandProgram: Sendable {
 
     /// Reads the file again.
     ///
-    /// - Throws: `VerifierError` where it is not the program that it was.
+    /// - Throws: `VerifierError` if the program has changed.
     func confirm() throws(VerifierError) {
         let now: String
         do throws(CommandVerifierError) {
@@ -55,11 +55,11 @@ struct CommandProgram: Sendable {
     private static let piece = 1 << 20
 }
 
-/// What the system looks at before it starts a file: its permissions and its first line.
+/// The properties that decide whether the system can execute a file: its permissions and its shebang line.
 private struct CommandStart {
     let path: String
     let isExecutable: Bool
-    /// Whether somebody may run it, if not this user here.
+    /// Whether any user may execute it, even if this one may not.
     let isForSomebody: Bool
     let bytes: [UInt8]
 
@@ -88,7 +88,7 @@ private struct CommandStart {
         }
     }
 
-    /// Refuses what the system would not start, with one command that mends all that can be mended so.
+    /// Refuses a file that the system would not execute, with one command that fixes all the causes that it can.
     func check(search: String = "/usr/bin:/bin") throws(CommandVerifierError) {
         if !isExecutable && isForSomebody { throw .forbidden(path: path) }
         let chmod = "chmod +x \(path.shellWord)"
@@ -105,24 +105,24 @@ private struct CommandStart {
             let isMarked = bytes.starts(with: Self.byteOrderMark)
             let line = bytes.dropFirst(isMarked ? 3 : 0).prefix { $0 != UInt8(ascii: "\n") }
             if isMarked {
-                causes.append("begins with a byte order mark, before which the system does not find its interpreter")
+                causes.append("begins with a byte order mark, which hides its #! line from the system")
                 edits.append("1s/^\\xEF\\xBB\\xBF//")
             }
             if line.last == UInt8(ascii: "\r") {
-                causes.append("has the line ends of Windows (CRLF), which the system takes for a part of its interpreter's name")
+                causes.append("has Windows line endings (CRLF), which the system takes for a part of its interpreter's name")
                 edits.append("s/\\r$//")
             }
             let first = String(decoding: line, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
             if first.hasPrefix("#!") {
                 interpreter = String(first.dropFirst(2)).trimmingCharacters(in: .whitespaces)
                 if let interpreter, Self.needsSplitting(interpreter) {
-                    causes.append("gives env more than one word, which needs env -S")
+                    causes.append("gives env more than one argument, which needs env -S")
                     edits.append("1s/env /env -S /")
                 }
             } else if causes.isEmpty, isExecutable, Self.interpreter(for: path) == nil || bytes.isEmpty {
                 throw .notAProgram(path: path)
             } else if let usual = Self.interpreter(for: path), !bytes.isEmpty {
-                causes.append("has no first line that names its interpreter")
+                causes.append("has no #! line that names its interpreter")
                 edits.append("1i #!/usr/bin/env \(usual)")
             }
         }
@@ -146,13 +146,13 @@ private struct CommandStart {
 
     private static func words(_ line: String) -> [Substring] { line.split(whereSeparator: \.isWhitespace) }
 
-    /// Whether `env` would get several words as one name.
+    /// Whether `env` would get several arguments as one name.
     private static func needsSplitting(_ line: String) -> Bool {
         let words = words(line)
         return words.count > 2 && words[0].hasSuffix("/env") && !words[1].hasPrefix("-") && !words[1].contains("=")
     }
 
-    /// The interpreter of a first line where it is not there; nil where it is, or where options of `env` leave open which it is.
+    /// The interpreter of a shebang line if it is not installed; nil if it is, or if options of `env` leave open which it is.
     private static func missing(_ line: String, search: String = "/usr/bin:/bin") -> String? {
         let words = words(line)
         guard let first = words.first.map(String.init) else { return "" }
@@ -165,46 +165,44 @@ private struct CommandStart {
     }
 }
 
-/// Why a program cannot be a verifier, found before any work.
+/// An error that rules a program out as a verifier, found before any work.
 public enum CommandVerifierError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Nothing is there.
+    /// The path does not exist.
     case missing(path: String)
-    /// It is a folder, or something else that is no file.
+    /// It is a folder, or something else that is not a regular file.
     case notAFile(path: String)
-    /// Nobody may run it.
+    /// It has no execute permission.
     case notExecutable(path: String)
-    /// It may be run, but not by this user, or not where it lies.
+    /// It may be run, but not by this user, or not from its file system.
     case forbidden(path: String)
     /// It is neither a program of this system nor a script that names its interpreter.
     case notAProgram(path: String)
     /// The system would not start it as it was saved; the command mends that.
     case unfit(path: String, causes: [String], command: String)
-    /// What its first line names is not there.
+    /// The interpreter in its shebang line is not installed.
     case interpreterMissing(path: String, interpreter: String)
     /// It cannot be read.
     case unreadable(path: String, reason: String)
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         switch self {
         case .missing(let path):
             "there is no verifier '\(path.shown)': give the path of a program"
         case .notAFile(let path):
-            "the verifier '\(path.shown)' is no file: give the path of a program"
+            "the verifier '\(path.shown)' is not a file: give the path of a program"
         case .notExecutable(let path):
             "the verifier '\(path.shown)' is not executable: run chmod +x \(path.shown.shellWord)"
         case .forbidden(let path):
-            "the verifier '\(path.shown)' may not be run by this user, or not from the file system it lies on: copy it to a folder of "
-                + "yours "
-                + "where programs may run"
+            "the verifier '\(path.shown)' may not be run by this user, or not from the file system it is on: copy it to a folder of "
+                + "yours from which programs may be run"
         case .notAProgram(let path):
-            "the verifier '\(path.shown)' is no program: begin a script with a line such as '#!/usr/bin/env python3'"
+            "the verifier '\(path.shown)' is not a program: begin a script with a line such as '#!/usr/bin/env python3'"
         case .unfit(let path, let causes, let command):
             "the verifier '\(path.shown)' \(causes.joined(separator: ", and ")): run \(command)"
         case .interpreterMissing(let path, let interpreter):
-            "the verifier '\(path.shown)' asks in its first line for '\(interpreter.shown)', which is not there: install it, or name "
-                + "another "
-                + "interpreter in that line"
+            "the verifier '\(path.shown)' needs '\(interpreter.shown)', which is not installed: install it, or name another "
+                + "interpreter in its #! line"
         case .unreadable(let path, let reason):
             "the verifier '\(path.shown)' cannot be read: \(reason.shown)"
         }
@@ -217,9 +215,9 @@ final class CommandProcess: Sendable {
     private let limits: CommandLimits
     private let isFresh = Mutex(true)
 
-    /// Kept of what it writes to its errors.
+    /// The bytes of its standard error that are kept.
     private static let errorsKept = 4 << 10
-    /// For the last words of a process that ended, and for its own end where its input ends.
+    /// The grace period for the last output of a process that ended, and for a process to exit after its input is closed.
     private static let farewell = Duration.seconds(2)
 
     /// Starts the program at an absolute path, in the folder that Autodidact runs in.
@@ -230,7 +228,7 @@ final class CommandProcess: Sendable {
             errors: OutputBuffer(latest: Self.errorsKept))
     }
 
-    /// Whether it wrote something that nobody has asked for.
+    /// Whether it wrote unrequested output.
     var isOutOfStep: Bool { child.output.hasUnread }
 
     /// The verdict on a response.
@@ -277,10 +275,10 @@ final class CommandProcess: Sendable {
     /// Kills it with its process group and waits until it is gone.
     func end() async { await child.end() }
 
-    /// Tells a process that waits for a request that none will come, so that it may end by itself.
+    /// Closes the input of an idle process, so that it may exit by itself.
     func dismiss() { child.finishInput() }
 
-    /// Waits a little for the end of a dismissed process, then ends what is left of it.
+    /// Waits a little for the end of a dismissed process, then kills any remains of it.
     func endDismissed() async {
         _ = await child.output.end(within: Self.farewell)
         await child.end()
@@ -292,7 +290,7 @@ final class CommandPool: Sendable {
     private struct State {
         var idle: [CommandProcess] = []
         var all: [ObjectIdentifier: CommandProcess] = [:]
-        /// Why nothing more is asked.
+        /// The fault after which no more requests are sent.
         var end: CommandFault?
     }
 
@@ -309,13 +307,13 @@ final class CommandPool: Sendable {
     }
 
     deinit {
-        // Whoever forgot to close it leaves no process behind.
+        // A pool that was not closed leaves no process behind.
         state.withLock { for process in $0.all.values { process.stop() } }
     }
 
-    /// The verdict on a response, asked for twice where the first process fails.
+    /// The verdict on a response, asked for twice if the first process fails.
     ///
-    /// - Throws: `CommandFault`, that of the second process where there was one.
+    /// - Throws: `CommandFault`, that of the second process if there was one.
     func verdict(on request: CommandRequest) async throws(CommandFault) -> Verdict {
         guard await semaphore.enter() else { throw .cancelled }
         defer { semaphore.leave() }
@@ -326,7 +324,7 @@ final class CommandPool: Sendable {
         }
     }
 
-    /// Throws where the program was found to be another than it was.
+    /// Throws if the program was found to have changed.
     func confirm() throws(VerifierError) {
         if case .notItself(let error) = state.withLock({ $0.end }) { throw error }
     }
@@ -369,7 +367,7 @@ final class CommandPool: Sendable {
     private func take(isFresh: Bool) async throws(CommandFault) -> (process: CommandProcess, isStarted: Bool) {
         let (process, end) = state.withLock { state -> (CommandProcess?, CommandFault?) in
             guard state.end == nil, !isFresh, let process = state.idle.popLast() else { return (nil, state.end) }
-            // What it says now would count as the answer to the next request.
+            // Its pending output would count as the answer to the next request.
             if process.isOutOfStep { state.end = .unbidden }
             return (process, state.end)
         }
@@ -387,7 +385,7 @@ final class CommandPool: Sendable {
         return (started, true)
     }
 
-    /// Looks at the program's file; once it is another, nothing more is asked.
+    /// Checks the program's file; once it has changed, no more requests are sent.
     private func check() throws(CommandFault) {
         do throws(VerifierError) {
             try program.confirm()

@@ -2,14 +2,14 @@ public import Autodidact
 import Foundation
 import Texts
 
-/// Judges responses by a program of the user's own, which answers each request, a line of JSON, with a line of JSON.
+/// A verifier that runs a program of the user's own, which answers each request, a line of JSON, with a line of JSON.
 ///
 /// docs/VERIFIERS.md states the protocol. The program is trusted, as the rest of the user's machine is: it is not sandboxed. It gets
 /// `PATH`, `HOME` and `LANG` and nothing else of Autodidact's environment, and the folder that Autodidact was started in.
 ///
 /// Several processes of it work at a time. Which of them judges a response is left open, so a verdict must not depend on earlier
 /// requests; then neither verdicts nor their order depend on timing. A request without a valid answer is asked once more, of a fresh
-/// process; without one again the verdict is unscorable. Where the program's file has changed, no process of it is started or believed
+/// process; without one again the verdict is unscorable. If the program's file has changed, no process of it is started or believed
 /// any more, and `confirm()` ends the work.
 public final class CommandVerifier: Verifier {
     /// The protocol's version, the program's name, and the first digits of the SHA-256 of its file, so that a changed one is noticed.
@@ -20,7 +20,7 @@ public final class CommandVerifier: Verifier {
     /// The verifier that asks the program at a path, absolute or from the working folder; `close()` ends its processes.
     ///
     /// Nothing is started before the first verdict.
-    /// - Throws: `CommandVerifierError` where there is no program that can be run.
+    /// - Throws: `CommandVerifierError` if there is no program that can be run.
     public init(executable path: String, limits: CommandLimits = CommandLimits()) throws(CommandVerifierError) {
         precondition(
             limits.workers > 0 && limits.line > 0 && limits.verdict > .zero && limits.start >= .zero, "limits that allow nothing: \(limits)"
@@ -34,8 +34,7 @@ public final class CommandVerifier: Verifier {
         }
     }
 
-    /// What the program says of the response without its thoughts; unscorable, with the program's fault, where it twice says nothing
-    /// that is a verdict.
+    /// The program's verdict on the response without its thoughts; unscorable, with the program's fault, if it twice fails to give one.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let said = JudgedResponse(response)?.text else { return JudgedResponse.unfinished }
         do throws(CommandFault) {
@@ -47,9 +46,10 @@ public final class CommandVerifier: Verifier {
         }
     }
 
-    /// What the program does instead of giving a verdict, asked twice; nil where it gives one, whatever it is.
+    /// The program's fault if it twice fails to give a verdict; nil if it gives any verdict.
     ///
-    /// A program may say that it cannot know, which is an answer; one that only fails is none, and is better found before the work.
+    /// A program may say that it cannot know, which is an answer; a program that only fails gives none, and is better found before the
+    /// work.
     public func fault(on response: String, for problem: Problem) async -> String? {
         do throws(CommandFault) {
             _ = try await pool.verdict(on: CommandRequest(response, to: problem))
@@ -65,19 +65,19 @@ public final class CommandVerifier: Verifier {
 
     /// Whether every process of the program was started from the file that `version` names.
     ///
-    /// - Throws: `VerifierError` where one would not have been; then nothing has been judged since.
+    /// - Throws: `VerifierError` if one would not have been; then nothing has been judged since.
     public func confirm() throws(VerifierError) { try pool.confirm() }
 
     /// Ends all processes of the program, those at work included, and waits until they are gone; later verdicts are unscorable.
     public func close() async { await pool.close() }
 
-    /// What the program gets of an environment: enough to find interpreters and files, and no secrets.
+    /// The environment variables that the program gets: enough to find interpreters and files, and no secrets.
     static func environment(from own: [String: String]) -> [String: String] { own.filter { ["PATH", "HOME", "LANG"].contains($0.key) } }
 }
 
-/// What a verifier's program is asked: a line of JSON.
+/// A request to a verifier's program: a line of JSON.
 struct CommandRequest: Sendable, Hashable {
-    /// Names problem and response, so that an answer to another response of the same group is told from its own.
+    /// Names problem and response, so that an answer to another response of the same group is not mistaken for this one's.
     let id: String
     /// The bytes, with the newline.
     let line: [UInt8]
@@ -93,12 +93,12 @@ struct CommandRequest: Sendable, Hashable {
     }
 }
 
-/// What a verifier's program says of a response: one line, read strictly.
+/// The answer of a verifier's program: one line, parsed strictly.
 ///
-/// Exactly one of `correct`, `score` and `unscorable` says it, or `correct` with a `score`. A score alone is correct where it is 1.
-/// What is not understood as a whole is no verdict, because a misread field would become a reward.
+/// Exactly one of `correct`, `score` and `unscorable` says it, or `correct` with a `score`. A score alone is correct if it is 1.
+/// A line that is not understood as a whole is not a verdict, because a misread field would become a reward.
 struct CommandAnswer: Sendable, Hashable {
-    /// What the line says.
+    /// The verdict on the line.
     let verdict: Verdict
 
     private static let fields = ["correct", "score", "feedback", "unscorable", "id"]
@@ -151,7 +151,7 @@ struct CommandAnswer: Sendable, Hashable {
         return abs(score)  // -0 is 0
     }
 
-    /// A text on one line of bounded length; nil where there is none.
+    /// A text on one line of bounded length; nil if there is none.
     private static func text(_ value: JSONNode?, field: String) throws(CommandAnswerError) -> String? {
         guard let value else { return nil }
         guard case .string(let text) = value else { throw .wrongType(field: field, found: value.text, expected: "a text") }
@@ -159,26 +159,26 @@ struct CommandAnswer: Sendable, Hashable {
     }
 }
 
-/// Why a line is no verdict.
+/// An error in a line that should be a verdict.
 enum CommandAnswerError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Its bytes are no text.
+    /// It is not valid UTF-8.
     case notUTF8
-    /// Its text is no JSON; the place is counted in characters from 1.
+    /// It is not valid JSON; the place is counted in characters from 1.
     case notJSON(line: String, column: Int, found: String, expected: String)
-    /// It is JSON and no object.
+    /// It is JSON but not an object.
     case notAnObject(found: String)
-    /// It has a field that means nothing.
+    /// It has an unknown field.
     case unknownField(String, known: [String])
     /// It has none of the fields that are a verdict.
     case noVerdict
-    /// A field holds something else than it may.
+    /// A field has the wrong type or range.
     case wrongType(field: String, found: String, expected: String)
     /// Two fields contradict each other.
     case contradiction(String, String)
     /// It answers another request.
     case otherID(found: String, expected: String)
 
-    /// What is wrong with the line, to complete "a line that is no verdict: …".
+    /// The fault of the line, to complete "a line that is no verdict: …".
     var description: String {
         switch self {
         case .notUTF8: "it is not UTF-8"
@@ -194,7 +194,7 @@ enum CommandAnswerError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What the program of a `CommandVerifier` may take; none of it changes a verdict.
+/// The resource limits of a `CommandVerifier`'s program; none of them changes a verdict.
 public struct CommandLimits: Sendable, Hashable, Codable {
     /// Time for one verdict, from the moment that the request is handed over.
     public var verdict: Duration
@@ -214,9 +214,9 @@ public struct CommandLimits: Sendable, Hashable, Codable {
     }
 }
 
-/// Why a process of a verifier's program gave no verdict.
+/// The reason why a process of a verifier's program gave no verdict.
 enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Nothing came in time; `unfinished` is what came without a newline.
+    /// Nothing came in time; `unfinished` is the output without a newline.
     case late(limit: Duration, unfinished: String, errors: String)
     /// It ended, or closed its output, before its line was complete.
     case ended(how: String, unfinished: String, errors: String)
@@ -226,13 +226,13 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
     case outOfStep
     /// It wrote something else than a verdict.
     case notAVerdict(CommandAnswerError)
-    /// One of its processes wrote a line that nobody had asked for: answers before may belong to other requests.
+    /// One of its processes wrote an unrequested line: earlier answers may belong to other requests.
     case unbidden
-    /// The file of the program is not what it was when the work began: a process of it would be another verifier.
+    /// The program's file has changed since the work began: a new process of it would be another verifier.
     case notItself(VerifierError)
     /// The verifier was closed.
     case closed
-    /// Whoever asked no longer wants to know.
+    /// The caller cancelled the request.
     case cancelled
 
     /// Whether a fresh process may do better.
@@ -243,7 +243,7 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// What the program did, to complete "check.py …".
+    /// The program's fault, to complete "check.py …".
     var description: String {
         switch self {
         case .late(let limit, let unfinished, let errors):
@@ -266,7 +266,7 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
         unfinished.isEmpty ? "" : " (its line '\(unfinished.shown)' has no newline)"
     }
 
-    /// The last words of what a program wrote to its errors: there a traceback names the exception.
+    /// The end of a program's standard error, in which a traceback names the exception.
     private static func end(of errors: String) -> String {
         let words = errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         return words.isEmpty ? "" : "; the end of its error output: \(String(words.unicodeScalars.suffix(200)).shown)"

@@ -3,15 +3,15 @@ import Foundation
 import Subprocess
 import Texts
 
-/// Sandboxes of one kind: each call starts a fresh one, and nothing of it is left when it ends.
+/// A sandbox configuration: each call starts a fresh sandbox, and nothing of it is left when it ends.
 ///
-/// bubblewrap gives a program its own user, process, mount, network, host-name and message namespaces: no network, the system's `/usr`
+/// bubblewrap gives a program its own user, process, mount, network, host-name and IPC namespaces: no network, the system's `/usr`
 /// read-only, nothing else of the host's files, a private `/tmp`, an empty environment and a session of its own. Limits and a
-/// system-call filter stand behind it. The process namespace is killed as a whole, so nothing survives by a double fork.
+/// seccomp filter are a second line of defence. The process namespace is killed as a whole, so nothing survives by a double fork.
 ///
-/// Where Autodidact runs as root, programs run as nobody: Linux exempts root from the limit on processes, in every namespace.
+/// If Autodidact runs as root, programs run as `nobody`: Linux exempts root from the limit on processes, in every namespace.
 public struct ProgramSandbox: Sendable {
-    /// What surrounds each program.
+    /// The kind of confinement of each program.
     public let confinement: Confinement
     /// The host name inside, and the last argument of an interpreter: by it the processes of these sandboxes are found from outside.
     let name: String
@@ -25,12 +25,12 @@ public struct ProgramSandbox: Sendable {
     /// A sandbox that was tried: a program in it could do nothing that it must not do.
     ///
     /// - Parameter name: The host name that programs see.
-    /// - Throws: `SandboxError` with what to install or to allow.
+    /// - Throws: `SandboxError` with the package to install or the setting to change.
     public static func confined(name: String = "sandbox") async throws(SandboxError) -> ProgramSandbox {
         #if os(Linux)
             let tools = try SandboxTools.find(needsBubblewrap: true)
             guard let filter = SystemCallFilter.native else {
-                throw .floorMissing(reason: "no system-call filter is known for this processor")
+                throw .floorMissing(reason: "no seccomp filter is known for this processor")
             }
             let sandbox = ProgramSandbox(confinement: .sandbox, name: name, tools: tools, filter: try FilterFile(filter))
             try await sandbox.probe()
@@ -40,10 +40,11 @@ public struct ProgramSandbox: Sendable {
         #endif
     }
 
-    /// No sandbox: limits on processor time, memory, files and output, the clock, and for root the uid; whoever chooses this records it.
+    /// No sandbox: limits on processor time, memory, files and output, the clock, and for root the uid; a caller that chooses this records
+    /// it.
     ///
-    /// What a program leaves running ends with it (`ProgramKeeper`), unless it kills its keepers, or has a service of the machine start it.
-    /// - Throws: `SandboxError` where a tool is missing.
+    /// A program's descendants end with it (`ProgramKeeper`), unless it kills its keepers, or has a service of the machine start it.
+    /// - Throws: `SandboxError` if a tool is missing.
     public static func unconfined(name: String = "sandbox") throws(SandboxError) -> ProgramSandbox {
         guard FileManager.default.isExecutableFile(atPath: PythonRunner.interpreter) else {
             throw .toolMissing(PythonRunner.interpreter, package: "python3")
@@ -51,16 +52,16 @@ public struct ProgramSandbox: Sendable {
         return ProgramSandbox(confinement: .none, name: name, tools: try SandboxTools.find(needsBubblewrap: false), filter: nil)
     }
 
-    /// Runs one program to its end and gives back what it left.
+    /// Runs one program to its end and returns its exit status and output.
     ///
     /// - Parameters:
     ///   - command: The program's path inside the sandbox, and its arguments; an interpreter such as `/usr/bin/python3`.
-    ///   - input: What the program reads.
-    /// - Throws: `SandboxError` where no sandbox could be started; whatever the program does is a result.
+    ///   - input: The program's standard input.
+    /// - Throws: `SandboxError` if no sandbox could be started; any behaviour of the program is a result, not an error.
     public func run(
         _ command: [String], input: [UInt8] = [], limits: SandboxLimits = SandboxLimits()
     ) async throws(SandboxError) -> SandboxedProgram {
-        // What is written before the program begins proves that the sandbox stands.
+        // The line that is written before the program begins proves that the sandbox is set up.
         let process = start(["/bin/sh", "-c", "echo ready; exec \"$@\"", "sh"] + command, limits: limits)
         try await process.awaitReady()
         process.send(input)
@@ -99,7 +100,7 @@ public struct ProgramSandbox: Sendable {
         return namespaces + files + life
     }
 
-    /// Tries once what must not be possible, so that a kernel that grants it is found out before any program runs.
+    /// Tries forbidden operations once, so that a kernel that allows them is detected before any program runs.
     private func probe() async throws(SandboxError) {
         var limits = SandboxLimits()
         limits.processes = 4
@@ -117,7 +118,7 @@ public struct ProgramSandbox: Sendable {
         }
     }
 
-    /// Why bubblewrap made no sandbox, with what its own words leave out.
+    /// The error for a bubblewrap that made no sandbox, with the causes that its own message omits.
     private func refusal(_ reason: String) async -> SandboxError {
         let asking = ChildProcess(
             [tools.bubblewrap, "--version"], hold: .group, output: OutputBuffer(limit: 4096), errors: OutputBuffer(limit: 4096))
@@ -140,7 +141,7 @@ public struct ProgramSandbox: Sendable {
         """
 }
 
-/// How a program ended and what it wrote: data, whatever it did.
+/// The exit status and output of a program, which are data regardless of its behaviour.
 public struct SandboxedProgram: Sendable, Hashable {
     /// How it ended.
     public enum Ending: Sendable, Hashable {
@@ -154,15 +155,15 @@ public struct SandboxedProgram: Sendable, Hashable {
         case timedOut
         /// It was stopped because it wrote more than it may.
         case flooded
-        /// What held it without a sandbox was ended from outside: nothing is known of the program.
+        /// Its keeper, without a sandbox, was killed from outside: nothing is known of the program.
         case lost
     }
 
     /// How it ended.
     public let ending: Ending
-    /// What it wrote to its output, as far as the limit; bytes that are no UTF-8 are replaced.
+    /// Its standard output, up to the limit; invalid UTF-8 is replaced.
     public let output: String
-    /// What it wrote to its errors, as far as the limit.
+    /// Its standard error, up to the limit.
     public let errors: String
 
     /// Whether the limit on processor time stopped it.
@@ -171,7 +172,7 @@ public struct SandboxedProgram: Sendable, Hashable {
 
 /// The programs of the system that make a sandbox.
 struct SandboxTools: Sendable {
-    /// Absolute paths; `bubblewrap` is empty where it was not asked for.
+    /// Absolute paths; `bubblewrap` is empty if it was not asked for.
     let bubblewrap: String
     let prlimit: String
     let setpriv: String
@@ -180,8 +181,7 @@ struct SandboxTools: Sendable {
     /// The links and folders at the root that lead into `/usr`, such as `bin`.
     let systemLinks: [(target: String, name: String)]
 
-    /// Where programs are looked for: folders that only the system's administrator fills, first the one for what is newer than the
-    /// system's.
+    /// The folders in which tools are searched: only the administrator writes to them, and the one for newer local builds comes first.
     private static let folders = ["/usr/local/bin", "/usr/bin", "/usr/sbin", "/bin"]
 
     static func find(needsBubblewrap: Bool) throws(SandboxError) -> SandboxTools {
@@ -195,13 +195,13 @@ struct SandboxTools: Sendable {
             systemLinks: links.map { ("usr/\($0)", "/\($0)") })
     }
 
-    /// The path of a program; nil where there is none.
+    /// The path of a program; nil if there is none.
     static func tool(_ name: String) -> String? {
         folders.map { "\($0)/\(name)" }.first { FileManager.default.isExecutableFile(atPath: $0) }
     }
 }
 
-/// What a program may use before it is stopped.
+/// The resource limits of a sandboxed program.
 ///
 /// Together they bound it: at most `processes` × `memory` of memory, `temporaryFiles` of files, `wallClock` of time on all cores.
 /// An empty file costs the kernel about a kilobyte; only `wallClock` limits how many there are.
@@ -223,7 +223,7 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
     /// Bytes that the program may write to its output, and again to its errors; beyond them it is stopped.
     public var output: Int
 
-    /// Limits for short programs, each of them below what would be felt by the machine.
+    /// Limits for short programs, each too low to burden the machine.
     public init(
         wallClock: Duration = .seconds(10), processorTime: Duration = .seconds(5), memory: Int = 256 << 20, processes: Int = 8,
         fileSize: Int = 8 << 20, temporaryFiles: Int = 16 << 20, openFiles: Int = 64, output: Int = 1 << 20
@@ -238,7 +238,7 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
         self.output = output
     }
 
-    /// The words for prlimit(1), which sets them on itself and becomes the program.
+    /// The arguments of prlimit(1), which sets them on itself and becomes the program.
     ///
     /// Processes are counted in the program's own user namespace; outside of one, all of the user's would be counted, so there they are
     /// not limited. A core limit of 1 byte, not 0: Linux does not hold 0 against a handler that core dumps are piped to.
@@ -255,32 +255,32 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
     }
 }
 
-/// Why programs cannot be run.
+/// An error in setting up a sandbox for programs.
 public enum SandboxError: Error, Hashable, Sendable, CustomStringConvertible {
     /// bubblewrap is not on this machine.
     case bubblewrapMissing
-    /// bubblewrap is there and too old for the walls that are asked of it.
+    /// bubblewrap is installed but too old for the options that are needed.
     case bubblewrapTooOld(path: String, version: String)
-    /// The system lets bubblewrap make no user namespace, which these commands of root's change.
+    /// The system forbids bubblewrap to create user namespaces; the remedy is a command for root.
     case namespacesRefused(reason: String, cause: String, remedy: String)
-    /// bubblewrap is there and cannot make a sandbox, or one that does not hold; in its own words.
+    /// bubblewrap cannot make a sandbox, or makes one that does not confine; with its own message.
     case floorMissing(reason: String)
-    /// A program that is needed beside it is not there.
+    /// Another required tool is not installed.
     case toolMissing(String, package: String)
     /// This system has no namespaces.
     case unsupportedSystem
     /// A sandbox was made before and now cannot be.
     case startFailed(reason: String)
 
-    /// One sentence for people.
+    /// A one-sentence message.
     public var description: String {
         switch self {
         case .bubblewrapMissing:
             "programs that a model wrote run under bubblewrap, which is not installed: run 'apt-get install bubblewrap', "
                 + "or accept the risk with --unsafe-exec"
         case .bubblewrapTooOld(let path, let version):
-            "\(path) is bubblewrap \(version.shown), which can neither bound the files of a program nor keep it from namespaces of "
-                + "its own: build "
+            "\(path) is bubblewrap \(version.shown), which can neither limit the size of a program's files nor forbid nested "
+                + "namespaces: build "
                 + "0.8 or newer from github.com/containers/bubblewrap into /usr/local/bin, where it is found first, or accept the risk "
                 + "with --unsafe-exec"
         case .namespacesRefused(let reason, let cause, let remedy):
@@ -297,13 +297,13 @@ public enum SandboxError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Why bubblewrap made no sandbox, as far as its version and the system's settings tell; else its own words.
+    /// The error for a bubblewrap that made no sandbox, with the cause if its version or the system's settings show it.
     ///
     /// - Parameters:
     ///   - path: The program.
-    ///   - version: What it says of itself, such as `bubblewrap 0.6.1`.
-    ///   - reason: Its own words.
-    ///   - setting: The value of a setting of the kernel below `/proc/sys`; nil where there is none of that name.
+    ///   - version: Its version output, such as `bubblewrap 0.6.1`.
+    ///   - reason: Its error message.
+    ///   - setting: The value of a setting of the kernel below `/proc/sys`; nil if there is none of that name.
     init(bubblewrap path: String, version: String, reason: String, setting: (_ name: String) -> String?) {
         let numbers = version.split(separator: " ").last?.split(separator: ".").compactMap { Int($0) } ?? []
         if numbers.count > 1, (numbers[0], numbers[1]) < (0, 8) {
@@ -311,7 +311,7 @@ public enum SandboxError: Error, Hashable, Sendable, CustomStringConvertible {
         } else if setting("kernel/apparmor_restrict_unprivileged_userns") == "1" {
             self = .namespacesRefused(
                 reason: reason,
-                cause: "AppArmor lets no program make user namespaces that has no profile for it, as Ubuntu sets it up from 23.10 on",
+                cause: "AppArmor forbids user namespaces to programs without a profile, as Ubuntu does from 23.10 on",
                 remedy: Self.profile(for: path))
         } else if setting("kernel/unprivileged_userns_clone") == "0" {
             self = .namespacesRefused(

@@ -8,14 +8,14 @@ import Foundation
 
 /// The system calls that no program in a sandbox may make, as a seccomp filter in classic BPF.
 ///
-/// A second wall behind the namespaces, and the only one around what they do not cover: memory that no limit counts (`memfd_create`,
-/// System V segments), sockets of families without a namespace (such as those to a hypervisor), and parts of the kernel that a short
-/// program never needs. A refused call fails with EPERM.
+/// A second barrier behind the namespaces, and the only one for the resources that they do not cover: memory that no limit counts
+/// (`memfd_create`, System V segments), sockets of families without a namespace (such as those to a hypervisor), and parts of the kernel
+/// that a short program never needs. A refused call fails with EPERM.
 struct SystemCallFilter: Sendable {
     /// In the machine's order of bytes, as bubblewrap reads it.
     let bytes: [UInt8]
 
-    /// The filter for the processor that this program was built for; nil where its numbers are not known.
+    /// The filter for the processor that this program was built for; nil if its numbers are not known.
     static let native: SystemCallFilter? = {
         #if arch(x86_64)
             SystemCallFilter(architecture: 0xC000_003E, refused: x86)
@@ -101,27 +101,27 @@ final class FilterFile: Sendable {
         try? descriptor.close()
     }
 
-    /// Where another process of the same user opens the file from its beginning.
+    /// The path at which another process of the same user opens the file from its beginning.
     var path: String { "/proc/\(ProcessInfo.processInfo.processIdentifier)/fd/\(descriptor.rawValue)" }
 }
 
-/// What stands between Autodidact and a program that runs without a sandbox: a process that ends all that the program started.
+/// A subreaper between Autodidact and a program that runs without a sandbox: it kills all the program's descendants.
 ///
 /// Linux gives the orphans of a program to the nearest parent above that asks for them (`PR_SET_CHILD_SUBREAPER`). So a child which left
 /// the program's group and session, and whose own parent is gone, is still the keeper's. It kills its own children only, until it has
-/// none: no other process can be hit. It does so when the program ends, when it is told to (SIGTERM), and when Autodidact ends.
+/// none: no other process can be hit. It does so when the program ends, on SIGTERM, and when Autodidact ends.
 ///
-/// It is two processes, one above the other, and each ends all where the other is killed: by the system for want of memory, or by
-/// Autodidact where it takes too long. Where the inner one was killed, the outer one ends by SIGKILL, so that the program is not blamed.
+/// It is two processes, one above the other, and each ends all if the other is killed: by the system for want of memory, or by
+/// Autodidact if it takes too long. If the inner one was killed, the outer one ends by SIGKILL, so that the program is not blamed.
 ///
-/// It holds no program that may kill it: where both are of one user, one that means to can. As root, programs run as nobody and cannot.
+/// It cannot contain a program that may kill it, as one of the same user can. As root, programs run as `nobody` and cannot.
 enum ProgramKeeper {
     /// How long it may take to end everything, before it is ended itself: a fork bomb may breed faster than it is killed.
     static let limit = Duration.seconds(10)
 
     /// The command that runs a command, given by its absolute path, under a keeper; it ends with the command's code, or 128 + its signal.
     ///
-    /// - Parameter parent: The process that starts it, this one by default; where that has ended before, nothing is run.
+    /// - Parameter parent: The process that starts it, this one by default; if that has ended before, nothing is run.
     static func command(_ words: [String], under parent: String? = nil) -> [String] {
         let parent = parent ?? "\(ProcessInfo.processInfo.processIdentifier)"
         return [PythonRunner.interpreter, "-I", "-S", "-B", "-c", source, parent] + words

@@ -2,27 +2,27 @@ public import Autodidact
 import Foundation
 import Synchronization
 
-/// Judges Python programs by tests that they cannot reach.
+/// A runner that judges Python programs by tests that they cannot reach.
 ///
 /// Three processes take part, and only data moves between them. The program under test answers calls of its entry point, in a sandbox
 /// that nothing ran in before and nothing runs in after. The tests run in another sandbox, which holds the verdict. Autodidact
-/// stands between them: it hands a call's arguments to the one and the result to the other, as plain data without classes, and takes a
+/// sits between them: it hands a call's arguments to the one and the result to the other, as plain data without classes, and takes a
 /// verdict from the second alone. So a program can return right values or wrong ones, and nothing else that it does is looked at, such as
-/// what it prints; only that it is still there at the end, so that no child answers for it.
+/// its output; only that it is still there at the end, so that no child answers for it.
 ///
 /// A program is *wrong* if it crashes, hangs, writes too much, or if a test fails after a call. The verdict is *unscorable* if a sandbox
 /// cannot start, or if the tests fail by themselves: before a call, without any call, by a name that does not exist, by passing anything
 /// but plain data, or by taking longer than 20 seconds beside the program. If an interpreter dies before it has its program, another one
 /// gets it; if that dies too, the verdict is unscorable.
 public final class PythonRunner: ProgramRunner {
-    /// What surrounds each program.
+    /// The kind of confinement of each program.
     public let confinement: Confinement
     private let limits: SandboxLimits
     private let programs: InterpreterPool
     private let checkers: CheckerPool
     private let semaphore: AsyncSemaphore
 
-    /// Where Python is in a sandbox, which has no other folders than the system's.
+    /// The path of Python in a sandbox, which has only the system's folders.
     public static let interpreter = "/usr/bin/python3"
 
     /// Isolated from settings and user's packages (-I, -S), and writing no caches (-B).
@@ -32,7 +32,7 @@ public final class PythonRunner: ProgramRunner {
     ///
     /// - Parameter together: Programs that run at once. Others wait for their turn, so that a whole batch of responses neither fills the
     ///   memory nor eats into its own limits on the clock.
-    /// - Throws: `SandboxError` where the system has no Python.
+    /// - Throws: `SandboxError` if the system has no Python.
     public convenience init(
         _ sandbox: ProgramSandbox, limits: SandboxLimits = SandboxLimits(), waiting: Int = 4, together: Int = 4
     ) throws(SandboxError) {
@@ -67,7 +67,7 @@ public final class PythonRunner: ProgramRunner {
 
     /// Whether a program passes its tests; see `ProgramRunner`.
     public func verdict(on program: String, under tests: ProgramTests) async -> Verdict {
-        // Whoever is no longer waited for starts nothing.
+        // A cancelled task starts nothing.
         guard await semaphore.enter() else { return .unscorable(reason: Trial.stopped) }
         defer { semaphore.leave() }
         return await judge(program, under: tests)
@@ -92,7 +92,7 @@ public final class PythonRunner: ProgramRunner {
             }
             let trial = Trial(program: process, checker: checker, limits: limits)
             let (verdict, isIntact) = await trial.verdict(under: tests)
-            // A program's sandbox is killed whatever became of it, before its verdict counts.
+            // A program's sandbox is killed in every case, before its verdict counts.
             await process.end()
             await checkers.giveBack(checker, isIntact: isIntact)
             return verdict
@@ -111,10 +111,10 @@ public final class PythonRunner: ProgramRunner {
 extension PythonRunner {
     /// How many short programs are judged in a second: one number for each block of programs, for a mean and an interval.
     ///
-    /// Each program is a function that adds, under two tests: all that is measured is what surrounds a program.
+    /// Each program is a function that adds, under two tests: only the overhead per program is measured.
     ///
     /// - Parameter together: Programs that are judged at once.
-    /// - Throws: `SandboxError` where one was not judged right, because then the machine, not the speed, is what to look at.
+    /// - Throws: `SandboxError` if one was not judged right, because then the machine is at fault and its speed is of no interest.
     public func programsPerSecond(blocks: Int, programsPerBlock: Int = 50, together: Int = 4) async throws(SandboxError) -> [Double] {
         let tests = ProgramTests(entryPoint: "add", tests: "assert add(2, 3) == 5\nassert add(1.5, 2) == 3.5")
         var speeds: [Double] = []
@@ -137,12 +137,12 @@ extension PythonRunner {
     }
 }
 
-/// A program with the name of its function, as the process that loads it is told.
+/// A program with the name of its function, encoded for the process that loads it.
 struct ProgramOrder: Sendable {
     /// The name and the length on a line, then the program.
     let bytes: [UInt8]
 
-    /// The order to load a program for these tests; nil where their entry point is no name, which could be read as something else.
+    /// The order to load a program for these tests; nil if their entry point is not an identifier, which could be read as something else.
     init?(_ source: String, under tests: ProgramTests) {
         guard tests.entryPoint.wholeMatch(of: /[A-Za-z_][A-Za-z0-9_]*/) != nil else { return nil }
         let text = Array([tests.prelude, source].filter { !$0.isEmpty }.joined(separator: "\n").utf8)
@@ -162,7 +162,7 @@ final class CheckerPool: Sendable {
 
     private let start: @Sendable () -> ChildProcess
     private let state = Mutex(State())
-    /// So that what a checker may write in its life stays far below its limit.
+    /// So that a checker's total output stays far below its limit.
     private static let usesOfOne = 200
 
     init(start: @escaping @Sendable () -> ChildProcess) {
@@ -182,7 +182,7 @@ final class CheckerPool: Sendable {
         return checker
     }
 
-    /// Keeps a checker for the next order where it finished its own, else ends it.
+    /// Keeps a checker for the next order if it finished its own, else ends it.
     func giveBack(_ checker: ChildProcess, isIntact: Bool) async {
         let isKept = state.withLock { state in
             let uses = state.uses[ObjectIdentifier(checker), default: 0] + 1
@@ -237,18 +237,18 @@ final class InterpreterPool: Sendable {
     /// How many interpreters a program is handed to before the machine is at fault.
     private static let mostHandovers = 2
 
-    /// An interpreter that has the program, and says so before it looks into it; nil where the task was cancelled; the caller ends it.
+    /// An interpreter that has the program, and says so before it looks into it; nil if the task was cancelled; the caller ends it.
     ///
     /// One that ended without saying so never began with the program, so that its end is not the program's doing: the program goes to one
-    /// more. The program cannot forge that, because what was said before it ran stays said: it can only end what would be read after it.
-    /// - Throws: `SandboxError` where none could be started, or two in a row did not take it.
+    /// more. The program cannot forge that, because the acknowledgement is written before it runs: it can only cut off later output.
+    /// - Throws: `SandboxError` if none could be started, or two in a row did not take it.
     func take(for order: ProgramOrder) async throws(SandboxError) -> ChildProcess? {
         var faults: [String] = []
         for _ in 0..<Self.mostHandovers {
             let process = try await take()
             process.send(order.bytes)
             let reading = await process.output.line(within: handoverLimit)
-            // Nothing but a program fills the errors, and then what came at its output may have been left unread.
+            // Only a program fills the standard error, and then its acknowledgement may have been left unread.
             if reading == .line(PythonSources.taken) || process.errors.isFlooded { return process }
             await process.end()
             if reading == .late && Task.isCancelled { return nil }
@@ -260,8 +260,8 @@ final class InterpreterPool: Sendable {
 
     /// A fresh interpreter that is ready, the one that has waited longest; the caller ends it.
     ///
-    /// One that somebody ended while it waited, such as the system for want of memory, is no program's fault: another is taken.
-    /// - Throws: `SandboxError` where none could be started.
+    /// One that was killed while it waited, for example by the OOM killer, is no program's fault: another is taken.
+    /// - Throws: `SandboxError` if none could be started.
     func take() async throws(SandboxError) -> ChildProcess {
         for _ in 0..<Self.mostLost {
             let process = try await longestWaiting()
@@ -271,7 +271,7 @@ final class InterpreterPool: Sendable {
         throw .startFailed(reason: "interpreters that wait for a program are ended from outside")
     }
 
-    /// What one did that did not take its program.
+    /// The fault of an interpreter that did not take its program.
     private func fault(_ reading: OutputBuffer.Reading) -> String {
         switch reading {
         case .closed: "ended"

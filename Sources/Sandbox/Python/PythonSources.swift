@@ -1,9 +1,9 @@
 /// The Python that runs inside sandboxes, handed to the interpreter on its command line.
 ///
-/// What crosses between the two processes is plain data: a value keeps its content and loses its class. So an object whose `__eq__`
+/// Only plain data crosses between the two processes: a value keeps its content and loses its class. So an object whose `__eq__`
 /// always agrees arrives as the plain value under it, or not at all.
 enum PythonSources {
-    /// What the process of the program under test says when it has the program, before it looks into it.
+    /// The acknowledgement that the process of the program under test sends when it has the program, before it runs any of it.
     static let taken = Array("taken".utf8)
 
     /// The process of the program under test: it loads the program, then answers calls of its entry point, one line each.
@@ -11,8 +11,8 @@ enum PythonSources {
     /// In: the entry point's name and the program's length in bytes on a line, the program, and then for each call a line with its number
     /// and its arguments as Python writes them. Out: `taken` when all of the program is there and none of it has run, then for each call
     /// the number, `R` and the result as JSON, or `E` and an exception's name. Whatever the program does to this process, all that it can
-    /// put on the line is data. Last, `leave` and the exit code to end with. Only built-in modules are imported, because importing is what
-    /// starting an interpreter takes longest for.
+    /// put on the line is data. Last, `leave` and the exit code to end with. Only built-in modules are imported, because imports take
+    /// most of an interpreter's start-up time.
     static let program = #"""
         import posix, sys
         class NotPlain(Exception): pass
@@ -102,7 +102,7 @@ enum PythonSources {
     /// The process of the tests: each order runs in a fork of it, which calls the program by way of Autodidact.
     ///
     /// In: an order as JSON, then the program's answers. Out: `C` with a call's arguments, `V` with the verdict, and `D` when the fork has
-    /// ended. A test that fails after what the program returned is the program's fault; a name that is not there, or a value that
+    /// ended. A test that fails on the program's result is the program's fault; a name that is not there, or a value that
     /// cannot be sent, is the tests'.
     static let checker = #"""
         import builtins, json, math, os, sys

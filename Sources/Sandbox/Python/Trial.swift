@@ -13,13 +13,13 @@ struct Trial {
     static let callLimit = 10_000
     static let stopped = "the run was stopped"
     static let lost = "what held the program was ended from outside"
-    /// What the tests themselves may take, beside what the program does.
+    /// The time that the tests themselves may take, besides the program's.
     static let checkerLimit = Duration.seconds(20)
 
-    /// Why a program is wrong without a look at what it returned.
+    /// A fault that makes a program wrong regardless of its results.
     private struct Fault: Error {
         let feedback: String
-        /// Whether the tests did not survive what the program returned.
+        /// Whether the program's result made the tests crash or hang.
         var isOfTests = false
     }
 
@@ -72,7 +72,7 @@ struct Trial {
         }
     }
 
-    /// Whether the process that was loaded with the program is still there at the end, which it shows by ending as it is told.
+    /// Whether the process that was loaded with the program is still there at the end, which it shows by exiting with a given code.
     ///
     /// One that ends at once and leaves a child to answer is ended by its sandbox, sooner or later: this makes it always too soon.
     private func leaves() async throws -> Bool {
@@ -92,7 +92,7 @@ struct Trial {
         }
     }
 
-    /// What the program answers to a call, without the call's number; `remaining` is what its clock has left.
+    /// The program's reply to a call, without the call's number; `remaining` is the time that it has left.
     private func reply(to number: Int, remaining: inout Duration) async throws -> [UInt8] {
         let start = ContinuousClock.now
         let reading = await program.output.line(within: remaining)
@@ -126,7 +126,7 @@ struct Trial {
         return await checker.output.line(within: Self.checkerLimit) == .line([UInt8(ascii: "D")])
     }
 
-    /// What the tests say next; `calls` is how many results of the program they have had.
+    /// The tests' next message; `calls` is the number of the program's results that they have had.
     ///
     /// Tests that were well until the program returned something are stopped by that: it chose a value which they cannot get done with.
     private func checkerMessage(after calls: Int) async throws -> [UInt8] {
@@ -144,9 +144,9 @@ struct Trial {
     }
 }
 
-/// What a checker is told and says.
+/// The messages to and from a checker.
 extension Trial {
-    /// What the tests say of the program.
+    /// The tests' verdict on the program.
     struct Ruling: Decodable {
         let kind: String
         let reason: String

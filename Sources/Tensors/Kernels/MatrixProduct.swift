@@ -14,7 +14,7 @@ public enum MatrixProduct {
     /// Whether our kernels are used on this machine; if so, results do not depend on how rows are batched.
     public static let usesKernels = ck_gemm_is_fast() == 1 || !hasBLAS
 
-    /// Whether the system has a BLAS library: always on Apple platforms, where OpenBLAS is installed on others.
+    /// Whether the system has a BLAS library: always on Apple platforms, and on others if OpenBLAS is installed.
     public static let hasBLAS: Bool = {
         #if canImport(Accelerate)
             true
@@ -26,7 +26,7 @@ public enum MatrixProduct {
     /// The vector instructions that the kernels use here: `avx512`, `avx2` or `baseline`.
     public static let instructionSet = unsafe String(cString: ck_instruction_set())
 
-    /// A: [M, K] (or [K, M] where transposed), B: [K, N] (or [N, K] where transposed), rows `stride` apart; C: [M, N].
+    /// A: [M, K] (or [K, M] if transposed), B: [K, N] (or [N, K] if transposed), rows `stride` apart; C: [M, N].
     ///
     /// `addend`: [M, N], may be C itself.
     static func compute(
@@ -65,7 +65,7 @@ public enum MatrixProduct {
         #endif
     }
 
-    /// Speed of the product that the engine uses, or of BLAS where the system has it, on one core, in floating-point operations a second.
+    /// Speed of the product that the engine uses, or of BLAS if the system has it, on one core, in floating-point operations a second.
     public static func measuredFlops(M: Int, N: Int, K: Int, repetitions: Int, usingBLAS: Bool, elapsed: (() -> Void) -> Double) -> Double {
         let a = Storage(count: M * K), b = Storage(count: K * N), c = Storage(count: M * N)
         a.fill(0.5)
@@ -88,11 +88,11 @@ public enum MatrixProduct {
     }
 }
 
-/// How the numbers of matrices that no longer change are held.
+/// The storage format of frozen matrices.
 public enum FrozenForm: Int32, Sendable, Hashable, CaseIterable {
     /// As they are.
     case float32
-    /// Rounded to 8 significant bits, in half the memory; exact for what was written so.
+    /// Rounded to 8 significant bits, in half the memory; exact for weights that were stored in bfloat16.
     case bfloat16
     /// As whole numbers of 8 bits with a scale for each 64 of a row, in a quarter of the memory.
     case int8
@@ -100,7 +100,7 @@ public enum FrozenForm: Int32, Sendable, Hashable, CaseIterable {
 
 /// A matrix W [N, K] that no longer changes: held once, in the panels of the product kernels, for x · Wᵀ and y · W alike.
 ///
-/// `Sendable`: it is filled before anybody else knows it, and read only from then on.
+/// `Sendable`: it is filled before it is shared, and read-only from then on.
 final class FrozenMatrix: Sendable {
     let rows: Int
     let columns: Int

@@ -40,7 +40,7 @@ extension Tape {
             requiresGradient: q.tensor.requiresGradient || k.tensor.requiresGradient || v.tensor.requiresGradient)
         let scale = 1 / Float(D).squareRoot()
         let longest = sequences.ranges.map(\.count).max() ?? 0
-        // [H][T]: what the backward pass needs to know of the softmax.
+        // [H][T]: the softmax statistics that the backward pass needs.
         let logsumexps = pool.storage(keyHeads * group * T), pool = pool
         share(sequences.ranges.count) { some in
             let keys = pool.storage(ck_packed_size(D, longest)), scratch = pool.storage(ck_attend_scratch(longest))
@@ -99,7 +99,7 @@ extension Tape {
         return y
     }
 
-    /// Where the gradient of columns goes: fresh only where they are a whole tensor of their own; thrown away where nobody wants it.
+    /// The gradient slot of columns: fresh only if they are a whole tensor of their own; scratch memory if no gradient is wanted.
     private func gradient(of columns: Columns, beside others: Columns..., isAdded: Bool) -> GradientSlot {
         guard wantsGradient(columns.tensor) else {
             return GradientSlot(storage: pool.storage(columns.tensor.count), offset: 0, count: columns.tensor.count, isFresh: true)
@@ -110,10 +110,10 @@ extension Tape {
     }
 }
 
-/// Keys and values of sequences that are being continued, one slot for each.
+/// A KV cache: the keys and values of sequences that are being continued, one slot for each.
 ///
-/// Keys lie in panels of 32 positions, [layer][key head][capacity/32][D][32], values as [layer][key head][capacity][D]: what one head
-/// of one row reads is contiguous. A cache belongs to one sampling shard.
+/// Keys lie in panels of 32 positions, [layer][key head][capacity/32][D][32], values as [layer][key head][capacity][D]: the data that one
+/// head of one row reads is contiguous. A cache belongs to one sampling shard.
 package final class AttentionCache {
     /// How many sequences it holds.
     package let slots: Int
@@ -159,7 +159,7 @@ package final class AttentionCache {
         }
     }
 
-    /// Where a slot's keys and values of one layer begin.
+    /// The offset of a slot's keys and values of one layer.
     func base(layer: Int, slot: Int) -> Int { slot * slotSize + layer * layerSize }
 
     private static func paneled(_ capacity: Int) -> Int { (capacity + 31) & ~31 }
@@ -169,7 +169,7 @@ extension Tape {
     /// Attention of one new position for each row: row `r` continues slot `slots[r]` at position `positions[r]`, to which its key and
     /// value are added first.
     ///
-    /// Computes what `attention` computes for that row, by the same kernel. Not differentiable.
+    /// Gives the same result as `attention` for that row, by the same kernel. Not differentiable.
     package func cachedAttention(
         q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, slots: [Int], positions: [Int32],
         window: Int? = nil
@@ -200,7 +200,7 @@ extension Tape {
     /// Attention of branches that follow each other in the first slot of a cache: each replaces the keys and values from its first
     /// position on, and attends over those before.
     ///
-    /// Computes what `attention` computes for these rows, by the same kernel. Not differentiable.
+    /// Gives the same result as `attention` for these rows, by the same kernel. Not differentiable.
     /// - Parameter branches: The rows of each, at least one, in order and without gaps.
     package func branchAttention(
         q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, branches: [Range<Int>], positions: [Int32],

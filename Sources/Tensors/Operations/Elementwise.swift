@@ -39,7 +39,7 @@ extension Tape {
         return z
     }
 
-    /// Adds contribution(i) to each of a gradient's `count` floats; sets them where nothing has arrived yet.
+    /// Adds contribution(i) to each of a gradient's `count` floats; sets them if nothing has arrived yet.
     func accumulate(_ slot: GradientSlot, _ count: Int, _ contribution: (Int) -> Float) {
         let target = unsafe slot.base
         if slot.isFresh {
@@ -197,9 +197,9 @@ extension Tape {
 extension Tape {
     /// Zeroes each element with probability `probability` and multiplies the others by 1 / (1 − probability) (arXiv:1207.0580).
     ///
-    /// Element i is dropped where the uniform number at i of the stream of `seed` lies below `probability`: the mask is a function of
+    /// Element i is dropped if the uniform number at i of the stream of `seed` lies below `probability`: the mask is a function of
     /// key and position. On a tape that does not record, or at probability 0, `x` itself is returned.
-    /// A dropped element is 0 even where it was infinite or NaN. Empty gives empty.
+    /// A dropped element is 0 even if it was infinite or NaN. Empty gives empty.
     public func dropout(_ x: Tensor, probability: Float, seed: SeedTree) -> Tensor {
         precondition(probability >= 0 && probability < 1, "a dropout probability of \(probability) is outside 0..<1")
         guard isRecording && probability > 0 else { return x }

@@ -1,7 +1,7 @@
 import CKernels
 
 extension Tape {
-    /// x · Wᵀ, plus `residual` where given.
+    /// x · Wᵀ, plus `residual` if given.
     ///
     /// `x`: [T, K]; `weight`: [N, K]; returns [T, N].
     public func linear(_ x: Tensor, _ weight: Tensor, addedTo residual: Tensor? = nil) -> Tensor {
@@ -33,9 +33,9 @@ extension Tape {
         return y
     }
 
-    /// Goes on with some rows of two matrices [T, …], since no result depends on the others.
+    /// Continues with some rows of two matrices [T, …], since no result depends on the others.
     ///
-    /// The gradients of dropped rows would be zero. `linear` sums the others in the strips in which they stood, so that a weight's
+    /// The gradients of dropped rows would be zero. `linear` sums the others in the strips that they were in, so that a weight's
     /// gradient has the same bits as with all rows; from now on it takes these rows alone.
     /// - Parameter kept: Rising, at least one.
     package func keeping(_ kept: [Int], of x: Tensor, _ y: Tensor) -> (Tensor, Tensor) {
@@ -68,7 +68,7 @@ extension Tape {
         return z
     }
 
-    /// C = A · B (+ addend) with B taken from a matrix tensor, packed once for each version where it is a parameter.
+    /// C = A · B (+ addend) with B taken from a matrix tensor, packed once for each version if it is a parameter.
     func multiply(
         M: Int, N: Int, K: Int, _ a: UnsafePointer<Float>, stride: Int, transposedLeft: Bool, _ matrix: Tensor, _ side: PackedMatrix.Side,
         into c: UnsafeMutablePointer<Float>, addend: UnsafePointer<Float>?
@@ -122,7 +122,7 @@ extension Tape {
         }
     }
 
-    /// Adds dLoss/doutput to dLoss/dtensor, as the last thing that is done with it: the memory itself is handed on where it can be.
+    /// Adds dLoss/doutput to dLoss/dtensor, as the last thing that is done with it: the memory itself is handed on if it can be.
     func passGradient(of output: Tensor, to tensor: Tensor) {
         guard wantsGradient(tensor), let gradient = output.gradient else { return }
         if tensor.parameterOffset == nil && tensor.gradient == nil {
@@ -221,9 +221,9 @@ extension Tape {
         return h
     }
 
-    /// Adds to the gradients of the factors that learn; sets `dx` to the gradient of x plus `addend`, where it is given.
+    /// Adds to the gradients of the factors that learn; sets `dx` to the gradient of x plus `addend`, if it is given.
     ///
-    /// `x`: [T, K]; `h`: what `addUpdate` returned; `dy`: [T, `width`]; `dx`, `addend`: [T, K].
+    /// `x`: [T, K]; `h`: the result of `addUpdate`; `dy`: [T, `width`]; `dx`, `addend`: [T, K].
     func addUpdateGradient(
         _ term: LowRankTerm, rows T: Int, of x: UnsafePointer<Float>, projected h: Storage, _ dy: UnsafePointer<Float>, width N: Int,
         into dx: UnsafeMutablePointer<Float>?, addend: UnsafePointer<Float>?
@@ -275,7 +275,7 @@ extension Tape {
 extension LowRankTerm {
     /// Adds s · B · A to the rows of a matrix.
     ///
-    /// `matrix`: [N, K]; whose parameters it belongs to must be told of the change.
+    /// `matrix`: [N, K]; the caller must call `didChange` on its parameters.
     public func merge(into matrix: Tensor) {
         let K = first.width, pool = BufferPool()
         precondition(

@@ -1,7 +1,7 @@
 import CKernels
 
 extension Tape {
-    /// Root-mean-square norm of each row, times a gain (arXiv:1910.07467), plus `residual` where given.
+    /// Root-mean-square norm of each row, times a gain (arXiv:1910.07467), plus `residual` if given.
     ///
     /// `x`: [T, C]; `gain`: [C]; returns [T, C].
     public func rmsNorm(_ x: Tensor, gain: Tensor, epsilon: Float, addedTo residual: Tensor? = nil) -> Tensor {

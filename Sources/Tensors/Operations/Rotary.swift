@@ -78,7 +78,7 @@ extension Tape {
     }
 }
 
-/// How a model stretches its rotary frequencies, to take sequences longer than those it was first trained on.
+/// A RoPE scaling: the change of rotary frequencies by which a model takes longer sequences than it was first trained on.
 public enum RotaryScaling: Sendable, Hashable {
     /// Not at all.
     case none
@@ -98,7 +98,7 @@ public enum RotaryScaling: Sendable, Hashable {
         case .llama3(let factor, let low, let high, let originalPositions):
             return plain.map { frequency in
                 let turns = Double(originalPositions) * frequency / (2 * .pi)
-                // The share that keeps its frequency; where both limits are one, the step between them.
+                // The share that keeps its frequency; if both limits are equal, the step between them.
                 let kept = high > low ? min(max((turns - low) / (high - low), 0), 1) : (turns > low ? 1 : 0)
                 return frequency * (kept + (1 - kept) / factor)
             }
@@ -134,7 +134,7 @@ public final class RotaryTable: Sendable {
         filled = Mutex(Rows(count: 0, cosines: Storage(count: 0), sines: Storage(count: 0)))
     }
 
-    /// Angles of zero: what is rotated by them stays as it is.
+    /// Angles of zero, which leave their input unchanged.
     public init(withoutRotation positions: Int, headWidth: Int) {
         precondition(headWidth % 2 == 0 && headWidth <= 512, "a rotary head needs an even width of at most 512, not \(headWidth)")
         self.positions = positions

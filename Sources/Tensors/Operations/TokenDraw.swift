@@ -2,7 +2,7 @@ import CKernels
 import Randomness
 import Synchronization
 
-/// How a token is drawn from logits.
+/// The rule by which a token is sampled from logits: temperature, top-k and top-p.
 public struct DrawRule: Sendable, Hashable {
     /// Divides the logits; 0 takes the most probable token.
     public let temperature: Float
@@ -42,7 +42,7 @@ package struct DrawnToken: Sendable {
     package let token: Int32
     /// Full vocabulary, temperature 1.
     package let logprob: Float
-    /// After temperature and truncation; 0 where the choice was greedy.
+    /// After temperature and truncation; 0 if the choice was greedy.
     package let drawnLogprob: Float
 }
 

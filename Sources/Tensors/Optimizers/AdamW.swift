@@ -3,7 +3,7 @@ import Synchronization
 
 /// AdamW with decoupled weight decay (arXiv:1711.05101) and global-norm clipping over the flat parameters.
 public final class AdamW: Sendable {
-    /// What one step is to do.
+    /// The hyperparameters of one step.
     public struct Settings: Sendable, Hashable {
         /// The step size.
         public var learningRate: Float
@@ -32,11 +32,11 @@ public final class AdamW: Sendable {
         }
     }
 
-    /// What one step did.
+    /// The result of one step.
     public struct Outcome: Sendable, Hashable {
         /// The gradient's L2 norm before clipping.
         public let gradientNorm: Double
-        /// False where the gradient was not finite: nothing was changed.
+        /// False if the gradient was not finite: nothing was changed.
         public let applied: Bool
     }
 
@@ -67,7 +67,7 @@ public final class AdamW: Sendable {
     /// A gradient that is not finite is refused, not applied.
     public func step(_ step: Int, gradients: Storage, settings: Settings, cores: Cores) -> Outcome {
         precondition(gradients.count == parameters.count, "\(gradients.count) gradients for \(parameters.count) parameters")
-        // Pieces of a fixed size: neither the sum nor what is elementwise depends on which core takes which.
+        // Pieces of a fixed size: neither the sum nor the elementwise update depends on which core takes which.
         let squares = Mutex([Double](repeating: 0, count: (gradients.count + Self.piece - 1) / Self.piece))
         cores.forEach((gradients.count + Self.piece - 1) / Self.piece) { index in
             let first = index * Self.piece
@@ -92,7 +92,7 @@ public final class AdamW: Sendable {
 
     private static let piece = 1 << 17
 
-    /// All parameters, cut where weight decay begins or ends and after so many.
+    /// All parameters, split at each change of weight decay and at a maximum length.
     private var pieces: [(range: Range<Int>, decays: Bool)] {
         var runs: [(range: Range<Int>, decays: Bool)] = []
         var offset = 0

@@ -3,7 +3,7 @@ import Dispatch
 import Foundation
 import Synchronization
 
-/// How many cores work on the shards of a computation.
+/// The number of cores that work on the shards of a computation.
 ///
 /// Results never depend on it.
 public struct Cores: Sendable, Hashable {
@@ -42,8 +42,8 @@ public struct Cores: Sendable, Hashable {
 
 /// Threads that share the pieces of one operation after another; the next begins when all pieces are done.
 ///
-/// For operations of some ten microseconds, which `Cores.forEach` would take as long to hand out: helpers wait awake between them. Whoever
-/// leads does all pieces that nobody else takes, so that a core which is busy elsewhere costs speed and nothing else.
+/// For operations of some ten microseconds, which `Cores.forEach` would take as long to hand out: helpers spin between them. The leader
+/// does all pieces that no helper takes, so that a core which is busy elsewhere costs speed and nothing else.
 package final class WorkerGroup: Sendable {
     /// How many cores there are at most.
     package let count: Int
@@ -76,7 +76,7 @@ package final class WorkerGroup: Sendable {
     /// Runs `lead` with a group of as many workers as there are cores, the calling thread among them or not.
     package static func with(_ cores: Cores, _ lead: @Sendable (WorkerGroup) -> Void) {
         let workers = WorkerGroup(cores.count), isLed = Atomic<Bool>(false), cancellation = Cancellation.current
-        // Whoever comes first leads: the others may come late, or not before it is over.
+        // The first thread to arrive leads: the others may come late, or not before it is over.
         DispatchQueue.concurrentPerform(iterations: cores.count) { _ in
             guard isLed.exchange(true, ordering: .acquiringAndReleasing) else {
                 Cancellation.$current.withValue(cancellation) { lead(workers) }
@@ -136,11 +136,11 @@ extension Tape {
     private static let piecesOfCore = 4
 }
 
-/// Tells the threads of a computation that nobody waits for its result any more.
+/// A cancellation flag for the threads of a computation.
 ///
-/// A task knows that it was cancelled; the threads that `Cores` spreads its work over do not. What is computed under `heeding` ends at the
-/// next shard, block or token after that, with whatever it has by then, and the caller gets an error in place of it. Work that must not
-/// stop half-way, such as an optimiser step, is not done under it.
+/// A task knows that it was cancelled; the threads that `Cores` spreads its work over do not. A computation under `heeding` ends at the
+/// next shard, block or token after that, and the caller gets an error in place of its partial result. Work that must not stop half-way,
+/// such as an optimiser step, is not done under it.
 package final class Cancellation: Sendable {
     /// That of the computation under way, on each of its threads.
     @TaskLocal static var current: Cancellation?
@@ -158,15 +158,15 @@ package final class Cancellation: Sendable {
 
     var isCancelled: Bool { flag.load(ordering: .relaxed) }
 
-    /// Does work that ends early where the task is cancelled.
+    /// Does work that ends early if the task is cancelled.
     ///
-    /// - Throws: `CancellationError` where it was, whatever came of the work.
+    /// - Throws: `CancellationError` if it was, regardless of the work's result.
     package static func heeding<Result>(
         isolation: isolated (any Actor)? = #isolation, _ work: () throws -> Result
     ) async throws -> Result {
         let cancellation = Cancellation()
         let result = try await withTaskCancellationHandler {
-            // A closure is on the caller's actor, to which the work belongs, only where it names it.
+            // A closure is on the caller's actor, to which the work belongs, only if it names it.
             _ = isolation
             return try cancellation.heeded(work)
         } onCancel: {

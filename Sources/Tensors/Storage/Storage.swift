@@ -9,7 +9,7 @@ import Synchronization
 
 /// Contiguous fp32 memory, aligned to a cache line, owned by this object.
 ///
-/// `@unchecked Sendable`: the pointer never changes and is freed once, in `deinit`; who writes while others read is decided by the
+/// `@unchecked Sendable`: the pointer never changes and is freed once, in `deinit`; concurrent access is controlled by the
 /// owners of the storage (parameters are written only between parallel sections, a tape's tensors only by its own thread).
 @safe public final class Storage: @unchecked Sendable {
     /// The first float.
@@ -46,7 +46,7 @@ import Synchronization
         let isLarge = isFilled && bytes >= hugePage
         let memory = UnsafeMutableRawPointer.allocate(byteCount: bytes, alignment: isLarge ? hugePage : 64)
         #if os(Linux)
-            // Fewer page faults and fewer misses of the address cache; where the system will not, nothing is lost.
+            // Fewer page faults and TLB misses; if the system declines, nothing is lost.
             if isLarge { _ = unsafe madvise(memory, bytes, MADV_HUGEPAGE) }
         #endif
         return unsafe memory.bindMemory(to: Float.self, capacity: max(count, 1))
@@ -130,21 +130,21 @@ extension Storage {
 
 /// The system's allocator, which everything of the process shares.
 public enum Allocator {
-    /// From this size up a block is given back to the system once it is let go of, in bytes.
+    /// From this size up a block is given back to the system once it is freed, in bytes.
     private static let largeBlock: Int32 = 1 << 20
 
     /// Stops the allocator from keeping large blocks; for a program to call once, before it works.
     ///
-    /// glibc keeps blocks of up to 32 MB for later, once some of that size were let go of, and puts small ones into them: the default GRPO
+    /// glibc keeps blocks of up to 32 MB for later, once some of that size were freed, and puts small ones into them: the default GRPO
     /// run held a fifth more at its peak, and more with every generation, and was no faster.
     public static func returnLargeBlocks() { ck_return_large_blocks(largeBlock) }
 }
 
 /// Recycles float buffers by size class, so that a step in a hot loop allocates nothing after the first.
 ///
-/// Lengths are rounded up to an eighth of their power of two; memory handed back stays with the pool for the next who asks. Where nothing
-/// fits, what lies free makes room first: a pool never holds more than a quarter above the most that was in use at once. Without that,
-/// batches that grow step by step would leave a set of buffers of each size behind.
+/// Lengths are rounded up to an eighth of their power of two; returned memory stays with the pool for the next request. If nothing fits,
+/// free buffers are released first: a pool never holds more than a quarter above its peak use. Without that, batches that grow step by step
+/// would leave a set of buffers of each size behind.
 public final class BufferPool: Sendable {
     private struct Shelf: Sendable {
         // Each address is owned by the shelf alone while it lies there.
@@ -195,7 +195,7 @@ public final class BufferPool: Sendable {
     /// A storage of `count` floats with arbitrary contents.
     public func storage(_ count: Int) -> Storage { storage(count, isFilled: true) }
 
-    /// The same; where it may stay unfilled in large parts, those take no memory.
+    /// The same; if it may stay unfilled in large parts, those take no memory.
     func storage(_ count: Int, isFilled: Bool) -> Storage {
         let least = Self.sizeClass(count)
         if let (address, capacity) = shelf.withLock({ $0.take(least) }),
@@ -214,7 +214,7 @@ public final class BufferPool: Sendable {
         return storage
     }
 
-    /// Frees what lies unused in the pool.
+    /// Frees the unused buffers of the pool.
     public func drain() {
         let free = shelf.withLock { shelf in
             defer {
@@ -248,16 +248,16 @@ public final class BufferPool: Sendable {
     }
 }
 
-/// Pools for whoever computes at the moment: as many as were ever at work at once, the one last given back first.
+/// A stack of buffer pools for the threads that are computing: as many as were ever in use at once, the last returned first.
 ///
-/// What a pool holds never decides a result, so it does not matter who gets which.
+/// A pool's contents never affect a result, so it does not matter which thread gets which.
 package final class PoolStack: Sendable {
     private let idle = Mutex<[BufferPool]>([])
 
     /// No pools yet.
     package init() {}
 
-    /// A pool that nobody else works with.
+    /// A pool for exclusive use.
     package func take() -> BufferPool { idle.withLock { $0.popLast() } ?? BufferPool() }
 
     /// Gives a pool back for the next.
