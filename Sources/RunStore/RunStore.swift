@@ -290,7 +290,7 @@ public enum RunState: String, Sendable, Hashable, Codable {
     case finished
 }
 
-/// A run in a list.
+/// The summary of a run for a list of runs.
 public struct RunOverview: Sendable, Hashable, Codable, Identifiable {
     /// The run's manifest: its recipe, task, model and settings.
     public let manifest: RunManifest
@@ -302,7 +302,7 @@ public struct RunOverview: Sendable, Hashable, Codable, Identifiable {
     public let figures: RunFigures
     /// Time spent up to the last commit.
     public let spent: RunExpense
-    /// Seconds of work since then, on a generation that is under way or was interrupted; nil for a finished run.
+    /// Seconds of work since then, on a generation that is running or was interrupted; nil for a finished run.
     public let uncommittedSeconds: Double?
     /// SHA-256 of the incumbent's weights.
     public let weightsHash: String

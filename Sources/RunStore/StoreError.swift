@@ -87,7 +87,7 @@ extension StoreError: CustomStringConvertible {
         switch self {
         case .disk(let error): error.description
         case .cannotOpen(let file, let reason):
-            "cannot open \(file) for writing: \(reason.shown); choose a writable folder"
+            "cannot open \(file) for writing: \(reason.shown); choose a folder that can be written"
         case .unfitPlace(let folder, let reason):
             "\(folder) cannot hold a run store: \(reason.shown); name a folder on a local disk with --store"
         case .oldSQLite(let found):

@@ -68,7 +68,7 @@ import Foundation
     @discardableResult
     func reset() -> Int32 { unsafe sqlite3_reset(statement) }
 
-    /// Ends a statement of which not all rows were read, and hears whether what it did was committed.
+    /// Ends a statement of which not all rows were read, and throws if its changes could not be committed.
     func finish() throws(DatabaseError) {
         guard reset() == SQLITE_OK else { throw database.lastError }
     }

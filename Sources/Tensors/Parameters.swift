@@ -223,7 +223,7 @@ extension Tensor {
     }
 }
 
-/// dLoss/dparameters of one set of parameters, in the parameters' own layout.
+/// The gradients dLoss/dparameters of one set of parameters, in the parameters' own layout.
 ///
 /// A range that has not been written holds nothing: the first contribution sets it and later ones add, so that no step begins by
 /// clearing all of it. Parameters of other sets are constants to a tape that adds up these.

@@ -5,7 +5,7 @@ import Foundation
 /// `likeliest(for:)` detects it by the letters beyond ASCII. Those of other alphabets occur in runs, and those of Latin ones among letters
 /// of ASCII; of the pages of that kind, the one is taken in one of whose languages these letters are commonest.
 package struct CodePage: Sendable {
-    /// Its name, for people and for iconv.
+    /// Its name, for messages and for iconv.
     package let name: String
     private let encoding: String.Encoding
     private let letters: Letters
@@ -65,7 +65,7 @@ package struct CodePage: Sendable {
             if !withoutLetter.contains(UInt8(byte)) { return western }
             if all == 1 { return nil }
         }
-        // A word that comes again and again says little more than once; how often each letter comes tells one alphabet from another.
+        // A word that comes again and again says little more than once; how often each letter comes distinguishes the alphabets.
         let weights = isLatin ? counts.map { $0.squareRoot() } : counts
         let scale = isLatin ? Double(kinds) / weights.reduce(0, +) : 1
         var best = (page: western, fit: -Double.infinity)
@@ -136,7 +136,7 @@ package struct CodePage: Sendable {
 // MARK: - The pages
 
 extension CodePage {
-    /// Bytes that are no letter in Windows-1252, or one that is hardly ever used.
+    /// Bytes that are not a letter in Windows-1252, or one that is hardly ever used.
     private static let withoutLetter: Set<UInt8> = [0x81, 0x8D, 0x8F, 0x90, 0x9D, 0xFF]
     /// Punctuation that occurs in all languages.
     private static let signs = "’“”–…«»°"

@@ -51,7 +51,7 @@ package final class LongWork: Sendable {
     package func end() { board?.end(self) }
 }
 
-/// The long works of one command that are under way.
+/// The long works of one command that are in progress.
 package final class WorkBoard: Sendable {
     /// The board that observes the work of this task.
     @TaskLocal package static var current: WorkBoard?
@@ -64,7 +64,7 @@ package final class WorkBoard: Sendable {
     /// The works that have begun and not ended, each nested in the one before.
     package var all: [LongWork] { works.withLock { $0 } }
 
-    /// The work that was begun last and is not over, if its units are counted by those who do them.
+    /// The work that was begun last and is not over, if its units are counted by nested code.
     package var underWay: LongWork? { works.withLock(\.last).flatMap { $0.isCountedBelow ? $0 : nil } }
 
     fileprivate func begin(_ work: LongWork) { works.withLock { $0.append(work) } }

@@ -12,7 +12,7 @@ package enum TextEncoding {
         return valid
     }
 
-    /// UTF-8 without the byte order marks that joined files leave: at the start of a line, and behind a closing bracket.
+    /// UTF-8 without the byte order marks that joined files leave: at the start of a line, and after a closing bracket.
     package static func withoutInnerMarks(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var (kept, start, place) = ([UInt8](), text.startIndex, text.startIndex)
         while let found = text[place...].firstIndex(of: 0xEF) {

@@ -155,7 +155,7 @@ struct AdapterPolicyTests {
         }
         let error = #expect(throws: AdapterError.self) { try SnapshotForm.adapter(in: file, of: other.transformer) }
         let refusal = "\(try #require(error))"
-        #expect(refusal.contains("over other weights") && !refusal.contains("header") && !refusal.contains("rite the file again"))
+        #expect(refusal.contains("on different weights") && !refusal.contains("header") && !refusal.contains("rite the file again"))
         let whole = try SafetensorsFile(data: Data(await merged.snapshot().weights))
         #expect(try SnapshotForm.adapter(in: whole, of: other.transformer) == nil)
     }

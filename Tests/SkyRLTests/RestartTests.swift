@@ -51,7 +51,7 @@ extension SkyRLTests {
                 }
                 let said = try #require(lost).description
                 print("bystander: \(said)")
-                #expect(said.contains("does not know model") && said.contains("resume the run"))
+                #expect(said.contains("no longer knows model") && said.contains("resume the run"))
             }
             _ = try await SkyRL.withPolicy { try await run.loop($0, ledger).resume() }
             #expect(await RunRemains(ledger) == RunRemains(undisturbed))

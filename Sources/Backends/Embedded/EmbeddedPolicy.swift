@@ -347,7 +347,7 @@ struct OptimizerState {
     }
 }
 
-/// How the weights of a policy are written: all of a model's, or an adapter's with the hash of the model that it belongs to.
+/// The format of a snapshot's weights: all of a model's, or an adapter's with the hash of the model that it belongs to.
 public struct SnapshotForm: Sendable {
     private let transformer: Transformer
     private let adapter: LowRankAdapter?

@@ -7,7 +7,7 @@
 extern "C" {
 #endif
 
-// A digest under way.
+// The state of an unfinished digest.
 typedef struct {
     uint32_t state[8];
     uint64_t length;   // bytes taken so far

@@ -96,7 +96,7 @@ enum { VALUE_ROWS = 2, VALUE_VECTORS = 1 };
 VALUES(2, 1)
 #endif
 
-// The last columns of a head whose width is no multiple of 16.
+// The last columns of a head whose width is not a multiple of 16.
 static void values_part(long n, const float *w, const float *values, long stride, long part, float factor, float *out) {
     v16 even = {0}, odd = {0};
     long j = 0;

@@ -432,7 +432,7 @@ extension String {
     }
 }
 
-// Byte by byte, as Python compares: to Swift a mark and a combining character behind it are not the mark any more.
+// Byte by byte, as Python compares: to Swift a mark and a combining character after it are not the mark any more.
 extension String {
     /// Whether this text begins with `other`.
     func begins(with other: String) -> Bool { utf8.starts(with: other.utf8) }

@@ -207,7 +207,7 @@ extension ConversationEncoder {
         return Array(tokens[(mark + 1)...])
     }
 
-    /// The token that ends a turn under a template: the mark that it writes behind an answer, at the end of a conversation or else before
+    /// The token that ends a turn under a template: the mark that it writes after an answer, at the end of a conversation or else before
     /// the next turn; nil if there is none, and only the model's files define the end of a text.
     static func endOfTurn(under layout: TemplateLayout, _ tokenizer: BPETokenizer) -> Int32? {
         for parts in [layout.endOfAnswer, layout.parts(ofFollowUp: "And then?")] {
@@ -356,7 +356,7 @@ extension ConversationEncoder {
     }
 }
 
-/// A conversation as tokens, which grows turn by turn and is never encoded anew.
+/// A conversation as tokens, which grows turn by turn and is never encoded again.
 ///
 /// Sampled tokens are kept as they are: decoding and encoding them again could give other tokens, and a model must be trained on the tokens
 /// that it produced.
@@ -364,7 +364,7 @@ extension ConversationEncoder {
 /// Under a model's own template, added messages are rendered when the next answer is opened, since a message's rendering may depend on
 /// later ones; the template must accept the conversation.
 public struct Dialogue: Sendable {
-    /// A turn and its place.
+    /// A turn and the range of its tokens.
     public struct Turn: Hashable, Sendable {
         /// The messages in it: one; none for the template's default system message; several if answers of tools share a turn, or the
         /// model's own template wrote them together.
@@ -408,7 +408,7 @@ public struct Dialogue: Sendable {
         }
     }
 
-    /// Opens the assistant's turn: what is sampled next continues `tokens`.
+    /// Opens the assistant's turn: the next sample continues `tokens`.
     public mutating func openReply() {
         precondition(replyStart == nil, "the assistant's turn is open already")
         if case .template(let layout) = encoder.format.layout { write(by: layout) }

@@ -44,7 +44,7 @@ public struct ModelConfiguration: Hashable, Sendable {
     public let maxPositions: Int
     /// Whether the output projection is the embedding table.
     public let tiesWordEmbeddings: Bool
-    /// Whether all four projections of attention add a bias, beyond what the family always has.
+    /// Whether all four projections of attention add a bias, beyond the biases that the family always has.
     public let attentionBias: Bool
     /// Whether the projections of the feed-forward layer add a bias.
     public let feedForwardBias: Bool
@@ -57,7 +57,7 @@ public struct ModelConfiguration: Hashable, Sendable {
     /// The number format in which the weights are stored.
     public var dtype: SafetensorsDType
 
-    /// How a block attends.
+    /// The attention type of a block.
     public enum BlockKind: String, Hashable, Sendable {
         /// Over every position before it, with rotated heads.
         case full = "full_attention"

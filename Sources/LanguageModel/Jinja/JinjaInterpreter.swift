@@ -4,7 +4,7 @@ final class JinjaInterpreter {
 
     /// Steps that a template may take: a long conversation needs some hundred thousand.
     ///
-    /// Making a text costs a step for four characters, so that what is held in memory is bounded too.
+    /// Making a text costs a step for four characters, so that memory is bounded too.
     private static let mostSteps = 10_000_000
     /// The maximum nesting depth of tags, values and calls, on one stack.
     private static let deepest = 400

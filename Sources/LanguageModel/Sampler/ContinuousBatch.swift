@@ -152,7 +152,7 @@ struct BatchLane {
     /// Positions of a prompt whose logits are held at once.
     private static let positionsAtOnce = 128
 
-    /// A sequence under way.
+    /// A sequence in progress.
     private struct Row {
         let id: Int
         let entry: BatchEntry

@@ -204,7 +204,7 @@ struct SamplingShard {
     /// The keys and values of the job's prefix in each block, from the first prefill on.
     private var past: [Transformer.KeysAndValues] = []
 
-    /// A continuation under way.
+    /// A continuation in progress.
     private struct Row {
         let entry: ContinuationQueue.Entry
         let slot: Int

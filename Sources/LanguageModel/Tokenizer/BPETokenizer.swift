@@ -413,7 +413,7 @@ struct TokenizerParts: Sendable {
     var fusesUnknown = false
     /// Whether a word that is a token is that token, regardless of the merges (Llama 3).
     var ignoresMerges = false
-    /// The four parts as they stood in the file, by which they are written again.
+    /// The four parts as they were in the file, so that they can be written again.
     var documents: [String: JSONValue] = [:]
 
     /// The parts of a tokenizer that was trained here.

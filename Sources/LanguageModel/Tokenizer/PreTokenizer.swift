@@ -180,7 +180,7 @@ extension PreTokenizer {
 ///
 /// Hand-written over UTF-8: each returns the end of the leftmost match that starts at a position. Every position has a match.
 enum WordPattern: String, CaseIterable, Sendable {
-    /// GPT-2's pattern; also what `ByteLevel` means by `use_regex`.
+    /// GPT-2's pattern; also the one of `ByteLevel` with `use_regex`.
     case gpt2 = #"'s|'t|'re|'ve|'m|'ll|'d| ?\p{L}+| ?\p{N}+| ?[^\s\p{L}\p{N}]+|\s+(?!\S)|\s+"#
     /// The pattern of the Qwen 2 and 3 families.
     case qwen2 =
@@ -354,7 +354,7 @@ struct CharacterSeams: Sendable {
         mark = Array((parts.preTokenizer.marking?.mark ?? "▁").utf8)
         var joins = [Bool](repeating: false, count: Self.classes * Self.classes)
         for merge in merges {
-            // A token of a byte is no text of its own.
+            // A byte token has no text of its own.
             for side in [merge.left, merge.right] where TokenDecoder.byte(Array(spellings[Int(side)].utf8)) != nil { return nil }
             let text = Array(spellings[Int(merge.joined)].utf8)
             var previous: Int?

@@ -160,7 +160,7 @@ public struct TokenTextStream: Sendable {
     private let tokenizer: BPETokenizer
     /// Bytes of a character that is not complete, if tokens are bytes.
     private var bytes: [UInt8] = []
-    /// Tokens whose text is not all given yet, behind those that decide how it begins, if tokens pass through steps.
+    /// Tokens whose text is not all given yet, after those that decide how it begins, if tokens pass through steps.
     private var window: [Int32] = []
     /// How many bytes of the window's text were given before.
     private var given = 0

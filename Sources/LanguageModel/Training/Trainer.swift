@@ -90,7 +90,7 @@ public final class Trainer: Sendable {
 }
 
 extension Trainer {
-    /// Slopes of some sequences of a batch, by their places and their logprobs, in the same order.
+    /// A function that returns the slopes of some sequences of a batch, given their indices and their logprobs in the same order.
     public typealias SlopesOfSome = @Sendable (_ places: [Int], _ logprobs: [[Float]]) -> [[Float]]
 
     /// Adds the gradient of an objective: `evaluate` is given all logprobs at once and returns dLoss/dlogprob in the same shape.

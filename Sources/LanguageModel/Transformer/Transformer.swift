@@ -112,7 +112,7 @@ public final class Transformer: Sendable {
             let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
             let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp))
             x_TC = added(tape, s_TF, block.down, update?.down, block.norms.afterFeedForward, to: x_TC)
-            // A fifth of what a block would keep; computing it again takes a hundredth of the products' time.
+            // A fifth of a block's activations; computing it again takes a hundredth of the products' time.
             for tensor in [h_TC, queries, keys, g_TC] { tape.forget(tensor) }
         }
         return normalized(tape, x_TC, finalNorm)

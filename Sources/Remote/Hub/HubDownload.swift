@@ -11,7 +11,7 @@ import Texts
     import Musl
 #endif
 
-/// Downloads a model from the hub into the cache: its configuration, tokenizer files, chat templates and weights in safetensors.
+/// A download of a model from the hub into the cache: its configuration, tokenizer files, chat templates and weights in safetensors.
 ///
 /// An interrupted download resumes, now or at the next call, in any process: a file grows in `blobs/HASH.incomplete`, under the lock that
 /// other tools take too, and is renamed once its size and hash match the hub's.

@@ -53,7 +53,7 @@ struct ResetProbe {
 
     /// A scratch adapter learns with momentum and is saved; another takes its weights and makes a step without gradient.
     ///
-    /// Momentum that came along moves it, by a good part of what the first step did.
+    /// Momentum that was loaded with the weights moves it by a good part of the first step.
     func method() async throws -> Method {
         let first = try await session.model(adapter)
         var bench = ProbeBench(on: first, tokens: tokens)

@@ -426,7 +426,7 @@ extension TinkerPolicy {
 }
 
 extension OptimStep.Outcome {
-    /// The norm of the gradient before clipping, if the service tells it under one of the usual names.
+    /// The norm of the gradient before clipping, if the service reports it under one of the usual names.
     fileprivate var gradientNorm: Double {
         let named = (metrics ?? [:]).filter { $0.key.contains("grad_norm") }.min { $0.key < $1.key }
         return named?.value ?? .nan

@@ -224,7 +224,7 @@ final class UncommittedTime: Sendable {
         state.withLock { write($0.earlier + (clock.monotonic() - $0.start) / .seconds(1)) }
     }
 
-    /// Begins anew, after a commit.
+    /// Starts again, after a commit.
     func clear() {
         state.withLock { state in
             state = State(start: clock.monotonic())
@@ -248,7 +248,7 @@ final class EpisodesRead: Sendable {
     /// All that were read, ascending.
     var generations: [Int] { numbers.withLock { $0.sorted() } }
 
-    /// Begins anew, after a commit.
+    /// Starts again, after a commit.
     func clear() {
         numbers.withLock { $0.removeAll() }
     }

@@ -186,7 +186,7 @@ extension DiskError {
     private static func remedy(for errorNumber: Int32) -> String? {
         switch errorNumber {
         case ENOSPC, EDQUOT: "free some space there, then resume"
-        case EROFS: "choose a folder on a writable disk"
+        case EROFS: "choose a folder on a disk that can be written"
         case EACCES, EPERM: "choose a folder that you may write to, or change its permissions"
         case EMFILE, ENFILE: "raise the limit on open files (ulimit -n)"
         default: nil

@@ -40,7 +40,7 @@ extension UseStore {
             return try db.execute(
                 sql: "INSERT INTO memory_words (rowid, question) VALUES (?, ?)", arguments: [db.lastInsertedRowID, comparable])
         }
-        // Another answer has to show anew that it helps.
+        // Another answer has to prove again that it helps.
         let isSame = try reader(known).text("answer") == right
         try db.execute(
             sql: "UPDATE memory SET answer = ?, origin = ?, time = ?, standing = iif(?, standing, ?) WHERE id = ?",
@@ -125,7 +125,7 @@ extension UseStore {
         return try database.read("read the memory") { db in try Row.fetchAll(db, sql: sql, arguments: values).map(entry) }
     }
 
-    /// Has all entries show anew that they help, for other weights than before.
+    /// Puts all entries on trial again, because the weights have changed.
     public func tryMemoryAgain() throws(StoreError) {
         try database.write("try the memory again") { db in
             try db.execute(sql: "UPDATE memory SET standing = ?", arguments: [MemoryEntry.Standing.onTrial.rawValue])

@@ -143,7 +143,7 @@ public struct ProgramSandbox: Sendable {
 
 /// The exit status and output of a program, which are data regardless of its behaviour.
 public struct SandboxedProgram: Sendable, Hashable {
-    /// How it ended.
+    /// The way in which a program ended.
     public enum Ending: Sendable, Hashable {
         /// By itself, with this code; in a sandbox a signal's end reads as 128 + its number, as shells have it.
         ///

@@ -7,7 +7,7 @@ struct Trial {
     let checker: ChildProcess
     let limits: SandboxLimits
 
-    /// Bytes of one result: enough for what tests compare, too little to keep the checker busy.
+    /// Bytes of one result: enough for the values that tests compare, too little to keep the checker busy.
     static let resultLimit = 256 << 10
     /// Calls in one trial.
     static let callLimit = 10_000

@@ -6,7 +6,7 @@ import CKernels
     import COpenBLAS
 #endif
 
-/// C = A · B (+ addend) on one core, by our packed kernels or by the system's BLAS.
+/// The matrix product C = A · B (+ addend) on one core, by our packed kernels or by the system's BLAS.
 ///
 /// The kernels give each row the same bits in any batch, which BLAS libraries do not promise; they are used wherever they have
 /// vector code (x86-64 with AVX2 or AVX-512, arm64 Linux). BLAS serves the other machines that have it, and is the reference in tests.
@@ -164,7 +164,7 @@ final class FrozenMatrix: Sendable {
     }
 }
 
-/// Reads a stretch of memory over and over, to see how fast it comes.
+/// A benchmark of memory bandwidth, which reads one buffer over and over.
 public struct MemoryReading: Sendable {
     private let storage: Storage
 

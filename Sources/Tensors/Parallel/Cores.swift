@@ -142,7 +142,7 @@ extension Tape {
 /// next shard, block or token after that, and the caller gets an error in place of its partial result. Work that must not stop half-way,
 /// such as an optimiser step, is not done under it.
 package final class Cancellation: Sendable {
-    /// That of the computation under way, on each of its threads.
+    /// That of the current computation, on each of its threads.
     @TaskLocal static var current: Cancellation?
 
     private let flag = Atomic<Bool>(false)
@@ -150,7 +150,7 @@ package final class Cancellation: Sendable {
     /// Work that is still wanted.
     package init() {}
 
-    /// Whether the result of the computation under way will be thrown away, so that it may be left as it is.
+    /// Whether the result of the current computation will be thrown away, so that it may be left as it is.
     package static var isCancelled: Bool { current?.isCancelled ?? false }
 
     /// Ends a computation from outside a task.

@@ -140,14 +140,14 @@ public enum Allocator {
     public static func returnLargeBlocks() { ck_return_large_blocks(largeBlock) }
 }
 
-/// Recycles float buffers by size class, so that a step in a hot loop allocates nothing after the first.
+/// A pool that recycles float buffers by size class, so that a step in a hot loop allocates nothing after the first.
 ///
 /// Lengths are rounded up to an eighth of their power of two; returned memory stays with the pool for the next request. If nothing fits,
 /// free buffers are released first: a pool never holds more than a quarter above its peak use. Without that, batches that grow step by step
 /// would leave a set of buffers of each size behind.
 public final class BufferPool: Sendable {
     private struct Shelf: Sendable {
-        // Each address is owned by the shelf alone while it lies there.
+        // Each address is owned by the shelf alone while it is there.
         var free: [Int: [UInt]] = [:]
         /// Floats of all buffers, of those in use, and the most that were in use at once.
         var held = 0, used = 0, busiest = 0

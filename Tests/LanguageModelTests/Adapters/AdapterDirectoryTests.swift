@@ -166,7 +166,7 @@ struct AdapterDirectoryTests {
 
         try FileManager.default.moveItem(at: weights, to: place.appendingPathComponent("adapter_model.bin"))
         let pickle = try message()
-        #expect(pickle.contains("adapter_model.bin is in PyTorch's form") && pickle.hasSuffix("\" \(quoted)"), "\(pickle)")
+        #expect(pickle.contains("adapter_model.bin is in PyTorch's format") && pickle.hasSuffix("\" \(quoted)"), "\(pickle)")
 
         let mlx = #"{"fine_tune_type": "lora", "num_layers": 2, "lora_parameters": {"rank": 8, "scale": 20.0}, "model": "own/tiny"}"#
         try Data(mlx.utf8).write(to: place.appendingPathComponent("adapter_config.json"))

@@ -13,6 +13,6 @@ struct ConversationBoundsTests {
             _ = try encoder.turns(in: [start] + letters + encoder.tokenizer.encode("\nhello"))
         }
         let text = error?.description ?? ""
-        #expect(text.contains("is no role") && text.utf8.count < 1_000)
+        #expect(text.contains("is not a role") && text.utf8.count < 1_000)
     }
 }

@@ -227,7 +227,7 @@ struct ModelFamilyTests {
         let text = error(
             "llama", ["rope_scaling": #"{"type": "linear", "factor": 2}"#, "rope_parameters": #"{"rope_type": "linear", "factor": 4}"#])?
             .description
-        #expect(text?.contains("field rope_parameters: it asks for another position scaling than rope_scaling") == true)
+        #expect(text?.contains("field rope_parameters: its position scaling differs from rope_scaling") == true)
     }
 
     @Test("heads that do not divide the width need their own")

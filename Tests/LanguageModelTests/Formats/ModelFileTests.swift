@@ -45,7 +45,7 @@ struct ModelFileTests {
         }
         func refused(_ name: String, _ read: () throws -> Void) {
             let error = #expect(throws: (any Error).self) { try read() }
-            #expect(error.map { "\($0)" }?.contains("out of the model's folder") == true, "\(name): \(String(describing: error))")
+            #expect(error.map { "\($0)" }?.contains("outside the model's folder") == true, "\(name): \(String(describing: error))")
         }
         refused("config") { _ = try ModelConfiguration.load(from: model.appendingPathComponent("config.json")) }
         refused("tokenizer") { _ = try BPETokenizer(tokenizerJSON: model.appendingPathComponent("tokenizer.json")) }

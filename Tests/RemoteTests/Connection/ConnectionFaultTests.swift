@@ -71,7 +71,7 @@ struct ConnectionFaultTests {
             Issue.record("no error of reading")
             return
         }
-        #expect(url.hasSuffix("create_session") && field == "the whole answer")
+        #expect(url.hasSuffix("create_session") && field == "the response body")
         let missing = Reply(status: 200, body: Data(#"{"type":"create_session"}"#.utf8))
         let error = #expect(throws: TinkerError.self) {
             try world.connection.read(CreateSession.Answer.self, from: missing, of: CreateSession.path)

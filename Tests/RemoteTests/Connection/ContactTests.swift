@@ -43,7 +43,7 @@ struct ContactTests {
             told.said == [
                 "waiting for http://127.0.0.1:8000, for at most 300 s: connection refused",
                 "still waiting for http://127.0.0.1:8000, after 62 s: connection refused",
-                "http://127.0.0.1:8000 answers again, after 92 s",
+                "http://127.0.0.1:8000 responds again, after 92 s",
             ])
     }
 

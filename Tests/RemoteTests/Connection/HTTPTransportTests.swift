@@ -94,7 +94,7 @@ struct HTTPTransportTests {
             try await transport.exchange(SessionHeartbeat.path, body: beat, within: patience)
         }
         try await transport.close()
-        #expect(fault == .notSent("nothing listens there"))
+        #expect(fault == .notSent("connection refused"))
     }
 
     @Test("fetch a file, with the key from the service alone, and tell what is none")
@@ -114,7 +114,7 @@ struct HTTPTransportTests {
                     }
                     #expect(try await transport.download(own + "s", to: file, limit: 1, within: patience).status == 404)
                     for (place, limit, said) in [
-                        (file, 1000, "more than 1000 bytes"), (file.appendingPathComponent("x"), 1 << 30, "cannot be written"),
+                        (file, 1000, "larger than 1000 bytes"), (file.appendingPathComponent("x"), 1 << 30, "cannot be written"),
                     ] {
                         let error = await #expect(throws: TinkerError.self) {
                             try await transport.download(own, to: place, limit: limit, within: patience)

@@ -15,16 +15,16 @@ struct WebFailureTests {
     @Test(
         "is told in plain words for the usual causes",
         arguments: [
-            (7, ECONNREFUSED, false, "Failed to connect", "nothing listens there"),
-            (56, ECONNRESET, true, "Recv failure", "the server broke the connection off"),
-            (7, ENETUNREACH, false, "Failed to connect", "no way leads to that machine"),
-            (28, 0, false, "Connection timed out", "no connection came about in time"),
-            (6, 0, false, "Could not resolve host: nowhere.example", "no machine is known by that name"),
+            (7, ECONNREFUSED, false, "Failed to connect", "connection refused"),
+            (56, ECONNRESET, true, "Recv failure", "the server reset the connection"),
+            (7, ENETUNREACH, false, "Failed to connect", "no route to host"),
+            (28, 0, false, "Connection timed out", "the connection timed out"),
+            (6, 0, false, "Could not resolve host: nowhere.example", "the host name cannot be resolved"),
             (60, 0, false, "SSL certificate problem: self-signed certificate", "the server's certificate is not trusted by this machine"),
-            (77, 0, false, "error setting certificate file", "the file of certificates that SSL_CERT_FILE names cannot be read"),
+            (77, 0, false, "error setting certificate file", "the CA certificate file in SSL_CERT_FILE cannot be read"),
             (
                 35, 0, false, "error:0A00010B:SSL routines::wrong version number",
-                "the server answers without encryption; write http, not https"
+                "the server does not use TLS; write http, not https"
             ),
             (52, 0, true, "Empty reply from server", "the server closed the connection"),
         ] as [(Int, CInt, Bool, String, String)])

@@ -88,9 +88,9 @@ struct TrainedAdapterTests {
         let unreadable = try await FakeAdapter.archive([FakeAdapter.names[0]: Data("[1]".utf8), FakeAdapter.names[1]: FakeAdapter.factors])
         let page = try await FakeAdapter.archive([FakeAdapter.names[0]: FakeAdapter.configuration, FakeAdapter.names[1]: Data("<p>".utf8)])
         for (files, said) in [
-            ([:], "answered 404"), (["archive": Data(archive.prefix(archive.count / 2))], "tar says"),
-            (["archive": Data("no archive".utf8)], "tar says"), (["archive": partial], "no adapter_model.safetensors in it"),
-            (["archive": unreadable], "no JSON object"), (["archive": page], "at 'adapter_model.safetensors'"),
+            ([:], "answered 404"), (["archive": Data(archive.prefix(archive.count / 2))], "tar failed"),
+            (["archive": Data("no archive".utf8)], "tar failed"), (["archive": partial], "adapter_model.safetensors is missing"),
+            (["archive": unreadable], "not a JSON object"), (["archive": page], "at 'adapter_model.safetensors'"),
         ] as [([String: Data], String)] {
             let error = await #expect(throws: TinkerError.self, "\(said)") { try await fetched(files) }
             #expect(error?.description.contains(said) == true, "\(String(describing: error))")

@@ -63,7 +63,7 @@ final class FakeTransport: FileTransport {
 
     func download(_ url: String, to file: URL, limit: Int, within wait: Duration) async throws -> Reply {
         let root = FakeWorld.address.url + "/api/v1/"
-        guard url.hasPrefix(root) else { throw TransportFault.notSent("no machine is known by that name") }
+        guard url.hasPrefix(root) else { throw TransportFault.notSent("the host name cannot be resolved") }
         clock.advance(by: transfer.withLock { $0 })
         let reply = try await exchange(String(url.dropFirst(root.count)), body: nil, within: wait)
         guard reply.status == 200 else { return reply }

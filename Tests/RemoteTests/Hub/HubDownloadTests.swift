@@ -139,7 +139,7 @@ struct HubDownloadTests {
     @Test("is refused where a file has another hash, or ends too soon")
     func wrongFile() async throws {
         let other = Array(Self.weights.reversed())
-        let cases = [(other, "sends another file than it names: the hash is"), (Self.weights + [0], "the file ended before its end")]
+        let cases = [(other, "sent a file with the wrong hash: it is"), (Self.weights + [0], "shorter than its stated size")]
         for (stated, words) in cases {
             try await with { place in
                 place.hub.state(stated, of: "model.safetensors")
@@ -166,9 +166,9 @@ struct HubDownloadTests {
         arguments: [
             (404, "RepoNotFound", nil, "no model of that name", "set HF_TOKEN"),
             (401, "RepoNotFound", "t", "no model of that name", "whether the account of your token may see it"),
-            (401, "GatedRepo", nil, "only to those who accept its terms", "set HF_TOKEN to a token of yours"),
-            (403, "GatedRepo", "t", "only to those who accept its terms", "use a token of that account"),
-            (401, "", "t", "does not take your token", "unset it for public models"),
+            (401, "GatedRepo", nil, "is gated; accept its terms", "set HF_TOKEN to a token of yours"),
+            (403, "GatedRepo", "t", "is gated; accept its terms", "use a token of that account"),
+            (401, "", "t", "rejects your token", "unset it for public models"),
             (404, "RevisionNotFound", nil, "has no branch, tag or commit 'main'", "/commits"),
             (503, "", nil, "answered 503", "try later"),
         ] as [(Int, String, String?, String, String)])
@@ -187,7 +187,7 @@ struct HubDownloadTests {
             (["tokenizer.json": nil], ["has no tokenizer.json"]),
             (["config.json": nil, "adapter_config.json": [1]], ["it is an adapter", "--adapter"]),
             (["config.json": Array(#"{"model_type":"mamba"}"#.utf8)], ["was not downloaded", "mamba"]),
-            (["model.safetensors.index.json": Array(#"{"weight_map":{"a":"../../x.safetensors"}}"#.utf8)], ["does not name files"]),
+            (["model.safetensors.index.json": Array(#"{"weight_map":{"a":"../../x.safetensors"}}"#.utf8)], ["lists no safetensors"]),
             (["model.safetensors.index.json": Array(#"{"weight_map":{"a":"b.safetensors"}}"#.utf8)], ["has no b.safetensors"]),
         ]
         for (change, words) in cases {

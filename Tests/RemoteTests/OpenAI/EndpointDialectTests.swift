@@ -120,7 +120,7 @@ struct EndpointDialectTests {
         open.dialect.settle()
         for _ in 0..<3 { _ = try await open.ask(EndpointWorld.request()) }
         #expect(stricter.requests.count == 5, "seed, random_seed, neither")
-        #expect(told.values.count == 1 && told.values[0].contains("takes no seed"))
+        #expect(told.values.count == 1 && told.values[0].contains("accepts no seed"))
     }
 
     @Test("as the number of completions of a request, is asked for in parts")

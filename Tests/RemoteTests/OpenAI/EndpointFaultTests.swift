@@ -175,7 +175,7 @@ struct EndpointFaultTests {
 
     @Test(
         "whose answer cannot be read say where in it, after a few attempts",
-        arguments: [("{", "the whole answer"), (#"{"usage":{}}"#, "choices")])
+        arguments: [("{", "the response body"), (#"{"usage":{}}"#, "choices")])
     func unreadable(body: String, field: String) async {
         let connection = connection(Reply(status: 200, body: Data(body.utf8)), in: EndpointWorld())
         let error = await #expect(throws: OpenAIError.self) { try await connection.ask(EndpointWorld.request()) }

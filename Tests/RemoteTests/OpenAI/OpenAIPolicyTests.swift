@@ -128,7 +128,7 @@ struct OpenAIPolicyTests {
             name: policy.name, address: policy.address, options: policy.options, traits: policy.traits,
             connection: EndpointWorld(FakeEndpointTraits(drawsSeveral: false)).connection(), text: policy.text)
         let none = try await liar.sample(requests(liar, ["ab"]), options: SamplingOptions(maximumTokens: 2))[0]
-        #expect(none.count == 3 && none.allSatisfy { $0.missing?.contains("3 completions were asked for, and 1 came") == true })
+        #expect(none.count == 3 && none.allSatisfy { $0.missing?.contains("3 completions were requested, but 1 were returned") == true })
         for sequence in [
             ScoredSequence(context: [], targets: policy.encode("a")),
             ScoredSequence(context: policy.encode("a"), targets: [TokenPieces.end]),

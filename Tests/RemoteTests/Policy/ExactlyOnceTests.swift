@@ -91,7 +91,7 @@ struct ExactlyOnceTests {
         let policy = try await world.policy()
         world.faults.plan([Fault(path: RetrieveFuture.path, at: 5, kind: .previous)])
         let error = await #expect(throws: TinkerError.self) { try await step(policy, 3) }
-        #expect(error?.description.contains("the result of another request") == true)
+        #expect(error?.description.contains("the result of a request other than optim_step") == true)
         await #expect(throws: TinkerError.self) { try await scores(policy) }
     }
 

@@ -94,7 +94,7 @@ struct ForgottenMemoryTests {
         let error = await #expect(throws: TinkerError.self) {
             try await policy.restore(PolicySnapshot(weights: learned.weights, optimizer: base.optimizer))
         }
-        #expect(error?.description.contains("optimiser's memory") == true)
+        #expect(error?.description.contains("without their optimiser state") == true)
         await #expect(throws: TinkerError.self) { try await policy.copy() }
         #expect(try await policy.snapshot() == learned)
         _ = try await policy.frozen()

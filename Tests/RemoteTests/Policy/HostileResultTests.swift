@@ -35,12 +35,12 @@ private let wrongSamples: [(word: String, change: @Sendable (Sample.Outcome) -> 
     ("each token", each { Drawn(tokens: $0.tokens, logprobs: nil, stopReason: $0.stopReason) }),
     ("each token", each { Drawn(tokens: $0.tokens, logprobs: $0.logprobs.map { Array($0.dropLast()) }, stopReason: $0.stopReason) }),
     ("not finite", each { Drawn(tokens: $0.tokens, logprobs: $0.tokens.map { _ in nil }, stopReason: $0.stopReason) }),
-    ("longer than asked for", each { _ in Drawn(tokens: [1, 2, 3, 4, 5], logprobs: [-1, -1, -1, -1, -1], stopReason: "length") }),
-    ("without the token that ends it", each { _ in Drawn(tokens: [1], logprobs: [-1], stopReason: "stop") }),
+    ("longer than requested", each { _ in Drawn(tokens: [1, 2, 3, 4, 5], logprobs: [-1, -1, -1, -1, -1], stopReason: "length") }),
+    ("without a stop token", each { _ in Drawn(tokens: [1], logprobs: [-1], stopReason: "stop") }),
 ]
 
 private let wrongPasses: [(word: String, change: @Sendable (PassOutcome) -> PassOutcome)] = [
-    ("answers for 1", { PassOutcome(outputs: Array($0.outputs.dropLast()), metrics: nil) }),
+    ("returned 1 results", { PassOutcome(outputs: Array($0.outputs.dropLast()), metrics: nil) }),
     ("logprobs", eachPass { Array($0.dropLast()) }), ("not finite", eachPass { $0.map { _ in nil } }),
 ]
 

@@ -160,6 +160,10 @@ struct ServedWeightsTests {
         let policy = try await FakeWorld(traits).policy(TinkerOptions(mismatch: MismatchLimits(action: .show)))
         for _ in 0..<3 {
             _ = try await sample(policy)
+            // A sampler of the current weights differs from the trainer by its shift alone.
+            let figures = await policy.takeReadings()
+            #expect(abs(try #require(figures["mismatch/mean"]) - 0.3) < 1e-4)
+            #expect(abs(try #require(figures["mismatch/largest"]) - 0.3) < 1e-4)
             for _ in 0..<3 { try await learn(policy, rate: learningRate) }
         }
     }
