@@ -5,7 +5,7 @@ import Texts
 /// A database connection with an authoriser and limits, closed with its last owner.
 @safe final class SQLiteConnection {
     private let database: OpaquePointer
-    private let watch: QueryWatch
+    private let watch: QueryAuthorizer
     private let limits: QueryLimits
 
     /// An empty database that a script may fill.
@@ -46,13 +46,13 @@ import Texts
     }
 
     /// A database in memory, or with a path that of a file, read-only.
-    private init(_ part: QueryWatch.Part, limits: QueryLimits, path: String? = nil) throws(SQLiteFault) {
+    private init(_ part: QueryAuthorizer.Part, limits: QueryLimits, path: String? = nil) throws(SQLiteFault) {
         var opened: OpaquePointer?
         let access = path == nil ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_MEMORY : SQLITE_OPEN_READONLY
         let code = unsafe sqlite3_open_v2(path ?? ":memory:", &opened, access | SQLITE_OPEN_NOMUTEX, nil)
         guard let opened = unsafe opened else { throw SQLiteFault("SQLite has no memory for a database") }
         unsafe database = opened
-        watch = QueryWatch(part, limits: limits)
+        watch = QueryAuthorizer(part, limits: limits)
         self.limits = limits
         guard code == SQLITE_OK else { throw fault() }
         // Sorting stays in memory, so that it is counted.

@@ -108,7 +108,7 @@ struct QueryLimits: Sendable, Hashable {
 /// The authoriser and progress handler of a connection: they restrict a statement's actions and resources.
 ///
 /// It belongs to one connection, whose callbacks hold it without owning it, so it must live as long as these are set.
-final class QueryWatch {
+final class QueryAuthorizer {
     /// The role of a statement.
     enum Part: Sendable, Hashable {
         /// The user's script: it makes tables and fills them, and reaches nothing outside of its database.
@@ -143,7 +143,7 @@ final class QueryWatch {
             database,
             { context, action, first, second, _, _ in
                 guard let context = unsafe context else { return SQLITE_DENY }
-                let watch = unsafe Unmanaged<QueryWatch>.fromOpaque(context).takeUnretainedValue()
+                let watch = unsafe Unmanaged<QueryAuthorizer>.fromOpaque(context).takeUnretainedValue()
                 return watch.allows(
                     action, unsafe first.map { unsafe String(cString: $0) } ?? "", unsafe second.map { unsafe String(cString: $0) } ?? "")
                     ? SQLITE_OK : SQLITE_DENY
@@ -152,7 +152,7 @@ final class QueryWatch {
             database, Self.interval,
             { context in
                 guard let context = unsafe context else { return 1 }
-                return unsafe Unmanaged<QueryWatch>.fromOpaque(context).takeUnretainedValue().goesOn() ? 0 : 1
+                return unsafe Unmanaged<QueryAuthorizer>.fromOpaque(context).takeUnretainedValue().goesOn() ? 0 : 1
             }, context)
     }
 

@@ -63,7 +63,7 @@ public struct RunStore: Sendable {
 
     /// Refuses a folder on which no store should be made.
     package static func checkPlace(_ folder: URL) throws(StoreError) {
-        guard let kind = StorePlace.networkFileSystem(of: folder) else { return }
+        guard let kind = StoreLocation.networkFileSystem(of: folder) else { return }
         throw .unfitPlace(
             folder: folder.path,
             reason: "it is on \(kind), a network file system, on which concurrent processes could corrupt it")

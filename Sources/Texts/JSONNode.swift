@@ -32,7 +32,7 @@ package enum JSONNode: Sendable, Hashable {
 
 extension JSONNode: JSONTree {
     /// The value that the whole text spells; `keepsNumbers` leaves numbers as they are written instead of in canonical form.
-    package static func read(_ text: String, keepsNumbers: Bool = false) throws(JSONMistake) -> JSONNode {
+    package static func read(_ text: String, keepsNumbers: Bool = false) throws(JSONSyntaxError) -> JSONNode {
         var reader = JSONReader(Array(text.utf8)) { digits in keepsNumbers ? .number(digits) : JSONNode(number: digits) }
         return try reader.document()
     }
@@ -51,7 +51,7 @@ extension JSONNode: JSONTree {
 
     static func name(_ text: String) -> String { text }
 
-    static func mayStand(within levels: Int, isGroup: Bool) -> Bool { levels < 99 }
+    static func mayNest(within levels: Int, isGroup: Bool) -> Bool { levels < 99 }
 
     /// Compact JSON with sorted keys: equal values have equal texts.
     package var text: String {

@@ -1,5 +1,5 @@
 /// A JSON syntax error, with its position.
-package struct JSONMistake: Error, Hashable, Sendable, CustomStringConvertible {
+package struct JSONSyntaxError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Counted from 1.
     package let line: Int
     /// The start of the faulty part, in characters from 1.
@@ -28,7 +28,7 @@ protocol JSONTree {
     static func object(members: [(name: String, value: Self)]) -> Self
     static func name(_ text: String) -> Name
     /// Whether a value may be nested in so many lists and objects; `isGroup` if it is one itself.
-    static func mayStand(within levels: Int, isGroup: Bool) -> Bool
+    static func mayNest(within levels: Int, isGroup: Bool) -> Bool
 }
 
 /// Reads a JSON document (RFC 8259), strictly: a name that occurs twice in an object is refused, and so is deep nesting.
@@ -46,9 +46,9 @@ struct JSONReader<Tree: JSONTree> {
     }
 
     /// The document; white space around it is allowed, anything else is not.
-    mutating func document() throws(JSONMistake) -> Tree {
+    mutating func document() throws(JSONSyntaxError) -> Tree {
         let document = try value()
-        guard next() == nil else { throw mistake("there is text after the end of the document", expected: "the end of the text") }
+        guard next() == nil else { throw syntaxError("there is text after the end of the document", expected: "the end of the text") }
         return document
     }
 
@@ -89,10 +89,10 @@ struct JSONReader<Tree: JSONTree> {
         return true
     }
 
-    private mutating func value() throws(JSONMistake) -> Tree {
+    private mutating func value() throws(JSONSyntaxError) -> Tree {
         let first = next()
-        guard Tree.mayStand(within: depth, isGroup: first == "{" || first == "[") else {
-            throw mistake("it is nested deeper than \(depth) levels", expected: "fewer than \(depth + 1) levels")
+        guard Tree.mayNest(within: depth, isGroup: first == "{" || first == "[") else {
+            throw syntaxError("it is nested deeper than \(depth) levels", expected: "fewer than \(depth + 1) levels")
         }
         switch first {
         case "{": return try object()
@@ -101,58 +101,58 @@ struct JSONReader<Tree: JSONTree> {
         case "t": return try word("true", .bool(true))
         case "f": return try word("false", .bool(false))
         case "n": return try word("null", .null)
-        case nil: throw mistake("the document ends where a value is expected", expected: "a JSON value")
+        case nil: throw syntaxError("the document ends where a value is expected", expected: "a JSON value")
         default: return try number()
         }
     }
 
-    private mutating func object() throws(JSONMistake) -> Tree {
+    private mutating func object() throws(JSONSyntaxError) -> Tree {
         var members: [(name: String, value: Tree)] = []
         var names = Set<Tree.Name>()
         position += 1
         if take("}") { return .object(members: members) }
         depth += 1
         repeat {
-            guard next() == "\"" else { throw mistake("a name in quotes is expected", expected: "a name in double quotes") }
+            guard next() == "\"" else { throw syntaxError("a name in quotes is expected", expected: "a name in double quotes") }
             let start = position
             let name = try string()
             guard names.insert(Tree.name(name)).inserted else {
-                throw mistake("the name “\(name)” appears twice in one object", expected: "each name once", at: start)
+                throw syntaxError("the name “\(name)” appears twice in one object", expected: "each name once", at: start)
             }
-            guard take(":") else { throw mistake("a colon is expected after the name “\(name)”", expected: "':' after \"\(name)\"") }
+            guard take(":") else { throw syntaxError("a colon is expected after the name “\(name)”", expected: "':' after \"\(name)\"") }
             members.append((name, try value()))
         } while take(",")
-        guard take("}") else { throw mistake("a comma or } is expected", expected: "',' or '}'") }
+        guard take("}") else { throw syntaxError("a comma or } is expected", expected: "',' or '}'") }
         depth -= 1
         return .object(members: members)
     }
 
-    private mutating func list() throws(JSONMistake) -> Tree {
+    private mutating func list() throws(JSONSyntaxError) -> Tree {
         var elements: [Tree] = []
         position += 1
         if take("]") { return .array(elements) }
         depth += 1
         repeat { elements.append(try value()) } while take(",")
-        guard take("]") else { throw mistake("a comma or ] is expected", expected: "',' or ']'") }
+        guard take("]") else { throw syntaxError("a comma or ] is expected", expected: "',' or ']'") }
         depth -= 1
         return .array(elements)
     }
 
-    private mutating func word(_ word: String, _ value: Tree) throws(JSONMistake) -> Tree {
+    private mutating func word(_ word: String, _ value: Tree) throws(JSONSyntaxError) -> Tree {
         guard bytes[position...].starts(with: word.utf8) else {
             let common = zip(bytes[position...], word.utf8).prefix { $0 == $1 }.count
-            throw mistake("an unknown word stands where a value is expected", expected: "'\(word)'", at: position + common)
+            throw syntaxError("an unknown word stands where a value is expected", expected: "'\(word)'", at: position + common)
         }
         position += word.utf8.count
         return value
     }
 
-    private mutating func number() throws(JSONMistake) -> Tree {
+    private mutating func number() throws(JSONSyntaxError) -> Tree {
         let start = position
         if current == "-" { position += 1 }
         let startsWithZero = current == "0"
         guard try digits(of: start) == 1 || !startsWithZero else {
-            throw mistake("a number starts with 0", expected: "a JSON value", at: start)
+            throw syntaxError("a number starts with 0", expected: "a JSON value", at: start)
         }
         if current == "." {
             position += 1
@@ -164,20 +164,20 @@ struct JSONReader<Tree: JSONTree> {
             _ = try digits(of: start)
         }
         let text = String(decoding: bytes[start..<position], as: UTF8.self)
-        guard let value = tree(text) else { throw mistake("the number \(text) is too large", expected: "a JSON value", at: start) }
+        guard let value = tree(text) else { throw syntaxError("the number \(text) is too large", expected: "a JSON value", at: start) }
         return value
     }
 
     /// Reads at least one digit of the number that begins at `start`; returns how many there are.
-    private mutating func digits(of start: Int) throws(JSONMistake) -> Int {
+    private mutating func digits(of start: Int) throws(JSONSyntaxError) -> Int {
         let first = position
         while let scalar = current, "0"..."9" ~= scalar { position += 1 }
-        guard position > first else { throw mistake("a value is expected", expected: "a JSON value", at: start) }
+        guard position > first else { throw syntaxError("a value is expected", expected: "a JSON value", at: start) }
         return position - first
     }
 
     /// The string whose opening quote is the byte at `position`.
-    private mutating func string() throws(JSONMistake) -> String {
+    private mutating func string() throws(JSONSyntaxError) -> String {
         position += 1
         var content: [UInt8] = []
         var start = position
@@ -186,7 +186,7 @@ struct JSONReader<Tree: JSONTree> {
             case "\"":
                 content += bytes[start..<position]
                 guard let text = String(validating: content, as: UTF8.self) else {
-                    throw mistake("a string is not valid UTF-8", expected: "UTF-8")
+                    throw syntaxError("a string is not valid UTF-8", expected: "UTF-8")
                 }
                 position += 1
                 return text
@@ -196,15 +196,15 @@ struct JSONReader<Tree: JSONTree> {
                 content += String(try escaped()).utf8
                 start = position
             case "\0"..<" ":
-                throw mistake("a string holds an unescaped control character", expected: "no control character inside text")
+                throw syntaxError("a string holds an unescaped control character", expected: "no control character inside text")
             default: position += 1
             }
         }
-        throw mistake("a string does not end", expected: "'\"' at the end of text")
+        throw syntaxError("a string does not end", expected: "'\"' at the end of text")
     }
 
     /// The character of an escape whose backslash was read.
-    private mutating func escaped() throws(JSONMistake) -> Unicode.Scalar {
+    private mutating func escaped() throws(JSONSyntaxError) -> Unicode.Scalar {
         let scalar: Unicode.Scalar
         switch current {
         case "\"": scalar = "\""
@@ -216,8 +216,8 @@ struct JSONReader<Tree: JSONTree> {
         case "r": scalar = "\r"
         case "t": scalar = "\t"
         case "u": scalar = try unicodeEscape()
-        case nil: throw mistake("a string does not end", expected: Self.anEscape)
-        default: throw mistake("a string holds an unknown escape", expected: Self.anEscape)
+        case nil: throw syntaxError("a string does not end", expected: Self.anEscape)
+        default: throw syntaxError("a string holds an unknown escape", expected: Self.anEscape)
         }
         position += 1
         return scalar
@@ -226,7 +226,7 @@ struct JSONReader<Tree: JSONTree> {
     private static var anEscape: String { "an escape such as \\n or \\u0041" }
 
     /// The character of `uXXXX`, or of a surrogate pair `uXXXX\uXXXX`; leaves `position` on the last digit.
-    private mutating func unicodeEscape() throws(JSONMistake) -> Unicode.Scalar {
+    private mutating func unicodeEscape() throws(JSONSyntaxError) -> Unicode.Scalar {
         let start = position
         let first = try fourHexDigits()
         if let scalar = Unicode.Scalar(first) { return scalar }
@@ -237,16 +237,16 @@ struct JSONReader<Tree: JSONTree> {
                 return scalar
             }
         }
-        throw mistake("a string holds half of a surrogate pair", expected: "\\u escapes of surrogates in pairs", at: start)
+        throw syntaxError("a string holds half of a surrogate pair", expected: "\\u escapes of surrogates in pairs", at: start)
     }
 
-    private mutating func fourHexDigits() throws(JSONMistake) -> UInt32 {
+    private mutating func fourHexDigits() throws(JSONSyntaxError) -> UInt32 {
         let rest = bytes[(position + 1)...]
         guard rest.count >= 4, rest.prefix(4).allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }),
             let unit = UInt32(String(decoding: rest.prefix(4), as: UTF8.self), radix: 16)
         else {
             let isCut = String(decoding: rest, as: UTF8.self).unicodeScalars.count < 4
-            throw mistake(
+            throw syntaxError(
                 "\\u needs four hexadecimal digits", expected: isCut ? Self.anEscape : "four hexadecimal digits", at: position + 1)
         }
         position += 4
@@ -254,12 +254,12 @@ struct JSONReader<Tree: JSONTree> {
     }
 
     /// The mistake that ends the reading here; `place` is the start of the faulty part, if not here.
-    private func mistake(_ reason: String, expected: String, at place: Int? = nil) -> JSONMistake {
+    private func syntaxError(_ reason: String, expected: String, at place: Int? = nil) -> JSONSyntaxError {
         let place = place ?? position
         let newline = UInt8(ascii: "\n")
         let start = bytes[..<place].lastIndex(of: newline).map { $0 + 1 } ?? 0
         let found = String(decoding: bytes[place...].prefix(4), as: UTF8.self).unicodeScalars.first
-        return JSONMistake(
+        return JSONSyntaxError(
             line: 1 + bytes[..<start].count { $0 == newline },
             column: 1 + String(decoding: bytes[start..<place], as: UTF8.self).unicodeScalars.count,
             found: found.map { "'\($0)'" } ?? "the end of the text", expected: expected, offset: position, reason: reason)

@@ -64,7 +64,7 @@ package enum JSONValue: Hashable, Sendable {
 
 extension JSONValue: JSONTree {
     /// The document in `bytes`.
-    package static func read(_ bytes: [UInt8]) throws(JSONMistake) -> JSONValue {
+    package static func read(_ bytes: [UInt8]) throws(JSONSyntaxError) -> JSONValue {
         var reader = JSONReader<JSONValue>(bytes) { digits in
             if let integer = Int(digits) { return .integer(integer) }
             return Double(digits).flatMap { $0.isFinite ? .number($0) : nil }
@@ -85,7 +85,7 @@ extension JSONValue: JSONTree {
 
     static func name(_ text: String) -> Name { Name(text: text) }
 
-    static func mayStand(within levels: Int, isGroup: Bool) -> Bool { levels < 64 || !isGroup }
+    static func mayNest(within levels: Int, isGroup: Bool) -> Bool { levels < 64 || !isGroup }
 
     /// This document as text: on one line, or indented by two spaces a level.
     ///

@@ -43,7 +43,7 @@ struct OpeningTests {
             26 25 0:44 / /mnt/s rw - fuse.sshfs me@host: rw
             a line of another kind
             """
-        #expect(StorePlace.networkFileSystem(of: path, mounts: mounts) == kind)
+        #expect(StoreLocation.networkFileSystem(of: path, mounts: mounts) == kind)
     }
 
     @Test(

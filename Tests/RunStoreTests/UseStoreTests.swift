@@ -123,11 +123,11 @@ struct UseStoreTests {
         try await withFolder { folder in
             let store = try RunStore(folder: folder)
             let process = Int(ProcessInfo.processInfo.processIdentifier)
-            var right: LearningRight? = try LearningRight(in: store)
-            #expect(throws: StoreError.learnsAlready(folder: folder.path, process: process)) { try LearningRight(in: store) }
+            var right: LearningLock? = try LearningLock(in: store)
+            #expect(throws: StoreError.learnsAlready(folder: folder.path, process: process)) { try LearningLock(in: store) }
             #expect(right != nil)
             right = nil
-            right = try LearningRight(in: store)
+            right = try LearningLock(in: store)
         }
     }
 

@@ -33,8 +33,8 @@ struct JSONReaderTests {
             "\"\\u12\"", "\"\\ud800\"", "\"\\ud800\\u0041\"", "\"\\udc00\"", "\"\u{1}\"", "1 2", "{}x", "1e999", "NaN", "[1}",
         ])
     func refuses(text: String) {
-        #expect(throws: JSONMistake.self) { try value(text) }
-        #expect(throws: JSONMistake.self) { try JSONNode.read(text) }
+        #expect(throws: JSONSyntaxError.self) { try value(text) }
+        #expect(throws: JSONSyntaxError.self) { try JSONNode.read(text) }
     }
 
     @Test(
@@ -50,7 +50,7 @@ struct JSONReaderTests {
         #expect {
             try JSONNode.read(text)
         } throws: { error in
-            guard let error = error as? JSONMistake else { return false }
+            guard let error = error as? JSONSyntaxError else { return false }
             return "\(error)" == ofValue && "\(error.line):\(error.column): \(error.found), not \(error.expected)" == ofNode
         }
     }
@@ -59,22 +59,22 @@ struct JSONReaderTests {
     func spellings() throws {
         let text = "{\"é\": 1, \"e\u{301}\": 2}"
         #expect(try value(text).members?.count == 2)
-        #expect(throws: JSONMistake.self) { try JSONNode.read(text) }
+        #expect(throws: JSONSyntaxError.self) { try JSONNode.read(text) }
     }
 
     @Test("bytes that are not UTF-8 are refused")
     func invalidUTF8() {
-        #expect(throws: JSONMistake.self) { try JSONValue.read([0x22, 0xFF, 0x22]) }
+        #expect(throws: JSONSyntaxError.self) { try JSONValue.read([0x22, 0xFF, 0x22]) }
     }
 
     @Test("deep nesting is refused instead of exhausting the stack")
     func deepNesting() throws {
         func nested(_ levels: Int) -> String { String(repeating: "[", count: levels) + String(repeating: "]", count: levels) }
-        #expect(throws: JSONMistake.self) { try value(String(repeating: "[", count: 1_000_000)) }
-        #expect(throws: JSONMistake.self) { try JSONNode.read(String(repeating: "[", count: 1_000_000)) }
+        #expect(throws: JSONSyntaxError.self) { try value(String(repeating: "[", count: 1_000_000)) }
+        #expect(throws: JSONSyntaxError.self) { try JSONNode.read(String(repeating: "[", count: 1_000_000)) }
         _ = try (value(nested(64)), JSONNode.read(nested(99)))
-        #expect(throws: JSONMistake.self) { try value(nested(65)) }
-        #expect(throws: JSONMistake.self) { try JSONNode.read(nested(100)) }
+        #expect(throws: JSONSyntaxError.self) { try value(nested(65)) }
+        #expect(throws: JSONSyntaxError.self) { try JSONNode.read(nested(100)) }
     }
 
     @Test("the parts of a list or an object are given as they are written, and nothing for anything else")

@@ -131,20 +131,20 @@ public final class EmbeddedEngine: GenerationEngine {
 
     /// Runs the batch, one token for every sequence at a time; sleeps while there is no request.
     public func run() async {
-        var roster = BatchRoster(tokenizer: model.tokenizer, stopTokens: stopTokens)
+        var scheduler = BatchScheduler(tokenizer: model.tokenizer, stopTokens: stopTokens)
         let batch = ContinuousBatch(model.transformer, adapter: adapter, rows: limits.rows, capacity: limits.context, cores: cores)
         for await _ in queue.wakeups {
             repeat {
-                queue.leave(roster.receive(queue.takeNews(), in: batch))
-                queue.leave(roster.admit(to: batch, promptTokens: Self.promptTokens))
-                roster.receive(batch.step(), in: batch)
+                queue.leave(scheduler.receive(queue.takeNews(), in: batch))
+                queue.leave(scheduler.admit(to: batch, promptTokens: Self.promptTokens))
+                scheduler.receive(batch.step(), in: batch)
                 // On a machine with one core no other task would get to run.
                 await Task.yield()
-            } while !roster.isEmpty && !Task.isCancelled
+            } while !scheduler.isEmpty && !Task.isCancelled
         }
         queue.close()
-        _ = roster.receive(queue.takeNews(), in: batch)
-        roster.abandonAll()
+        _ = scheduler.receive(queue.takeNews(), in: batch)
+        scheduler.abandonAll()
     }
 
     /// Stops accepting requests: `run` ends once the accepted ones have been answered.

@@ -74,7 +74,7 @@ final class RequestQueue: Sendable {
 }
 
 /// The scheduler of a batch: the sequences in it and those that wait for a row, first come first served.
-struct BatchRoster {
+struct BatchScheduler {
     /// One sequence of one request.
     private struct Place: Hashable {
         let request: Int

@@ -14,7 +14,7 @@ public struct ChatTemplate: Hashable, Sendable {
     static let configurationFile = "tokenizer_config.json"
     private static let marksFile = "special_tokens_map.json"
     /// The names that transformers gives to a template.
-    private static let markNames = ["bos_token", "eos_token", "unk_token", "sep_token", "pad_token", "cls_token", "mask_token"]
+    private static let specialTokenNames = ["bos_token", "eos_token", "unk_token", "sep_token", "pad_token", "cls_token", "mask_token"]
 
     /// The template's `bos_token`; nil if the model's files do not state it.
     public var beginningOfText: String? { marks["bos_token"] }
@@ -57,7 +57,7 @@ public struct ChatTemplate: Hashable, Sendable {
         if configuration["added_tokens_decoder"] == nil { documents.append(try json(at: directory.appendingPathComponent(marksFile))) }
         var marks: [String: String] = [:]
         for document in documents {
-            for name in markNames {
+            for name in specialTokenNames {
                 if let mark = document[name].flatMap({ $0.string ?? $0["content"]?.string }) { marks[name] = mark }
             }
         }

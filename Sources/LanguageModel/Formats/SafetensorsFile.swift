@@ -69,7 +69,7 @@ public struct SafetensorsFile: Sendable {
             "“\(tensor)” has \(entry.count) numbers, but \(floats.count) are requested from \(start) on")
         let place = header.dataStart + entry.bytes.lowerBound + start * entry.dtype.bytes
         TensorBytes.decode(data, at: place, as: entry.dtype, into: &floats)
-        if isMapped { TensorBytes.letGo(data, from: place, count: floats.count * entry.dtype.bytes) }
+        if isMapped { TensorBytes.releasePages(data, from: place, count: floats.count * entry.dtype.bytes) }
     }
 
     /// Some numbers of a tensor, so that it need not be held whole.

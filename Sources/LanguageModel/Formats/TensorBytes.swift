@@ -57,7 +57,7 @@ enum TensorBytes {
     /// Releases the memory that mapped bytes took when they were read: they stay readable, from the file.
     ///
     /// `data` must come from `mapped`: memory of the process itself would lose its contents.
-    static func letGo(_ data: Data, from start: Int, count: Int) {
+    static func releasePages(_ data: Data, from start: Int, count: Int) {
         let page = Int(sysconf(Int32(_SC_PAGESIZE)))
         unsafe data.withUnsafeBytes { bytes in
             guard let base = bytes.baseAddress else { return }

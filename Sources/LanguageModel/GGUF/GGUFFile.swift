@@ -15,7 +15,7 @@ struct GGUFFile: Sendable {
     struct Tensor: Hashable {
         /// Outermost first, as elsewhere here; the file states them the other way round.
         let shape: [Int]
-        let format: GGUFFormat
+        let format: GGMLType
         /// In the file.
         let bytes: Range<Int>
 
@@ -60,7 +60,7 @@ struct GGUFFile: Sendable {
     }
 
     private static func tensors(_ count: Int, _ reader: inout GGUFReader, alignment: Int) throws(GGUFError) -> [String: Tensor] {
-        var entries: [(name: String, shape: [Int], format: GGUFFormat, offset: Int, bytes: Int)] = []
+        var entries: [(name: String, shape: [Int], format: GGMLType, offset: Int, bytes: Int)] = []
         for _ in 0..<count {
             let name = try reader.string("the name of a tensor"), field = "tensor \(name)"
             func bad(_ reason: String) -> GGUFError { .malformed(file: reader.file, field: field, reason: reason) }
@@ -75,10 +75,10 @@ struct GGUFFile: Sendable {
                 numbers = product
             }
             let type = try reader.integer(UInt32.self, field)
-            guard let format = GGUFFormat(rawValue: type) else {
+            guard let format = GGMLType(rawValue: type) else {
                 throw .unsupported(
                     file: reader.file, field: field, found: "the GGML type \(type)",
-                    supported: GGUFFormat.allCases.map(\.name).joined(separator: ", "))
+                    supported: GGMLType.allCases.map(\.name).joined(separator: ", "))
             }
             guard let offset = Int(exactly: try reader.integer(UInt64.self, field)), offset < 1 << 48, offset % alignment == 0 else {
                 throw bad("its offset is not a multiple of \(alignment), or is too large")
@@ -111,7 +111,7 @@ struct GGUFFile: Sendable {
     /// Fills memory that the caller owns with the numbers of a tensor; the counts must be equal.
     func read(_ tensor: Tensor, into floats: inout MutableSpan<Float>) {
         precondition(floats.count == tensor.count, "\(tensor.count) numbers for \(floats.count)")
-        tensor.format.unpack(data, at: tensor.bytes.lowerBound, into: &floats)
+        tensor.format.dequantize(data, at: tensor.bytes.lowerBound, into: &floats)
     }
 
     /// All numbers of a tensor.
@@ -247,7 +247,7 @@ struct GGUFReader {
 /// The number formats of GGUF files that are read; the quantised ones hold blocks of numbers with scales of their own.
 ///
 /// Unpacking rounds as the reference does, product by product, so that its numbers are the same bit for bit.
-enum GGUFFormat: UInt32, CaseIterable, Sendable {
+enum GGMLType: UInt32, CaseIterable, Sendable {
     case f32 = 0
     case f16 = 1
     case q4_0 = 2
@@ -280,7 +280,7 @@ enum GGUFFormat: UInt32, CaseIterable, Sendable {
     }
 
     /// Fills `floats`, whole blocks, from the bytes of `data` that start at `start`.
-    func unpack(_ data: Data, at start: Int, into floats: inout MutableSpan<Float>) {
+    func dequantize(_ data: Data, at start: Int, into floats: inout MutableSpan<Float>) {
         switch self {
         case .f32: return TensorBytes.decode(data, at: start, as: .float32, into: &floats)
         case .f16: return TensorBytes.decode(data, at: start, as: .float16, into: &floats)
@@ -309,7 +309,7 @@ enum GGUFFormat: UInt32, CaseIterable, Sendable {
 
     /// 32 numbers of four or five bits, number i and i + 16 in one byte; with a minimum, or around the middle of the range.
     private static func unpackPairs(
-        _ format: GGUFFormat, _ bytes: Span<UInt8>, _ start: Int, _ first: Int, into floats: inout MutableSpan<Float>
+        _ format: GGMLType, _ bytes: Span<UInt8>, _ start: Int, _ first: Int, into floats: inout MutableSpan<Float>
     ) {
         let hasMinimum = format == .q4_1 || format == .q5_1, hasFifthBit = format == .q5_0 || format == .q5_1
         let scale = half(bytes, start), minimum = hasMinimum ? half(bytes, start + 2) : 0

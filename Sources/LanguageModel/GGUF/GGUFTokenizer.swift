@@ -4,7 +4,7 @@ import Texts
 /// The tokenizer in the metadata, as the `tokenizer.json` that is equivalent to it.
 extension GGUFFile {
     /// The kinds of tokens in `tokenizer.ggml.token_type`.
-    enum TokenKind: Int {
+    enum TokenType: Int {
         case normal = 1
         case unknown, control, userDefined, unused, byte
     }
@@ -75,13 +75,13 @@ extension GGUFFile {
         return .object(members)
     }
 
-    private func kinds(of count: Int) throws(GGUFError) -> [TokenKind] {
+    private func kinds(of count: Int) throws(GGUFError) -> [TokenType] {
         let field = "tokenizer.ggml.token_type"
         guard let value = metadata[field] else { return Array(repeating: .normal, count: count) }
         guard case .integers(let numbers) = value, numbers.count == count else {
             throw .malformed(file: name, field: field, reason: "it must be a list of \(count) whole numbers")
         }
-        return numbers.map { TokenKind(rawValue: $0) ?? .normal }
+        return numbers.map { TokenType(rawValue: $0) ?? .normal }
     }
 
     /// How text is cut into words by the name of a pre-tokenizer.

@@ -121,9 +121,9 @@ struct GGUFVocabulary: Sendable {
         return scores
     }
 
-    private static func kinds(of tokenizer: BPETokenizer, count: Int) -> [GGUFFile.TokenKind] {
+    private static func kinds(of tokenizer: BPETokenizer, count: Int) -> [GGUFFile.TokenType] {
         let isByteLevel = tokenizer.preTokenizer.isByteLevel
-        var kinds: [GGUFFile.TokenKind] = tokenizer.spellings.map {
+        var kinds: [GGUFFile.TokenType] = tokenizer.spellings.map {
             !isByteLevel && TokenDecoder.byte(Array($0.utf8)) != nil ? .byte : .normal
         }
         for token in tokenizer.addedTokens {

@@ -11,7 +11,7 @@ public enum GGUFPrecision: String, Sendable, Hashable, Codable, CaseIterable {
     /// The name that llama.cpp uses, such as `Q8_0`.
     public var name: String { format.name }
 
-    var format: GGUFFormat { self == .q8_0 ? .q8_0 : .bf16 }
+    var format: GGMLType { self == .q8_0 ? .q8_0 : .bf16 }
 
     /// The value of `general.file_type`.
     var fileType: Int { self == .q8_0 ? 7 : 32 }
@@ -24,7 +24,7 @@ struct GGUFWriter {
         let name: String
         /// Outermost first.
         let shape: [Int]
-        let format: GGUFFormat
+        let format: GGMLType
         /// The numbers of some rows.
         let rows: (Range<Int>) -> [Float]
 
@@ -84,7 +84,7 @@ struct GGUFWriter {
     private static func padding(after count: Int) -> [UInt8] { Array(repeating: 0, count: (alignment - count % alignment) % alignment) }
 }
 
-extension GGUFFormat {
+extension GGMLType {
     /// The bytes of whole blocks of numbers.
     ///
     /// - Precondition: The format is F32, BF16 or Q8_0.

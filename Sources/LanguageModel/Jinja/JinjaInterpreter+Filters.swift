@@ -73,18 +73,18 @@ extension JinjaInterpreter {
             return .list(try items(of: value))
         case "items":
             _ = try given()
-            if case .undefined = value { return .sequence([], .stream) }
+            if case .undefined = value { return .sequence([], .generator) }
             guard case .mapping(let mapping) = value else { throw failure("\(value.kind) has no items") }
-            return .sequence(mapping.entries.map { .sequence([$0.key, $0.value], .tuple) }, .stream)
+            return .sequence(mapping.entries.map { .sequence([$0.key, $0.value], .tuple) }, .generator)
         case "first", "last":
             _ = try given()
-            if case .sequence(_, .stream) = value, name == "last" { throw failure("the filter “last” cannot be applied to a generator") }
+            if case .sequence(_, .generator) = value, name == "last" { throw failure("the filter “last” cannot be applied to a generator") }
             let items = try items(of: value)
             return (name == "first" ? items.first : items.last) ?? .undefined("the \(name) item of an empty sequence")
         case "reverse":
             _ = try given()
             if case .text(let text) = value { return .text(TracedText(text.units.reversed(), isMarkup: text.isMarkup)) }
-            return .sequence(try items(of: value).reversed(), .stream)
+            return .sequence(try items(of: value).reversed(), .generator)
         case "sum":
             let given = try given("attribute", "start")
             var sum = given[1] ?? .integer(0)
@@ -92,7 +92,7 @@ extension JinjaInterpreter {
                 sum = try calculate(.add, sum, given[0] == nil ? item : try part(given[0], of: item))
             }
             return sum
-        case "map", "select", "reject", "selectattr", "rejectattr": return .sequence(try chosen(name, of: value, arguments), .stream)
+        case "map", "select", "reject", "selectattr", "rejectattr": return .sequence(try chosen(name, of: value, arguments), .generator)
         case "sort", "unique", "min", "max", "dictsort": return try ordered(name, value, arguments)
         default: throw failure("the filter “\(name)” is not supported")
         }
@@ -111,7 +111,7 @@ extension JinjaInterpreter {
         case .undefined: return 0
         case .text(let text): return text.count
         case .mapping(let mapping): return mapping.entries.count
-        case .sequence(let items, let kind) where kind != .stream: return items.count
+        case .sequence(let items, let kind) where kind != .generator: return items.count
         default: throw failure("\(value.kind) has no length")
         }
     }
@@ -283,7 +283,7 @@ extension JinjaInterpreter {
                 try spend(kept.count / 8 + 1)
                 if try holds(.isNotIn, entry.key, keys) { kept.append(entry) }
             }
-            return .sequence(kept.map(\.item), .stream)
+            return .sequence(kept.map(\.item), .generator)
         }
         try spend(entries.count * (Int.bitWidth - entries.count.leadingZeroBitCount))
         for (first, second) in zip(entries, entries.dropFirst()) where JinjaValue.isLess(first.key, second.key) == nil {
@@ -309,7 +309,7 @@ extension JinjaInterpreter {
 
     /// `value is name(arguments)`.
     func holds(_ test: String, of value: JinjaValue, _ arguments: JinjaArguments) throws(JinjaFault) -> Bool {
-        let relations: [String: JinjaRelation] = [
+        let relations: [String: JinjaComparison] = [
             "eq": .equal, "equalto": .equal, "==": .equal, "ne": .unequal, "!=": .unequal, "lt": .less, "lessthan": .less, "<": .less,
             "le": .lessOrEqual, "<=": .lessOrEqual, "gt": .greater, "greaterthan": .greater, ">": .greater, "ge": .greaterOrEqual,
             ">=": .greaterOrEqual, "in": .isIn,

@@ -274,13 +274,13 @@ extension JinjaInterpreter {
             return .integer(try calculate(operation, first, second))
         }
         guard let first = a.number, let second = b.number else { throw refusal() }
-        if second == 0, [.divide, .divideDown, .remainder].contains(operation) { throw failure("division by zero") }
+        if second == 0, [.divide, .floorDivide, .remainder].contains(operation) { throw failure("division by zero") }
         switch operation {
         case .add: return .number(first + second)
         case .subtract: return .number(first - second)
         case .multiply: return .number(first * second)
         case .divide: return .number(first / second)
-        case .divideDown: return .number((first / second).rounded(.down))
+        case .floorDivide: return .number((first / second).rounded(.down))
         case .remainder:
             let rest = first.truncatingRemainder(dividingBy: second)
             return .number(rest != 0 && (rest < 0) != (second < 0) ? rest + second : rest)
@@ -294,7 +294,7 @@ extension JinjaInterpreter {
         case .add: result = a.addingReportingOverflow(b)
         case .subtract: result = a.subtractingReportingOverflow(b)
         case .multiply: result = a.multipliedReportingOverflow(by: b)
-        case .divide, .divideDown, .remainder:
+        case .divide, .floorDivide, .remainder:
             guard b != 0 else { throw failure("division by zero") }
             let (quotient, overflows) = a.dividedReportingOverflow(by: b)
             let rest = b == -1 ? 0 : a % b
@@ -315,7 +315,7 @@ extension JinjaInterpreter {
         return result.partialValue
     }
 
-    func holds(_ relation: JinjaRelation, _ a: JinjaValue, _ b: JinjaValue) throws(JinjaFault) -> Bool {
+    func holds(_ relation: JinjaComparison, _ a: JinjaValue, _ b: JinjaValue) throws(JinjaFault) -> Bool {
         switch relation {
         case .equal: return try isEqual(a, b)
         case .unequal: return try !isEqual(a, b)

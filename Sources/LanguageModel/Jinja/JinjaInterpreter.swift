@@ -1,6 +1,6 @@
 /// Runs the statements of a template once.
 final class JinjaInterpreter {
-    private enum Flow { case onwards, leaveLoop, nextItem }
+    private enum Flow { case onwards, breakLoop, continueLoop }
 
     /// Steps that a template may take: a long conversation needs some hundred thousand.
     ///
@@ -134,8 +134,8 @@ final class JinjaInterpreter {
             let inner = JinjaScope(in: scope)
             for (name, expression) in values { inner.values[name] = try value(of: expression) }
             return try within(inner) { () throws(JinjaFault) in try execute(body) }
-        case .leaveLoop: return .leaveLoop
-        case .nextItem: return .nextItem
+        case .breakLoop: return .breakLoop
+        case .continueLoop: return .continueLoop
         }
         return .onwards
     }
@@ -168,7 +168,7 @@ final class JinjaInterpreter {
                 try assign(item, to: node.target)
                 return try execute(node.body)
             }
-            if flow == .leaveLoop { break }
+            if flow == .breakLoop { break }
         }
         return .onwards
     }

@@ -341,8 +341,8 @@ indirect enum JinjaStatement: Sendable {
     case macro(JinjaMacro)
     /// A scope of its own, with names that are set in it: `{% with %}`, and `{% generation %}`, which transformers runs as a function.
     case scope([(name: String, value: JinjaExpression)], body: [JinjaStatement], line: Int)
-    case leaveLoop
-    case nextItem
+    case breakLoop
+    case continueLoop
 }
 
 /// One `if` or `elif`.
@@ -402,7 +402,7 @@ indirect enum JinjaExpression: Sendable {
     case arithmetic(JinjaExpression, [(operation: JinjaOperation, operand: JinjaExpression)])
     case all([JinjaExpression])
     case any([JinjaExpression])
-    case comparison(JinjaExpression, [(relation: JinjaRelation, operand: JinjaExpression)])
+    case comparison(JinjaExpression, [(relation: JinjaComparison, operand: JinjaExpression)])
     /// `a ~ b`.
     case joined([JinjaExpression])
     case choice(test: JinjaExpression, JinjaExpression, otherwise: JinjaExpression?)
@@ -419,12 +419,12 @@ enum JinjaOperation: String, Sendable {
     case subtract = "-"
     case multiply = "*"
     case divide = "/"
-    case divideDown = "//"
+    case floorDivide = "//"
     case remainder = "%"
     case power = "**"
 }
 
-enum JinjaRelation: String, Sendable {
+enum JinjaComparison: String, Sendable {
     case equal = "=="
     case unequal = "!="
     case less = "<"

@@ -103,7 +103,7 @@ struct JinjaParser {
         case "macro": return try macro()
         case "break", "continue":
             try expect(.tagEnd)
-            return tag == "break" ? .leaveLoop : .nextItem
+            return tag == "break" ? .breakLoop : .continueLoop
         case "generation": return .scope([], body: try body(until: "endgeneration"), line: line)
         case "with":
             var values: [(name: String, value: JinjaExpression)] = []
@@ -257,9 +257,9 @@ extension JinjaParser {
 
     private mutating func comparison() throws(JinjaFault) -> JinjaExpression {
         let first = try sum()
-        var rest: [(relation: JinjaRelation, operand: JinjaExpression)] = []
+        var rest: [(relation: JinjaComparison, operand: JinjaExpression)] = []
         while true {
-            if case .symbol(let symbol) = next.kind, let relation = JinjaRelation(rawValue: symbol) {
+            if case .symbol(let symbol) = next.kind, let relation = JinjaComparison(rawValue: symbol) {
                 advance()
                 rest.append((relation, try sum()))
             } else if take(word: "in") {
@@ -297,7 +297,7 @@ extension JinjaParser {
     }
 
     private mutating func product() throws(JinjaFault) -> JinjaExpression {
-        try arithmetic([.multiply, .divide, .divideDown, .remainder]) { parser throws(JinjaFault) in
+        try arithmetic([.multiply, .divide, .floorDivide, .remainder]) { parser throws(JinjaFault) in
             try parser.arithmetic([.power]) { parser throws(JinjaFault) in try parser.signed(withFilters: true) }
         }
     }

@@ -18,7 +18,7 @@ enum JinjaValue {
         /// The result of a mapping's `items()`, `keys()` and `values()`: it has a length but cannot be indexed.
         case view
         /// The generator that filters such as `map` return: it can only be iterated.
-        case stream
+        case generator
     }
 
     static func text(_ text: String) -> JinjaValue { .text(TracedText(text)) }
@@ -50,7 +50,7 @@ enum JinjaValue {
         case .integer(let value): value != 0
         case .number(let value): value != 0
         case .text(let text): !text.isEmpty
-        case .sequence(let items, let kind): kind == .stream || !items.isEmpty
+        case .sequence(let items, let kind): kind == .generator || !items.isEmpty
         case .mapping(let mapping): !mapping.entries.isEmpty
         case .namespace, .loop, .function: true
         }

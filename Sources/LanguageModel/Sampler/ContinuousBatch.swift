@@ -143,7 +143,7 @@ public struct BatchOutcome: Sendable {
 
 /// The part of a continuous batch that one core works on.
 struct BatchLane {
-    private let passes: SlottedPasses
+    private let passes: CachedPasses
     private let pool: BufferPool
     private var freeSlots: [Int]
     private var joining: [Row] = []
@@ -210,7 +210,7 @@ struct BatchLane {
     init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int) {
         let pool = BufferPool()
         self.pool = pool
-        passes = SlottedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, pool: pool)
+        passes = CachedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, pool: pool)
         freeSlots = Array((0..<rows).reversed())
     }
 
@@ -293,7 +293,7 @@ struct BatchLane {
     }
 
     /// The logprobs of a prompt's own tokens but the first.
-    private static func scores(of entry: BatchEntry, prompt: Int, in reading: PromptReading) -> [BatchToken] {
+    private static func scores(of entry: BatchEntry, prompt: Int, in reading: Prefill) -> [BatchToken] {
         var tokens: [BatchToken] = []
         let scored = entry.prompt.count - 1
         for start in stride(from: 0, to: scored, by: positionsAtOnce) {

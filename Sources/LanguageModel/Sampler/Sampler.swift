@@ -197,7 +197,7 @@ struct SamplingShard {
     private let job: SamplingJob
     private let queue: ContinuationQueue
     private let pool: BufferPool
-    private let passes: SlottedPasses
+    private let passes: CachedPasses
     private let workers: WorkerGroup?
     private var freeSlots: [Int]
     private var active: [Row] = []
@@ -250,7 +250,7 @@ struct SamplingShard {
         self.queue = queue
         self.pool = pool
         let slots = max(1, min(queue.count, rows))
-        passes = SlottedPasses(job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, pool: pool)
+        passes = CachedPasses(job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, pool: pool)
         freeSlots = Array((0..<slots).reversed())
     }
 

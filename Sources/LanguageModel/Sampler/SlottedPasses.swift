@@ -1,11 +1,11 @@
 import Tensors
 
 /// The prefill and decode passes that fill the slots of a KV cache with prompts, and continue them by one token each.
-struct SlottedPasses {
+struct CachedPasses {
     private let transformer: Transformer
     private let adapter: LowRankAdapter?
     private let pool: BufferPool
-    private let cache: AttentionCache
+    private let cache: KVCache
 
     /// Passes over a cache of its own: so many sequences of at most `capacity` positions.
     init(_ transformer: Transformer, adapter: LowRankAdapter?, slots: Int, capacity: Int, pool: BufferPool) {
@@ -13,7 +13,7 @@ struct SlottedPasses {
         self.adapter = adapter
         self.pool = pool
         let a = transformer.architecture
-        cache = AttentionCache(
+        cache = KVCache(
             slots: slots, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity, pool: pool)
     }
 
@@ -21,10 +21,10 @@ struct SlottedPasses {
     var slots: Int { cache.slots }
 
     /// Each prompt passes through the model once, on all workers if there are any; its keys and values go to all of its slots.
-    func read(_ prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup? = nil) -> PromptReading {
+    func read(_ prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup? = nil) -> Prefill {
         let packed = PackedSequences(lengths: prompts.map(\.tokens.count))
         let tape = Tape(pool: pool, workers: workers), hidden = hiddenStates(tape, of: prompts, packed, rows: nil)
-        return PromptReading(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
+        return Prefill(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
     }
 
     /// The same if only the next-token logits [n, V] of each prompt are needed, which saves most of the last block.
@@ -106,7 +106,7 @@ struct SlottedPasses {
 }
 
 /// The result of a prefill.
-struct PromptReading {
+struct Prefill {
     fileprivate let transformer: Transformer
     fileprivate let adapter: LowRankAdapter?
     fileprivate let tape: Tape

@@ -172,7 +172,7 @@ public struct BPETokenizer: Sendable {
         let inside = steps.compactMap { step -> TokenDecoder.Step? in
             switch step {
             case .strip: nil
-            case .spaceMarks(let mark, _): .spaceMarks(mark, dropsFirst: false)
+            case .metaspace(let mark, _): .metaspace(mark, dropsFirst: false)
             default: step
             }
         }

@@ -6,7 +6,7 @@ struct Normalizer: Hashable, Sendable {
     /// One change of the text.
     enum Step: Hashable, Sendable {
         /// Characters are composed (NFC).
-        case compose
+        case nfc
         /// A text that is not empty gets this at its front.
         case prepend(String)
         /// Every occurrence of the first text becomes the second.
@@ -21,7 +21,7 @@ struct Normalizer: Hashable, Sendable {
         var bytes = Array(text.utf8)
         for step in steps {
             switch step {
-            case .compose:
+            case .nfc:
                 // Characters below U+0300 are already composed; the first byte of a later one is 0xCC or more.
                 guard bytes.contains(where: { $0 >= 0xCC }) else { continue }
                 bytes = Array(String(decoding: bytes, as: UTF8.self).precomposedStringWithCanonicalMapping.utf8)
@@ -47,7 +47,7 @@ extension Normalizer {
         var steps: [Step] = []
         for part in parts {
             switch part["type"]?.string {
-            case "NFC": steps.append(.compose)
+            case "NFC": steps.append(.nfc)
             case "Prepend":
                 guard let front = part["prepend"]?.string else {
                     throw .malformed(file: file, field: "normalizer.Prepend.prepend", reason: "it must be a string")
@@ -76,7 +76,7 @@ extension Normalizer {
     /// How many times as long a step can make a text that is not empty.
     private static func growthOf(_ step: Step) -> Int {
         switch step {
-        case .compose: 1
+        case .nfc: 1
         case .prepend(let front): 1 + front.utf8.count
         case .replace(let old, let new): growth(replacing: old, by: new)
         }
@@ -119,13 +119,13 @@ extension [UInt8] {
 }
 
 /// How sentencepiece tokenizers cut text: spaces become a visible mark, and words begin with it (`Metaspace`).
-struct SpaceMarking: Hashable, Sendable {
+struct Metaspace: Hashable, Sendable {
     /// Which texts get a mark in front if they do not begin with one.
-    enum Front: String, Hashable, Sendable { case first, always, never }
+    enum PrependScheme: String, Hashable, Sendable { case first, always, never }
 
     /// The mark, "▁".
     let mark: String
-    let front: Front
+    let front: PrependScheme
     /// Whether each mark begins a word of its own; otherwise the whole text is one word.
     let splits: Bool
 
@@ -138,7 +138,7 @@ struct SpaceMarking: Hashable, Sendable {
     }
 }
 
-extension SpaceMarking {
+extension Metaspace {
     /// Reads a part called `Metaspace`, which is a pre-tokenizer and a decoder under one name.
     init(json: JSONValue, field: String, file: String) throws(TokenizerError) {
         guard let mark = json["replacement"]?.string, mark.unicodeScalars.count == 1 else {
@@ -146,7 +146,7 @@ extension SpaceMarking {
         }
         // Older files say add_prefix_space, which is either always or never.
         let scheme = json["prepend_scheme"]?.string ?? (json["add_prefix_space"]?.bool == false ? "never" : "always")
-        guard let front = Front(rawValue: scheme) else {
+        guard let front = PrependScheme(rawValue: scheme) else {
             throw .unsupported(file: file, field: "\(field).prepend_scheme", found: scheme, supported: "first, always, never")
         }
         self.init(mark: mark, front: front, splits: json["split"]?.bool ?? true)

@@ -11,7 +11,7 @@ public struct PreTokenizer: Hashable, Sendable {
     /// Without a pattern each piece is one word.
     let pattern: WordPattern?
     /// The marking of spaces in a tokenizer over characters; a tokenizer over bytes leaves them alone.
-    var marking: SpaceMarking?
+    var marking: Metaspace?
     /// Whether words are spelled in the alphabet of bytes.
     var isByteLevel = true
 
@@ -131,7 +131,7 @@ extension PreTokenizer {
         case nil where json == .null: break
         // Gemma's: the normalizer has turned every space into a mark by then, so that there is nothing to split at.
         case "Split" where json["pattern"]?["String"]?.string == " " && normalizer.apply(" ").allSatisfy({ $0 != UInt8(ascii: " ") }): break
-        case "Metaspace": whole.marking = try SpaceMarking(json: json, field: "pre_tokenizer.Metaspace", file: file)
+        case "Metaspace": whole.marking = try Metaspace(json: json, field: "pre_tokenizer.Metaspace", file: file)
         case let type: throw .unsupported(file: file, field: "pre_tokenizer.type", found: type ?? json.kind, supported: supported)
         }
         return whole

@@ -12,13 +12,13 @@ enum TokenDecoder: Hashable, Sendable {
         /// Every occurrence of the first text becomes the second.
         case replace(String, by: String)
         /// Runs of tokens such as "<0xE2>" become the text that the bytes spell, or one U+FFFD each.
-        case joinBytes
+        case byteFallback
         /// All become one.
         case fuse
         /// At most so many of a character are taken away from either end of each.
         case strip(Unicode.Scalar, start: Int, end: Int)
         /// Space marks become spaces; in the first token they vanish if `dropsFirst`.
-        case spaceMarks(String, dropsFirst: Bool)
+        case metaspace(String, dropsFirst: Bool)
     }
 
     /// The text of spellings under the steps.
@@ -27,10 +27,10 @@ enum TokenDecoder: Hashable, Sendable {
         for step in steps {
             switch step {
             case .replace(let old, let new): parts = parts.map { $0.replacing(Array(old.utf8), by: Array(new.utf8)) }
-            case .joinBytes: parts = joiningBytes(parts)
+            case .byteFallback: parts = joiningBytes(parts)
             case .fuse: parts = [parts.flatMap(\.self)]
             case .strip(let scalar, let start, let end): parts = parts.map { stripping($0, Array(String(scalar).utf8), start, end) }
-            case .spaceMarks(let mark, let dropsFirst):
+            case .metaspace(let mark, let dropsFirst):
                 parts = parts.enumerated().map { index, part in
                     part.replacing(Array(mark.utf8), by: index == 0 && dropsFirst ? [] : [UInt8(ascii: " ")])
                 }
@@ -109,7 +109,7 @@ extension TokenDecoder {
         case "Replace":
             let (old, new) = try Normalizer.replacement(part, field: "decoder.Replace", file: file)
             return .replace(old, by: new)
-        case "ByteFallback": return .joinBytes
+        case "ByteFallback": return .byteFallback
         case "Fuse": return .fuse
         case "Strip":
             let content = part["content"]?.string?.unicodeScalars
@@ -121,8 +121,8 @@ extension TokenDecoder {
             }
             return .strip(scalar, start: start, end: end)
         case "Metaspace":
-            let marking = try SpaceMarking(json: part, field: "decoder.Metaspace", file: file)
-            return .spaceMarks(marking.mark, dropsFirst: marking.front != .never)
+            let marking = try Metaspace(json: part, field: "decoder.Metaspace", file: file)
+            return .metaspace(marking.mark, dropsFirst: marking.front != .never)
         case let type:
             throw .unsupported(file: file, field: "decoder.type", found: type ?? part.kind, supported: supported)
         }

@@ -61,7 +61,7 @@ struct PrefixTree {
         by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool, record: ([Target], [Float], _ sequences: Int) -> Void
     ) {
         let a = transformer.architecture, longest = branches.map { $0.start + $0.tokens.count }.max() ?? 0
-        let cache = AttentionCache(slots: 1, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: longest, pool: pool)
+        let cache = KVCache(slots: 1, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: longest, pool: pool)
         for group in Trainer.groups(Array(branches.indices), tokens: Trainer.tokensTogether, count: { branches[$0].tokens.count })
         where !Cancellation.isCancelled {
             let own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }
@@ -71,7 +71,7 @@ struct PrefixTree {
     }
 
     private static func logprobs(
-        of branches: [Branch], after cache: AttentionCache, by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool
+        of branches: [Branch], after cache: KVCache, by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool
     ) -> [Float] {
         let (a, tape) = (transformer.architecture, Tape(recording: false, pool: pool))
         let ranges = PackedSequences(lengths: branches.map(\.tokens.count)).ranges

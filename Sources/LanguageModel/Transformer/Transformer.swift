@@ -271,7 +271,7 @@ extension Transformer {
     /// weights for each token.
     public func rowsTogether(capacity: Int) -> Int {
         let a = architecture
-        let slot = AttentionCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
+        let slot = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
         let balanced = 2 * parameters.count / max(slot, 1)
         return max(8, min(max(32, min(balanced, 96)), Self.cacheLimit / max(slot, 1)))
     }
@@ -285,7 +285,7 @@ extension Transformer {
     public func rowsTogether(capacity: Int, cores: Cores) -> Int {
         guard sharesWeights else { return rowsTogether(capacity: capacity) * cores.count }
         let a = architecture
-        let slot = AttentionCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
+        let slot = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
         // Keys and values take no more memory than weights in fp32, unless that were too few rows to be worth reading the weights for.
         return max(Self.fewestRows, min(parameters.count / max(slot, 1), Self.mostRows))
     }
@@ -296,7 +296,7 @@ extension Transformer {
     /// The bytes that the keys and values of a sequence of so many positions take.
     public func cacheBytes(ofRow capacity: Int) -> Int {
         let a = architecture
-        let floats = AttentionCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
+        let floats = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
         return floats * MemoryLayout<Float>.size
     }
 }

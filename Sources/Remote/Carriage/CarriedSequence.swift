@@ -4,7 +4,7 @@ import Autodidact
 ///
 /// With the logprobs that the model has now, the ratio is 1 and its derivative by the logprob is 1 too, so an advantage of −slope gives the
 /// gradient of the objective, whatever objective it is. The gradient of the ratio's value is never taken: only slopes are sent.
-struct CarriedSequence: Sendable, Hashable {
+struct SequenceSlopes: Sendable, Hashable {
     let context: [TokenID]
     let targets: [TokenID]
     /// dLoss/dlogprob, [T].
@@ -187,7 +187,7 @@ struct RequestLimits: Sendable, Hashable {
 
 /// The gradients of one optimiser step's sequences, split into requests and scaled by the service's divisor.
 struct GradientRequest: Sendable {
-    let sequences: [CarriedSequence]
+    let sequences: [SequenceSlopes]
     /// The loss function that they are sent with.
     let loss: LossName
     /// Whether the sequences have the logprobs of the model as it is, and not of the one that sampled.
@@ -197,7 +197,7 @@ struct GradientRequest: Sendable {
     /// Slopes at fresh logprobs, by importance sampling.
     ///
     /// Sequences without a slope are not sent. If none has a slope, one is sent anyway, so that the service has a step to make.
-    init(_ all: [CarriedSequence], limits: RequestLimits) {
+    init(_ all: [SequenceSlopes], limits: RequestLimits) {
         let changing = all.filter(\.hasSlope)
         self.init(changing.isEmpty ? Array(all.prefix(1)) : changing, loss: .importanceSampling, isFresh: true, limits: limits)
     }
@@ -214,17 +214,17 @@ struct GradientRequest: Sendable {
         case .clippedRatio: return nil
         }
         guard traits.divisor(of: loss) != nil else { return nil }
-        var sequences: [CarriedSequence] = []
+        var sequences: [SequenceSlopes] = []
         for (sequence, coefficients) in zip(batch.sequences, surrogate.coefficients) where !sequence.targets.isEmpty {
             guard coefficients.allSatisfy(\.isFinite), loss == .crossEntropy || sequence.behavior != nil else { return nil }
             let behavior = sequence.behavior?.values ?? coefficients.map { _ in 0 }
-            sequences.append(CarriedSequence(ScoredSequence(sequence), slopes: coefficients.map { -$0 }, logprobs: behavior))
+            sequences.append(SequenceSlopes(ScoredSequence(sequence), slopes: coefficients.map { -$0 }, logprobs: behavior))
         }
         guard !sequences.isEmpty else { return nil }
         self.init(sequences, loss: loss, isFresh: false, limits: limits)
     }
 
-    private init(_ sequences: [CarriedSequence], loss: LossName, isFresh: Bool, limits: RequestLimits) {
+    private init(_ sequences: [SequenceSlopes], loss: LossName, isFresh: Bool, limits: RequestLimits) {
         (self.sequences, self.loss, self.isFresh) = (sequences, loss, isFresh)
         cuts = limits.cut(
             sequences.map { RequestLimits.size(of: $0.context + $0.targets, trained: $0.targets.count) })

@@ -16,11 +16,11 @@ struct ServiceProbe {
     ///
     /// - Throws: `TinkerError`; `.unsupported` if the service scales gradients in an unknown way, so that no objective can be sent exactly.
     func traits() async throws -> ServiceTraits {
-        let knowsAgain = try await onScratch { model in
+        let deduplicates = try await onScratch { model in
             // SkyRL-tx 0.3.0 keeps the gradients of the slot's previous adapter; a step of length 0 clears them.
             let bench = ProbeBench(on: model, tokens: tokens)
             try await bench.push(ProbeBench.unit, at: try await bench.reading())
-            return try await model.knowsRequestsAgain(bench.adam(rate: 0))
+            return try await model.deduplicatesRequests(bench.adam(rate: 0))
         }
         return try await onScratch { model in
             var bench = ProbeBench(on: model, tokens: tokens)
@@ -36,7 +36,7 @@ struct ServiceProbe {
             let builtIns =
                 measuresBuiltIns ? try await BuiltInProbe(bench: bench, unit: unit, divisor: divisor).losses() : BuiltInLosses()
             return ServiceTraits(
-                divisor: divisor, knowsRequestsAgain: knowsAgain, clipsGradients: clips,
+                divisor: divisor, deduplicatesRequests: deduplicates, clipsGradients: clips,
                 readsPrompts: sampler.readsPrompts, repeatsSamples: sampler.repeatsSamples,
                 reportsOwnDistribution: sampler.reportsOwnDistribution, builtIns: builtIns)
         }
@@ -66,7 +66,7 @@ struct ServiceTraits: Sendable, Hashable, Codable {
     /// The divisor of gradients.
     var divisor: LossDivisor
     /// Whether the service deduplicates requests by `seq_id`, so that they may be retried.
-    var knowsRequestsAgain: Bool
+    var deduplicatesRequests: Bool
     /// Whether `grad_clip_norm` has an effect.
     var clipsGradients: Bool
     /// Whether the sampler gives logprobs of prompts.
@@ -161,7 +161,7 @@ struct ProbeBench {
     /// - Parameter logprob: The measured logprob, sent as that of the behaviour policy.
     func push(_ requests: [[Entry]], at logprob: Float, loss: LossName = .importanceSampling) async throws {
         let chunks = requests.map { entries in entries.map { datum($0, at: logprob, loss: loss) } }
-        _ = try await model.forwardBackward(chunks, loss: loss, isKnownAgain: false)
+        _ = try await model.forwardBackward(chunks, loss: loss, isDeduplicated: false)
     }
 
     private func datum(_ entry: Entry, at logprob: Float, loss: LossName) -> Datum {
@@ -184,7 +184,7 @@ struct ProbeBench {
     /// The measured logprob after a step on these requests.
     private func reading(after requests: [[Entry]], at logprob: Float, loss: LossName, clip: Float = 0) async throws -> Float {
         try await push(requests, at: logprob, loss: loss)
-        _ = try await model.step(adam(clip: clip), isKnownAgain: false)
+        _ = try await model.step(adam(clip: clip), isDeduplicated: false)
         return try await reading()
     }
 

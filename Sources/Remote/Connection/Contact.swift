@@ -7,7 +7,7 @@ import Texts
 ///
 /// Requests are retried if that is safe. A refused connection is reported at once, other failures only if they last longer than a moment:
 /// once for all requests, periodically during the outage, and when it ends.
-final class Contact: Sendable {
+final class RetryCoordinator: Sendable {
     /// The final outcome of a request.
     enum Outcome: Sendable {
         /// A final reply, of any status.
@@ -19,16 +19,16 @@ final class Contact: Sendable {
     }
 
     private struct State {
-        var isHeard = false
+        var isReachable = false
         /// When any request was last answered with a success.
         var answered: Duration?
         /// When attempts began to fail.
         var since: Duration?
         /// When this outage was last reported.
-        var toldAt: Duration?
+        var reportedAt: Duration?
         /// A server that fails intermittently is reported at growing intervals, not at each failure.
         var quietUntil = Duration.zero
-        var quiet = Contact.shortestQuiet
+        var quiet = RetryCoordinator.shortestQuiet
     }
 
     private static let moment = Duration.seconds(2)
@@ -51,14 +51,14 @@ final class Contact: Sendable {
     ///   - isFinal: Whether to accept a reply that would otherwise be retried.
     /// - Throws: An attempt's error, or `CancellationError`.
     func ask(
-        isRepeatable: Bool, isTransfer: Bool = false, isFinal: (Reply) -> Bool = { _ in false },
+        isIdempotent: Bool, isTransfer: Bool = false, isFinal: (Reply) -> Bool = { _ in false },
         _ attempt: () async throws -> Attempt.Result
     ) async throws -> Outcome {
-        let (isHeard, since) = state.withLock { ($0.isHeard, $0.since) }
+        let (isReachable, since) = state.withLock { ($0.isReachable, $0.since) }
         var began = since ?? pacing.clock.monotonic()
-        let firstContact = isHeard ? nil : pacing.firstContact
+        let firstContact = isReachable ? nil : pacing.firstContact
         func newCourse() -> RetryPolicy {
-            RetryPolicy(isRepeatable: isRepeatable, patience: pacing.patience, firstContact: firstContact, now: began)
+            RetryPolicy(isIdempotent: isIdempotent, patience: pacing.patience, firstContact: firstContact, now: began)
         }
         var course = newCourse()
         var isFirst = true
@@ -91,17 +91,17 @@ final class Contact: Sendable {
     func failed(_ result: Attempt.Result, wait: Duration, patience: Duration) {
         let now = pacing.clock.monotonic()
         let news: String? = state.withLock { state in
-            if result.attempt.isHeard { state.isHeard = true }
+            if result.attempt.isReachable { state.isReachable = true }
             let since = state.since ?? now
             state.since = since
-            if let toldAt = state.toldAt {
-                guard now - toldAt >= Self.reminder else { return nil }
-                state.toldAt = now
+            if let reportedAt = state.reportedAt {
+                guard now - reportedAt >= Self.reminder else { return nil }
+                state.reportedAt = now
                 return "still waiting for \(url.shown), after \((now - since).rounded.inWords): \(result.reason.shown)"
             }
             // A refused connection usually means a wrong address or a server that was not started, not a passing fault.
-            guard now >= state.quietUntil, !result.attempt.isHeard || now + wait - since >= Self.moment else { return nil }
-            state.toldAt = now
+            guard now >= state.quietUntil, !result.attempt.isReachable || now + wait - since >= Self.moment else { return nil }
+            state.reportedAt = now
             return "waiting for \(url.shown), for at most \(patience.inWords): \(result.reason.shown)"
         }
         if let news { pacing.tell(news) }
@@ -112,8 +112,8 @@ final class Contact: Sendable {
         let now = pacing.clock.monotonic()
         let waited: Duration? = state.withLock { state in
             if 200...299 ~= reply.status { state.answered = now }
-            defer { (state.isHeard, state.since, state.toldAt) = (true, nil, nil) }
-            guard state.toldAt != nil, let since = state.since else { return nil }
+            defer { (state.isReachable, state.since, state.reportedAt) = (true, nil, nil) }
+            guard state.reportedAt != nil, let since = state.since else { return nil }
             state.quietUntil = now + state.quiet
             state.quiet = min(state.quiet * 2, Self.longestQuiet)
             return now - since
@@ -174,13 +174,13 @@ extension Attempt {
 
 extension Reply {
     /// The error message of an unsuccessful reply; nil if it has none.
-    var refused: Refusal? {
-        if let refused = try? JSONDecoder().decode(Refusal.self, from: body) { return refused }
+    var refused: ErrorBody? {
+        if let refused = try? JSONDecoder().decode(ErrorBody.self, from: body) { return refused }
         let text = String(decoding: body.prefix(2_000), as: UTF8.self)
         // Proxies answer with pages.
         let isPage = text.hasPrefix("<")
         let plain = isPage ? text.replacing(/<[^>]*>/, with: " ").split(whereSeparator: \.isWhitespace).joined(separator: " ") : text
-        return plain.isEmpty ? nil : Refusal(text: String(plain.prefix(240)))
+        return plain.isEmpty ? nil : ErrorBody(text: String(plain.prefix(240)))
     }
 
     /// The error message as text.
@@ -220,7 +220,7 @@ struct AdaptiveLimit: Sendable {
     mutating func answered() { exact = min(most, exact + 1 / exact) }
 
     /// Records a request that was rejected at `now`. Requests that were sent before the last decrease are ignored.
-    mutating func turnedAway(sentAt: Duration, now: Duration) {
+    mutating func rejected(sentAt: Duration, now: Duration) {
         if let lastCut, sentAt <= lastCut { return }
         (exact, lastCut) = (max(1, exact / 2), now)
     }
@@ -339,13 +339,13 @@ extension TinkerConnection {
     /// The service so has the next request while it computes. Requests that change the model are queued one after the other, so that sums
     /// are made in the same order each time; others concurrently, since each has a long round trip to a distant service. At most `open`
     /// requests are in flight at once: each wait holds a connection.
-    func performAll<Request: PromisedCall>(
-        _ requests: [Request], isKnownAgain: Bool = false, open: Int = 32, renumbered: @escaping @Sendable (Request) -> Request = { $0 }
+    func performAll<Request: QueuedCall>(
+        _ requests: [Request], isDeduplicated: Bool = false, open: Int = 32, renumbered: @escaping @Sendable (Request) -> Request = { $0 }
     ) async throws -> [Request.Outcome] {
-        let isOrdered = requests.contains { $0.repetition == .numbered }
-        let promises = try await Self.inTurn(requests, open: isOrdered ? 1 : open) { try await queue($0, isKnownAgain: isKnownAgain) }
-        return try await Self.inTurn(Array(zip(requests, promises)), open: open) { request, promise in
-            try await outcome(of: request, promised: promise, isKnownAgain: isKnownAgain, renumbered: renumbered)
+        let isOrdered = requests.contains { $0.idempotency == .numbered }
+        let futures = try await Self.inTurn(requests, open: isOrdered ? 1 : open) { try await queue($0, isDeduplicated: isDeduplicated) }
+        return try await Self.inTurn(Array(zip(requests, futures)), open: open) { request, future in
+            try await outcome(of: request, promised: future, isDeduplicated: isDeduplicated, renumbered: renumbered)
         }
     }
 

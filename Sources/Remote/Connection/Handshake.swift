@@ -11,7 +11,7 @@ enum Dialect: Sendable, Hashable {
 }
 
 /// The terms that a connection has negotiated with its service.
-final class Agreement: Sendable {
+final class Negotiation: Sendable {
     struct Terms {
         var dialect = Dialect.legacy
         /// The short-lived token that replaces the API key, if the service asks for one.
@@ -19,7 +19,7 @@ final class Agreement: Sendable {
         /// False once the service has shown that it lacks `unload_model`.
         var unloadsModels = true
         /// When a paused request was last reported to the user.
-        var pauseToldAt: Duration?
+        var pauseReportedAt: Duration?
     }
 
     let terms = Mutex(Terms())
@@ -30,14 +30,14 @@ extension TinkerConnection {
     static let sdkVersion = "0.43.0"
 
     /// The forms that requests are sent in; `legacy` until `detectDialect` has run.
-    var dialect: Dialect { agreement.terms.withLock { $0.dialect } }
+    var dialect: Dialect { negotiation.terms.withLock { $0.dialect } }
 
     /// Exchanges the API key for a short-lived token, if the service's configuration asks for that.
     func authenticate() async throws {
         struct Configuration: Decodable { let pjwt_auth_enabled: Bool? }
         let path = "client/config"
-        let reply = try await reply(path, body: try encoded(["sdk_version": Self.sdkVersion]), isRepeatable: true)
-        guard !reply.isOfUnknownPath, try read(Configuration.self, from: reply, of: path).pjwt_auth_enabled == true else { return }
+        let reply = try await reply(path, body: try encoded(["sdk_version": Self.sdkVersion]), isIdempotent: true)
+        guard !reply.isUnknownPath, try read(Configuration.self, from: reply, of: path).pjwt_auth_enabled == true else { return }
         try await renewToken()
     }
 
@@ -45,7 +45,7 @@ extension TinkerConnection {
     func renewToken() async throws {
         struct Answer: Decodable { let jwt: String }
         let path = "auth/token"
-        let reply = try await answer(from: place(path), isRepeatable: true) {
+        let reply = try await answer(from: place(path), isIdempotent: true) {
             try await transport.attempt(path, body: Data("{}".utf8), within: pacing.attempt)
         }
         let text = try read(Answer.self, from: reply, of: path).jwt
@@ -53,7 +53,7 @@ extension TinkerConnection {
         guard let token = try? Secret(text, from: .environment("jwt")) else {
             throw TinkerError.unreadable(url: place(path), field: "jwt", reason: "it cannot be sent in a header")
         }
-        agreement.terms.withLock { $0.token = token }
+        negotiation.terms.withLock { $0.token = token }
     }
 
     /// Finds out which forms the service reads, with requests that change nothing.
@@ -62,16 +62,16 @@ extension TinkerConnection {
     /// protobuf pass would not do: SkyRL 0.3.0 does not read it, and later versions read it but lack other current forms.
     func detectDialect() async throws {
         let version = try encoded(["sdk_version": Self.sdkVersion])
-        var isCurrent = try await reply("client/dynamic_config", body: version, isRepeatable: true).status == 200
+        var isCurrent = try await reply("client/dynamic_config", body: version, isIdempotent: true).status == 200
         // A service that has the path refuses the empty request as invalid.
-        if !isCurrent { isCurrent = try await reply(Forward.path, body: Data("{}".utf8), isRepeatable: true).isOfUnknownPath }
-        agreement.terms.withLock { $0.dialect = isCurrent ? .current : .legacy }
+        if !isCurrent { isCurrent = try await reply(Forward.path, body: Data("{}".utf8), isIdempotent: true).isUnknownPath }
+        negotiation.terms.withLock { $0.dialect = isCurrent ? .current : .legacy }
     }
 }
 
 extension Reply {
     /// Whether the status is one by which servers refuse a path that they do not have.
-    var isOfUnknownPath: Bool { Self.unknownPath.contains(status) }
+    var isUnknownPath: Bool { Self.unknownPath.contains(status) }
 
     /// Not found, method not allowed, and gone.
     static let unknownPath = [404, 405, 410]

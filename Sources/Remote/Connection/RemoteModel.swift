@@ -46,25 +46,25 @@ final class RemoteModel: Sendable {
     }
 
     /// Adds the gradients of all chunks, each chunk queued before the result of the one before is there.
-    func forwardBackward(_ chunks: [[Datum]], loss: LossName, isKnownAgain: Bool) async throws -> [PassOutcome] {
+    func forwardBackward(_ chunks: [[Datum]], loss: LossName, isDeduplicated: Bool) async throws -> [PassOutcome] {
         try session.check()
         let requests = chunks.map { chunk in
             numbered { ForwardBackward(modelID: id, input: PassInput(data: chunk, lossName: loss), seqID: $0) }
         }
-        return try await connection.performAll(requests, isKnownAgain: isKnownAgain)
+        return try await connection.performAll(requests, isDeduplicated: isDeduplicated)
     }
 
     /// Applies the gradients.
     ///
     /// Only when the results of all passes are there: SkyRL-tx takes a queued step before passes that were queued before it.
-    func step(_ adam: OptimStep.Adam, isKnownAgain: Bool) async throws -> OptimStep.Outcome {
+    func step(_ adam: OptimStep.Adam, isDeduplicated: Bool) async throws -> OptimStep.Outcome {
         try session.check()
         let request = numbered { OptimStep(modelID: id, adam: adam, seqID: $0) }
-        return try await connection.perform(request, isKnownAgain: isKnownAgain)
+        return try await connection.perform(request, isDeduplicated: isDeduplicated)
     }
 
     /// Whether the service deduplicates requests by `seq_id`, tested by sending the same step of length 0 twice.
-    func knowsRequestsAgain(_ adam: OptimStep.Adam) async throws -> Bool {
+    func deduplicatesRequests(_ adam: OptimStep.Adam) async throws -> Bool {
         let request = numbered { OptimStep(modelID: id, adam: adam, seqID: $0) }
         let first = try await connection.queue(request)
         _ = try await connection.outcome(of: request, promised: first)
@@ -195,18 +195,18 @@ public struct ServiceAddress: Sendable, Hashable, CustomStringConvertible {
     public init(_ name: String) throws(ServiceAddressError) {
         guard name.hasPrefix(Self.prefix) else { throw .noService(name) }
         let text = name.dropFirst(Self.prefix.count)
-        guard let scheme = WebPlace.schemes.first(where: text.hasPrefix) else { throw .noService(name) }
+        guard let scheme = WebAddress.schemes.first(where: text.hasPrefix) else { throw .noService(name) }
         let rest = text.dropFirst(scheme.count)
         let mark = rest.firstIndex(of: "#")
         guard let end = mark ?? rest.firstIndex(of: "/") else { throw .noModel(name) }
         let model = rest[rest.index(after: end)...]
         guard !model.isEmpty else { throw .noModel(name) }
-        guard let url = WebPlace.url(scheme: scheme, place: rest[..<end]) else { throw .noHost(name) }
+        guard let url = WebAddress.url(scheme: scheme, place: rest[..<end]) else { throw .noHost(name) }
         self.init(url: url, baseModel: String(model))
     }
 
     /// Whether requests are sent in cleartext: plain HTTP to another machine.
-    var isInClear: Bool { WebPlace.isInClear(url) }
+    var isCleartext: Bool { WebAddress.isCleartext(url) }
 
     /// As it was written.
     public var description: String {
@@ -246,7 +246,7 @@ public struct ServiceOffer: Sendable, Hashable {
     ///
     /// - Throws: `TinkerError`; `.unsupported` if the service has other base models.
     public init(of address: ServiceAddress, key: Secret?, pacing: Pacing) async throws {
-        guard key == nil || !address.isInClear else { throw TinkerError.keyInClear(url: address.url) }
+        guard key == nil || !address.isCleartext else { throw TinkerError.keyInClear(url: address.url) }
         try await self.init(of: address, over: HTTPTransport(to: address.url, key: key), pacing: pacing)
     }
 
@@ -282,7 +282,7 @@ public struct ServiceOffer: Sendable, Hashable {
 ///
 /// Results can be confused only while both are pending. A call waits for all of its requests at once, a few thousand at most, so the
 /// results of futures older than the last `most` have been retrieved.
-final class GivenPromises: Sendable {
+final class IssuedFutures: Sendable {
     /// How many are remembered.
     static let most = 16_384
 
@@ -311,7 +311,7 @@ final class GivenPromises: Sendable {
     /// Records a future; returns false if it was issued to another request.
     ///
     /// The same request may get the same future again.
-    func take<Request: PromisedCall>(_ id: String, for request: Request) -> Bool {
+    func take<Request: QueuedCall>(_ id: String, for request: Request) -> Bool {
         var hasher = Hasher()
         hasher.combine(Request.path)
         hasher.combine(request)

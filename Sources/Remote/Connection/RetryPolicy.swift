@@ -6,7 +6,7 @@ enum Attempt: Sendable, Hashable {
     case fault(TransportFault)
 
     /// Whether the server accepted the connection.
-    var isHeard: Bool {
+    var isReachable: Bool {
         switch self {
         case .fault(.impossible), .fault(.notSent): false
         default: true
@@ -14,7 +14,7 @@ enum Attempt: Sendable, Hashable {
     }
 
     /// Whether the server reports overload or a rate limit.
-    var isCrowded: Bool {
+    var isOverloaded: Bool {
         switch self {
         case .reply(let status, _): [425, 429, 503, 529].contains(status)
         case .fault: false
@@ -50,7 +50,7 @@ struct RetryPolicy: Sendable {
     }
 
     /// Whether the request is idempotent.
-    let isRepeatable: Bool
+    let isIdempotent: Bool
     /// How long to retry without a success.
     private(set) var patience: Duration
     private let wholePatience: Duration
@@ -60,8 +60,8 @@ struct RetryPolicy: Sendable {
     /// - Parameters:
     ///   - firstContact: How long to retry while connections are refused; nil if one has been accepted before.
     ///   - now: When patience begins to run.
-    init(isRepeatable: Bool, patience: Duration, firstContact: Duration? = nil, now: Duration) {
-        (self.isRepeatable, wholePatience, began) = (isRepeatable, patience, now)
+    init(isIdempotent: Bool, patience: Duration, firstContact: Duration? = nil, now: Duration) {
+        (self.isIdempotent, wholePatience, began) = (isIdempotent, patience, now)
         self.patience = min(firstContact ?? patience, patience)
     }
 
@@ -69,24 +69,24 @@ struct RetryPolicy: Sendable {
     ///
     /// - Parameter answered: When the server last answered any request with a success.
     mutating func step(after attempt: Attempt, now: Duration, jitter: Double = 0, answered: Duration? = nil) -> Step {
-        if attempt.isHeard { patience = wholePatience }
+        if attempt.isReachable { patience = wholePatience }
         switch attempt {
         case .reply(let status, let retryAfter):
-            if attempt.isCrowded, let answered, answered > began {
+            if attempt.isOverloaded, let answered, answered > began {
                 // Other requests have succeeded since, so waiting helps: the patience and the backoff restart.
                 (began, backoff) = (answered, Backoff())
             }
             switch status {
             case 425, 429: return again(retryAfter, now, jitter)
-            case 408, 500...599: return isRepeatable ? again(retryAfter, now, jitter) : .uncertain
+            case 408, 500...599: return isIdempotent ? again(retryAfter, now, jitter) : .uncertain
             default: return .take
             }
         case .fault(let fault):
             switch fault {
             case .impossible: return .giveUp
             case .notSent: return again(nil, now, jitter)
-            case .cut, .timedOut: return isRepeatable ? again(nil, now, jitter) : .uncertain
-            case .tooLong: return isRepeatable ? .giveUp : .uncertain
+            case .cut, .timedOut: return isIdempotent ? again(nil, now, jitter) : .uncertain
+            case .tooLong: return isIdempotent ? .giveUp : .uncertain
             }
         }
     }
@@ -280,7 +280,7 @@ struct PollingPolicy: Sendable {
 ///
 /// OpenAI's `error` is an object, which Gemini puts into a list; FastAPI says `detail`, with an entry for each field that is wrong, and
 /// Mistral has that within `message`; others have a text under one of these names. Gateways forward the upstream server's error.
-struct Refusal: Decodable, Sendable {
+struct ErrorBody: Decodable, Sendable {
     /// The human-readable message.
     let text: String
     /// Names of the cause, such as `insufficient_quota`, the most precise first.
@@ -305,7 +305,7 @@ struct Refusal: Decodable, Sendable {
     }
 
     init(from decoder: any Decoder) throws {
-        let said = try Said(from: decoder)
+        let said = try ErrorJSON(from: decoder)
         guard let text = said.words else {
             let reason = "it has no detail, error or message field"
             throw DecodingError.dataCorrupted(.init(codingPath: decoder.codingPath, debugDescription: reason))
@@ -328,7 +328,7 @@ struct Refusal: Decodable, Sendable {
     }
 }
 
-extension Refusal {
+extension ErrorBody {
     private static let creditCodes: Set = [
         "insufficient_quota", "billing_hard_limit_reached", "billing_not_active", "insufficient_balance", "insufficient_credits",
     ]
@@ -340,52 +340,52 @@ extension Refusal {
     }
 
     /// Whether the account is out of credit, which waiting does not fix.
-    var isOfCredit: Bool {
+    var isOutOfCredit: Bool {
         codes.contains { Self.creditCodes.contains($0.lowercased()) }
             || says("credit balance is too low", "insufficient credit", "insufficient balance", "billing hard limit")
     }
 
     /// Whether the key is missing or wrong; not every server has a status for that.
-    var isOfKey: Bool {
+    var isInvalidKey: Bool {
         codes.contains { Self.keyCodes.contains($0.lowercased()) }
             || says("api key not valid", "invalid api key", "incorrect api key", "api key expired", "missing api key")
     }
 
     /// Whether a content filter rejected the request.
-    var isOfContent: Bool {
+    var isContentFiltered: Bool {
         codes.contains { ["content_filter", "content_policy_violation", "invalid_prompt"].contains($0.lowercased()) }
             || says("content management policy", "content policy", "moderation", "flagged", "safety system")
     }
 
     /// Whether the input exceeds the model's context length.
-    var isOfLength: Bool {
+    var exceedsContextLength: Bool {
         codes.contains { ["context_length_exceeded", "exceed_context_size_error", "string_above_max_length"].contains($0.lowercased()) }
             || says("context length", "context size", "context window", "prompt is too long", "too many tokens", "input is too long")
     }
 
     /// Whether there is no such model.
-    private var isOfModel: Bool {
+    private var isUnknownModel: Bool {
         codes.contains { ["model_not_found", "not_found_error", "not_found"].contains($0.lowercased()) } || says("model does not exist")
     }
 
     /// The status that the message implies if it states none: a retry helps with a busy server, not with a wrong key.
     var impliedStatus: Int {
-        if isOfKey { return 401 }
-        if isOfModel { return 404 }
-        if isOfCredit { return 429 }
-        return isOfLength || isOfContent || codes.contains("invalid_request_error") ? 400 : 502
+        if isInvalidKey { return 401 }
+        if isUnknownModel { return 404 }
+        if isOutOfCredit { return 429 }
+        return exceedsContextLength || isContentFiltered || codes.contains("invalid_request_error") ? 400 : 502
     }
 
     /// Whether the model produced no output within its token limit, which some servers treat as an error.
-    var isOfUnfinished: Bool { says("could not finish the message", "model output limit was reached") }
+    var isOutputLimitReached: Bool { says("could not finish the message", "model output limit was reached") }
 }
 
 /// Any JSON value, searched for error messages and codes.
-private indirect enum Said: Decodable {
+private indirect enum ErrorJSON: Decodable {
     case text(String)
     case amount(Double)
-    case list([Said])
-    case object([String: Said])
+    case list([ErrorJSON])
+    case object([String: ErrorJSON])
     case nothing
 
     init(from decoder: any Decoder) throws {
@@ -394,9 +394,9 @@ private indirect enum Said: Decodable {
             self = .text(text)
         } else if let amount = try? container.decode(Double.self) {
             self = .amount(amount)
-        } else if let object = try? container.decode([String: Said].self) {
+        } else if let object = try? container.decode([String: ErrorJSON].self) {
             self = .object(object)
-        } else if let list = try? container.decode([Said].self) {
+        } else if let list = try? container.decode([ErrorJSON].self) {
             self = .list(list)
         } else {
             self = .nothing
@@ -417,7 +417,7 @@ private indirect enum Said: Decodable {
         switch self {
         case .text(let text):
             // An upstream server's error may be forwarded as a string of JSON.
-            let passedOn = text.hasPrefix("{") ? (try? JSONDecoder().decode(Said.self, from: Data(text.utf8)))?.words : nil
+            let passedOn = text.hasPrefix("{") ? (try? JSONDecoder().decode(ErrorJSON.self, from: Data(text.utf8)))?.words : nil
             return passedOn ?? (text.allSatisfy(\.isWhitespace) ? nil : text)
         case .list(let entries): return Self.joined(entries.map(\.words), by: "; ")
         case .object(let members):
@@ -425,7 +425,7 @@ private indirect enum Said: Decodable {
                 guard case .list(let place)? = members["loc"], !place.isEmpty else { return message }
                 return place.compactMap(\.step).joined(separator: ".") + ": " + message
             }
-            var provider: Said?
+            var provider: ErrorJSON?
             if case .object(let metadata)? = members["metadata"] { provider = metadata["raw"] }
             let parts = [members["error"], members["errors"], members["detail"], members["message"], provider]
             return Self.joined(parts.map { $0?.words }, by: ": ")
@@ -447,7 +447,7 @@ private indirect enum Said: Decodable {
     }
 
     /// Visits each member of each nested object, in the order of their names.
-    func forEach(_ show: (_ name: String, _ value: Said) -> Void) {
+    func forEach(_ show: (_ name: String, _ value: ErrorJSON) -> Void) {
         switch self {
         case .list(let entries): for entry in entries { entry.forEach(show) }
         case .object(let members):

@@ -78,12 +78,12 @@ struct Session: Sendable {
 
     /// Unloads an adapter, if the service can do that before the session ends.
     func unload(_ id: String) async throws {
-        guard !keepsAdapters, connection.agreement.terms.withLock({ $0.unloadsModels }) else { return }
+        guard !keepsAdapters, connection.negotiation.terms.withLock({ $0.unloadsModels }) else { return }
         do {
             _ = try await connection.perform(UnloadModel(modelID: id))
         } catch TinkerError.refused(_, let status, _) where connection.dialect == .current && Reply.unknownPath.contains(status) {
             // The current SDK no longer calls this path: models last as long as their session.
-            connection.agreement.terms.withLock { $0.unloadsModels = false }
+            connection.negotiation.terms.withLock { $0.unloadsModels = false }
         }
     }
 
@@ -114,9 +114,9 @@ struct Session: Sendable {
     private func finish(_ ending: Ending) async throws {
         let path = "sessions/\(sessionID)/finish"
         let body = try connection.encoded(["reason": ["type": ending.rawValue]])
-        let reply = try await connection.reply(path, body: body, isRepeatable: true)
+        let reply = try await connection.reply(path, body: body, isIdempotent: true)
         // A session that has ended already needs nothing more, and without this path it ends when its heartbeats stop.
-        guard (200...299).contains(reply.status) || reply.isOfUnknownPath else {
+        guard (200...299).contains(reply.status) || reply.isUnknownPath else {
             throw TinkerError.refused(url: connection.place(path), status: reply.status, said: reply.refusal)
         }
     }

@@ -7,38 +7,38 @@ import Texts
 struct TinkerConnection: Sendable {
     let url: String
     let pacing: Pacing
-    let promises = GivenPromises()
-    let contact: Contact
-    let agreement = Agreement()
+    let futures = IssuedFutures()
+    let coordinator: RetryCoordinator
+    let negotiation = Negotiation()
     let transport: any Transport
 
     init(to url: String, over transport: any Transport, pacing: Pacing) {
         (self.url, self.transport, self.pacing) = (url, transport, pacing)
-        contact = Contact(with: url, pacing: pacing)
+        coordinator = RetryCoordinator(with: url, pacing: pacing)
     }
 
     /// Sends a request and decodes the immediate response.
     ///
-    /// - Parameter isKnownAgain: Whether the service deduplicates requests by `seq_id`, so that those may be retried too.
+    /// - Parameter isDeduplicated: Whether the service deduplicates requests by `seq_id`, so that those may be retried too.
     /// - Throws: `TinkerError` or `CancellationError`.
-    func ask<Request: Call>(_ request: Request, isKnownAgain: Bool = false) async throws -> Request.Answer {
-        let isRepeatable = request.repetition != .numbered || isKnownAgain
+    func ask<Request: Call>(_ request: Request, isDeduplicated: Bool = false) async throws -> Request.Answer {
+        let isIdempotent = request.idempotency != .numbered || isDeduplicated
         let path = Request.path(in: dialect)
         let protobuf = dialect == .current ? try request.protobuf() : nil
-        let head = RequestHead(contentType: protobuf == nil ? RequestHead.json : RequestHead.protobuf)
-        let reply = try await reply(path, body: try protobuf ?? encoded(request), head: head, isRepeatable: isRepeatable)
+        let head = RequestHeaders(contentType: protobuf == nil ? RequestHeaders.json : RequestHeaders.protobuf)
+        let reply = try await reply(path, body: try protobuf ?? encoded(request), head: head, isIdempotent: isIdempotent)
         return try read(Request.Answer.self, from: reply, of: path)
     }
 
     /// Sends a GET request and decodes the response.
     func get<Answer: Decodable>(_ path: String, as type: Answer.Type) async throws -> Answer {
-        try read(type, from: try await reply(path, body: nil, isRepeatable: true), of: path)
+        try read(type, from: try await reply(path, body: nil, isIdempotent: true), of: path)
     }
 
     /// Polls once for the result of a queued request.
-    private func look(for promise: Promise, accepting type: String) async throws -> Attempt.Result {
-        let body = try encoded(RetrieveFuture(requestID: promise.requestID))
-        return try await attempt(RetrieveFuture.path, body: body, head: RequestHead(accept: type))
+    private func look(for future: APIFuture, accepting type: String) async throws -> Attempt.Result {
+        let body = try encoded(RetrieveFuture(requestID: future.requestID))
+        return try await attempt(RetrieveFuture.path, body: body, head: RequestHeaders(accept: type))
     }
 
     /// Closes the connections.
@@ -49,9 +49,9 @@ struct TinkerConnection: Sendable {
 
     /// The address of a file that a path leads to, by GET: that of a redirection, or the `url` of an answer.
     func destination(of path: String) async throws -> String {
-        let reply = try await reply(path, body: nil, isRepeatable: true)
+        let reply = try await reply(path, body: nil, isIdempotent: true)
         let isRedirection = (300...399).contains(reply.status)
-        let named = isRedirection ? reply.location ?? "" : try read(FilePlace.self, from: reply, of: path).url
+        let named = isRedirection ? reply.location ?? "" : try read(DownloadURL.self, from: reply, of: path).url
         guard let url = URL(string: named, relativeTo: URL(string: place(path))) else {
             throw TinkerError.unreadable(url: place(path), field: isRedirection ? "Location" : "url", reason: "'\(named)' is not a URL")
         }
@@ -64,29 +64,29 @@ struct TinkerConnection: Sendable {
     func download(_ address: String, to file: URL, limit: Int, over transport: any FileTransport) async throws {
         // The query may be a signature that grants access to the file, so it stays out of messages.
         let shown = String(address.prefix { $0 != "?" })
-        guard WebPlace.isOfFile(address, namedBy: url) else {
+        guard WebAddress.isDownloadable(address, namedBy: url) else {
             throw TinkerError.unreadable(url: url, field: "url", reason: "'\(shown)' is not an allowed download URL")
         }
-        let reply = try await answer(from: shown, isRepeatable: true, isTransfer: true) {
+        let reply = try await answer(from: shown, isIdempotent: true, isTransfer: true) {
             try await Attempt.Result(of: { try await transport.download(address, to: file, limit: limit, within: pacing.attempt) })
         }
         guard reply.status == 200 else { throw TinkerError.refused(url: shown, status: reply.status, said: reply.refusal) }
     }
 
     /// The reply to a request, whatever its status, after the retries that are safe.
-    func reply(_ path: String, body: Data?, head: RequestHead = RequestHead(), isRepeatable: Bool) async throws -> Reply {
-        try await answer(from: place(path), isRepeatable: isRepeatable) { try await attempt(path, body: body, head: head) }
+    func reply(_ path: String, body: Data?, head: RequestHeaders = RequestHeaders(), isIdempotent: Bool) async throws -> Reply {
+        try await answer(from: place(path), isIdempotent: isIdempotent) { try await attempt(path, body: body, head: head) }
     }
 
     /// One attempt; if the short-lived token has expired, another with a new token.
-    private func attempt(_ path: String, body: Data?, head: RequestHead) async throws -> Attempt.Result {
+    private func attempt(_ path: String, body: Data?, head: RequestHeaders) async throws -> Attempt.Result {
         var head = head
-        head.token = agreement.terms.withLock { $0.token }
+        head.token = negotiation.terms.withLock { $0.token }
         var result = try await transport.attempt(path, body: body, head: head, within: pacing.attempt)
         if case .reply(let reply) = result, reply.status == 401, let expired = head.token {
             // A concurrent request may have renewed it.
-            if agreement.terms.withLock({ $0.token })?.matches(expired.revealed) == true { try await renewToken() }
-            head.token = agreement.terms.withLock { $0.token }
+            if negotiation.terms.withLock({ $0.token })?.matches(expired.revealed) == true { try await renewToken() }
+            head.token = negotiation.terms.withLock { $0.token }
             result = try await transport.attempt(path, body: body, head: head, within: pacing.attempt)
         }
         return result.ofService(in: dialect)
@@ -94,9 +94,9 @@ struct TinkerConnection: Sendable {
 
     /// Makes attempts until one is answered or no further one may be made.
     func answer(
-        from place: String, isRepeatable: Bool, isTransfer: Bool = false, _ attempt: () async throws -> Attempt.Result
+        from place: String, isIdempotent: Bool, isTransfer: Bool = false, _ attempt: () async throws -> Attempt.Result
     ) async throws -> Reply {
-        switch try await contact.ask(isRepeatable: isRepeatable, isTransfer: isTransfer, attempt) {
+        switch try await coordinator.ask(isIdempotent: isIdempotent, isTransfer: isTransfer, attempt) {
         case .answered(let reply): return reply
         case .uncertain(let result): throw TinkerError.uncertain(url: place, reason: result.reason)
         case .gaveUp(let result, let duration): throw result.failure(at: place, after: duration)
@@ -150,55 +150,55 @@ extension TinkerConnection {
     /// Makes a request whose result comes later.
     ///
     /// - Throws: `TinkerError`; `.inconsistent` if the future belongs to another request, whose result would be mistaken for this one's.
-    func queue<Request: PromisedCall>(_ request: Request, isKnownAgain: Bool = false) async throws -> Promise {
-        let promise = try await ask(request, isKnownAgain: isKnownAgain)
-        guard promises.take(promise.requestID, for: request) else {
+    func queue<Request: QueuedCall>(_ request: Request, isDeduplicated: Bool = false) async throws -> APIFuture {
+        let future = try await ask(request, isDeduplicated: isDeduplicated)
+        guard futures.take(future.requestID, for: request) else {
             throw TinkerError.inconsistent(
                 url: place(Request.path(in: dialect)),
-                reason: "it returned the request id \(promise.requestID), which belongs to another request")
+                reason: "it returned the request id \(future.requestID), which belongs to another request")
         }
-        return promise
+        return future
     }
 
     /// Makes a queued request and waits for its result.
     ///
     /// If the service has lost the result (410), the request is sent again if that is safe.
     /// - Throws: `TinkerError` or `CancellationError`.
-    func perform<Request: PromisedCall>(_ request: Request, isKnownAgain: Bool = false) async throws -> Request.Outcome {
-        try await outcome(of: request, promised: try await queue(request, isKnownAgain: isKnownAgain), isKnownAgain: isKnownAgain)
+    func perform<Request: QueuedCall>(_ request: Request, isDeduplicated: Bool = false) async throws -> Request.Outcome {
+        try await outcome(of: request, promised: try await queue(request, isDeduplicated: isDeduplicated), isDeduplicated: isDeduplicated)
     }
 
     /// Waits for the result of a request that was queued.
     ///
     /// - Parameter renumbered: The request to send if the result is lost. Under its old number it would get the lost future again.
-    func outcome<Request: PromisedCall>(
-        of request: Request, promised promise: Promise, isKnownAgain: Bool = false, renumbered: (Request) -> Request = { $0 }
+    func outcome<Request: QueuedCall>(
+        of request: Request, promised future: APIFuture, isDeduplicated: Bool = false, renumbered: (Request) -> Request = { $0 }
     ) async throws -> Request.Outcome {
         let path = Request.path(in: dialect)
-        let type = dialect == .current && Request.Outcome.self is any ProtobufResult.Type ? RequestHead.protobuf : RequestHead.json
-        var promise = promise
+        let type = dialect == .current && Request.Outcome.self is any ProtobufResult.Type ? RequestHeaders.protobuf : RequestHeaders.json
+        var future = future
         for isLast in [false, true] {
-            if let reply = try await result(of: promise, for: path, accepting: type) {
+            if let reply = try await result(of: future, for: path, accepting: type) {
                 return try read(Request.Outcome.self, from: reply, of: path)
             }
             guard !isLast else { break }
-            guard request.repetition != .numbered || isKnownAgain else {
-                throw TinkerError.uncertain(url: place(path), reason: "the result of request \(promise.requestID) is lost")
+            guard request.idempotency != .numbered || isDeduplicated else {
+                throw TinkerError.uncertain(url: place(path), reason: "the result of request \(future.requestID) is lost")
             }
-            promise = try await queue(renumbered(request), isKnownAgain: isKnownAgain)
+            future = try await queue(renumbered(request), isDeduplicated: isDeduplicated)
         }
-        throw TinkerError.forgotten(url: place(path), what: "request \(promise.requestID)")
+        throw TinkerError.forgotten(url: place(path), what: "request \(future.requestID)")
     }
 
     /// The reply that holds a result; nil if the service has lost it.
-    private func result(of promise: Promise, for path: String, accepting type: String) async throws -> Reply? {
+    private func result(of future: APIFuture, for path: String, accepting type: String) async throws -> Reply? {
         let place = place(path)
         let clock = pacing.clock
         var course = PollingPolicy(patience: pacing.patience, longest: pacing.longestResult, now: clock.monotonic())
         while true {
-            let look = try await look(for: promise, accepting: type)
-            if case .reply(let reply) = look, !look.attempt.isOutage { contact.succeeded(reply) }
-            if case .reply(let reply) = look, reply.status == 408 { tellIfPaused(reply.futureState) }
+            let look = try await look(for: future, accepting: type)
+            if case .reply(let reply) = look, !look.attempt.isOutage { coordinator.succeeded(reply) }
+            if case .reply(let reply) = look, reply.status == 408 { reportIfPaused(reply.futureState) }
             var step = course.step(after: look.attempt, now: clock.monotonic(), jitter: pacing.jitter())
             if step == .take, case .reply(let reply) = look {
                 // 400 and 422 are how a request that could not be done is reported; 401 to 403 are about the key.
@@ -207,12 +207,12 @@ extension TinkerConnection {
                 let state = reply.futureState
                 if let error = state?.error { throw failure(error, at: place) }
                 guard state?.type == "try_again" else { return reply }
-                tellIfPaused(state)
+                reportIfPaused(state)
                 step = course.waiting(clock.monotonic())
             }
             switch step {
             case .again(let wait):
-                if look.attempt.isOutage { contact.failed(look, wait: wait, patience: pacing.patience) }
+                if look.attempt.isOutage { coordinator.failed(look, wait: wait, patience: pacing.patience) }
                 try await pacing.pause(wait)
             case .forgotten: return nil
             case .timedOut: throw TinkerError.timedOut(url: place, after: pacing.longestResult)
@@ -222,12 +222,12 @@ extension TinkerConnection {
     }
 
     /// Reports, at most once a minute, that the service has paused a request.
-    private func tellIfPaused(_ state: FutureState?) {
+    private func reportIfPaused(_ state: FutureState?) {
         guard let state, let queue = state.queueState, queue.hasPrefix("paused") else { return }
         let now = pacing.clock.monotonic()
-        let isNews = agreement.terms.withLock { terms in
-            if let told = terms.pauseToldAt, now - told < .seconds(60) { return false }
-            terms.pauseToldAt = now
+        let isNews = negotiation.terms.withLock { terms in
+            if let told = terms.pauseReportedAt, now - told < .seconds(60) { return false }
+            terms.pauseReportedAt = now
             return true
         }
         let known = ["paused_rate_limit": "the account has too many models in use", "paused_capacity": "it is short of capacity"]

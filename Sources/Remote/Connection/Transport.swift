@@ -14,14 +14,14 @@ protocol Transport: Sendable {
     /// One request (GET if it has no body), and the whole answer.
     ///
     /// - Throws: `TransportFault`, or `CancellationError`.
-    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply
 
     /// Closes the connections.
     func close() async throws
 }
 
 /// The headers that differ from request to request.
-struct RequestHead: Sendable {
+struct RequestHeaders: Sendable {
     static let json = "application/json"
     static let protobuf = "application/x-protobuf"
 
@@ -47,13 +47,13 @@ extension Transport {
     /// Sends one request and captures its reply or fault.
     ///
     /// - Throws: `CancellationError`.
-    func attempt(_ path: String, body: Data?, head: RequestHead = RequestHead(), within limit: Duration) async throws -> Attempt.Result {
+    func attempt(_ path: String, body: Data?, head: RequestHeaders = RequestHeaders(), within limit: Duration) async throws -> Attempt.Result {
         try await Attempt.Result(of: { try await exchange(path, body: body, head: head, within: limit) })
     }
 
     /// One request and its answer, both in JSON.
     func exchange(_ path: String, body: Data?, within limit: Duration) async throws -> Reply {
-        try await exchange(path, body: body, head: RequestHead(), within: limit)
+        try await exchange(path, body: body, head: RequestHeaders(), within: limit)
     }
 }
 
@@ -71,7 +71,7 @@ struct Reply: Sendable, Hashable {
     var headers: [String: String] = [:]
 
     /// Whether the body is protobuf.
-    var isProtobuf: Bool { headers["content-type"]?.lowercased().hasPrefix(RequestHead.protobuf) ?? false }
+    var isProtobuf: Bool { headers["content-type"]?.lowercased().hasPrefix(RequestHeaders.protobuf) ?? false }
 }
 
 /// How an exchange failed without an answer.
@@ -114,7 +114,7 @@ struct HTTPTransport: FileTransport {
     /// The whole address of a path.
     func address(of path: String) -> String { root + path }
 
-    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
         var request = WebClient.Request(url: address(of: path), headers: ["Accept: \(head.accept)"] + authorization(head.token))
         if let body {
             request.headers.append("Content-Type: \(head.contentType)")
@@ -192,7 +192,7 @@ struct WebFailure {
 }
 
 /// Checks of the URL in a remote model's name: scheme, host, port and path.
-enum WebPlace {
+enum WebAddress {
     static let schemes = ["http://", "https://"]
 
     /// The URL without a trailing slash; nil if its host or port is invalid, or it has parts other than host, port and path.
@@ -212,7 +212,7 @@ enum WebPlace {
     }
 
     /// Whether a URL that a service has named may be downloaded: it is HTTP or HTTPS, and cleartext only if the service is.
-    static func isOfFile(_ address: String, namedBy service: String) -> Bool {
+    static func isDownloadable(_ address: String, namedBy service: String) -> Bool {
         guard let url = URL(string: address), let scheme = url.scheme, schemes.contains(scheme + "://"), url.host?.isEmpty == false,
             scheme == "https" || !service.hasPrefix("https://")
         else { return false }
@@ -221,10 +221,10 @@ enum WebPlace {
     }
 
     /// Whether requests are sent in cleartext: plain HTTP to another machine.
-    static func isInClear(_ url: String) -> Bool { url.hasPrefix("http://") && !isThisMachine(url) }
+    static func isCleartext(_ url: String) -> Bool { url.hasPrefix("http://") && !isLoopback(url) }
 
     /// Whether the URL's host is a loopback address.
-    static func isThisMachine(_ url: String) -> Bool {
+    static func isLoopback(_ url: String) -> Bool {
         guard let host = URLComponents(string: url)?.host else { return false }
         return host == "localhost" || host == "::1" || host == "[::1]" || host.hasPrefix("127.")
     }

@@ -39,7 +39,7 @@ final class WebClient: Sendable {
     /// Results hold a logprob of each token; this is some ten million.
     static let longestAnswer = 256 << 20
     /// The CA certificate file; nil for the system's.
-    static let trustRoots = ProcessInfo.processInfo.environment["SSL_CERT_FILE"]
+    static let caFile = ProcessInfo.processInfo.environment["SSL_CERT_FILE"]
     /// The connect timeout in milliseconds.
     static let connectTimeout = 10_000
     /// Shorter than servers' keep-alive timeouts, so that a request does not reuse a connection that is being closed.
@@ -203,7 +203,7 @@ private final class Exchange {
         unsafe form.total_milliseconds = request.total.map { max(1, Int($0 / .milliseconds(1))) } ?? 0
         unsafe form.idle_seconds = request.idle.map { max(1, Int($0 / .seconds(1))) } ?? 0
         unsafe form.head_only = request.isHead ? 1 : 0
-        unsafe form.without_proxy = WebPlace.isThisMachine(request.url) ? 1 : 0
+        unsafe form.without_proxy = WebAddress.isLoopback(request.url) ? 1 : 0
         unsafe form.context = Unmanaged.passUnretained(self).toOpaque()
         unsafe form.header = { context, line, size in
             guard let context = unsafe context, let line = unsafe line else { return }
@@ -217,7 +217,7 @@ private final class Exchange {
         }
         var headers = request.headers
         if let present = request.file?.present, present > 0 { headers.append("Range: bytes=\(present)-") }
-        return unsafe (WebClient.trustRoots ?? "").withCString { roots in
+        return unsafe (WebClient.caFile ?? "").withCString { roots in
             unsafe form.trust_roots = roots
             return unsafe request.url.withCString { url in
                 unsafe headers.joined(separator: "\n").withCString { headers in

@@ -16,7 +16,7 @@ public enum TrainedAdapter {
     public static func fetch(
         _ snapshot: PolicySnapshot, from address: ServiceAddress, key: Secret?, to folder: URL, pacing: Pacing, keepsAdapters: Bool = false
     ) async throws {
-        guard key == nil || !address.isInClear else { throw TinkerError.keyInClear(url: address.url) }
+        guard key == nil || !address.isCleartext else { throw TinkerError.keyInClear(url: address.url) }
         let transport = HTTPTransport(to: address.url, key: key)
         try await fetch(snapshot, from: address, over: transport, to: folder, pacing: pacing, keepsAdapters: keepsAdapters)
     }
@@ -56,8 +56,8 @@ public enum TrainedAdapter {
         _ model: RemoteModel, to folder: URL, by connection: TinkerConnection, over transport: any FileTransport
     ) async throws {
         if let path = try await model.saveExternal(as: "export") {
-            let place = try SavedPlace(path, url: connection.url).request + "/external_weights_urls"
-            let urls = try await connection.get(place, as: ExternalWeightsPlaces.self).urls
+            let place = try CheckpointPath(path, url: connection.url).request + "/external_weights_urls"
+            let urls = try await connection.get(place, as: ExternalWeightsURLs.self).urls
             for (name, limit) in AdapterFolder.files {
                 guard let url = urls[name] else {
                     throw TinkerError.unreadable(url: connection.place(place), field: "urls", reason: "\(name) is missing")
@@ -66,7 +66,7 @@ public enum TrainedAdapter {
             }
             return
         }
-        let place = try SavedPlace(try await model.saveForSampler(as: "export"), url: connection.url).request + "/archive"
+        let place = try CheckpointPath(try await model.saveForSampler(as: "export"), url: connection.url).request + "/archive"
         let archive = AdapterArchive(file: folder.appendingPathComponent("archive"), url: connection.url)
         let longest = AdapterFolder.files.reduce(0) { $0 + $1.limit }
         try await connection.download(try await connection.destination(of: place), to: archive.file, limit: longest, over: transport)
@@ -205,7 +205,7 @@ final class IncomingFile {
 }
 
 /// The path of a checkpoint at a service: `tinker://MODEL/NAME`, or with the checkpoint's kind in between.
-struct SavedPlace: Sendable, Hashable {
+struct CheckpointPath: Sendable, Hashable {
     private let model: Substring
     private let checkpoint: Substring
 

@@ -310,8 +310,8 @@ public struct HubSettings: Sendable {
     public init(environment: [String: String]) throws(HubError) {
         func value(_ variable: String) -> String? { environment[variable].flatMap { $0.isEmpty ? nil : $0 } }
         let address = value("HF_ENDPOINT") ?? Self.usual
-        guard let scheme = WebPlace.schemes.first(where: address.hasPrefix),
-            let endpoint = WebPlace.url(scheme: scheme, place: address.dropFirst(scheme.count))
+        guard let scheme = WebAddress.schemes.first(where: address.hasPrefix),
+            let endpoint = WebAddress.url(scheme: scheme, place: address.dropFirst(scheme.count))
         else {
             throw .setting(variable: "HF_ENDPOINT", reason: "is '\(address.shown)', which is not a URL; write it as \(Self.usual)")
         }

@@ -191,7 +191,7 @@ final class HubConnection: Sendable {
 
     /// The target of a redirection; an absolute address is used unchanged, since it may be signed.
     private static func place(_ location: String, from url: String) -> String? {
-        if WebPlace.schemes.contains(where: location.lowercased().hasPrefix) { return location }
+        if WebAddress.schemes.contains(where: location.lowercased().hasPrefix) { return location }
         return URL(string: location, relativeTo: URL(string: url))?.absoluteString
     }
 }

@@ -12,7 +12,7 @@ struct EndpointConnection: Sendable {
     let budget: TokenBudget
     /// The request fields that the endpoint accepts.
     let dialect: LearnedDialect
-    private let contact: Contact
+    private let coordinator: RetryCoordinator
     private let concurrency: ConcurrencyLimit
     private let transport: any Transport
     private let hasKey: Bool
@@ -26,7 +26,7 @@ struct EndpointConnection: Sendable {
     ) {
         (self.url, self.form, self.pacing, self.budget) = (url, form, pacing, budget)
         (self.transport, self.hasKey) = (transport, hasKey)
-        contact = Contact(with: url, pacing: pacing)
+        coordinator = RetryCoordinator(with: url, pacing: pacing)
         concurrency = ConcurrencyLimit(most: connections)
         dialect = LearnedDialect { [tell = pacing.tell] in tell("note: \(url) \($0)") }
     }
@@ -48,7 +48,7 @@ struct EndpointConnection: Sendable {
         for wait in Self.rereadings {
             do {
                 return try await askOnce(request, reading)
-            } catch let error as OpenAIError where error.isOfAnswer {
+            } catch let error as OpenAIError where error.isInvalidResponse {
                 try await pacing.pause(wait)
             }
         }
@@ -72,7 +72,7 @@ struct EndpointConnection: Sendable {
         // A response that was corrupted in transit is not a rejection, so it gets one quick retry.
         for wait in [Self.rereadings[0], nil] {
             let reply = try await reply(to: request, isFinal: Self.refusals.contains)
-            if Self.refusals.contains(reply.status) && reply.refused?.isOfUnfinished != true { return nil }
+            if Self.refusals.contains(reply.status) && reply.refused?.isOutputLimitReached != true { return nil }
             do { return try read(reply, of: request) } catch {
                 guard case .unreadable = error else { throw error }
                 if let wait { try await pacing.pause(wait) }
@@ -107,14 +107,14 @@ struct EndpointConnection: Sendable {
     }
 
     private func exchange(_ body: Data, isFinal: (Int) -> Bool) async throws -> Reply {
-        let outcome = try await contact.ask(isRepeatable: true) {
-            isFinal($0.status) || $0.status == 429 && $0.refused?.isOfCredit == true
+        let outcome = try await coordinator.ask(isIdempotent: true) {
+            isFinal($0.status) || $0.status == 429 && $0.refused?.isOutOfCredit == true
         } _: {
             try budget.check(url)
             let sentAt = pacing.clock.monotonic()
             let result = try await transport.attempt(form.path, body: body, within: pacing.attempt).asMeant
-            if result.attempt.isCrowded {
-                concurrency.note { [now = pacing.clock.monotonic()] in $0.turnedAway(sentAt: sentAt, now: now) }
+            if result.attempt.isOverloaded {
+                concurrency.note { [now = pacing.clock.monotonic()] in $0.rejected(sentAt: sentAt, now: now) }
             } else if case .reply(let reply) = result, 200...299 ~= reply.status {
                 concurrency.note { $0.answered() }
             }
@@ -129,7 +129,7 @@ struct EndpointConnection: Sendable {
 
     private func read(_ reply: Reply, of request: EndpointRequest) throws(OpenAIError) -> EndpointAnswer {
         guard (200...299).contains(reply.status) else {
-            guard reply.refused?.isOfUnfinished == true else { throw refusal(reply) }
+            guard reply.refused?.isOutputLimitReached == true else { throw refusal(reply) }
             budget.add(request.maximumTokens)
             return .unfinished(request.count)
         }
@@ -158,13 +158,13 @@ struct EndpointConnection: Sendable {
     /// The error for an unsuccessful reply: not every server uses the usual status for a wrong key or an empty account.
     private func refusal(_ reply: Reply) -> OpenAIError {
         let refused = reply.refused
-        if reply.status == 401 || [400, 403].contains(reply.status) && refused?.isOfKey == true {
+        if reply.status == 401 || [400, 403].contains(reply.status) && refused?.isInvalidKey == true {
             return .unauthorized(url: place, hadKey: hasKey, said: reply.refusal)
         }
-        if reply.status == 402 || refused?.isOfCredit == true {
+        if reply.status == 402 || refused?.isOutOfCredit == true {
             return .noCredit(url: place, status: reply.status, said: reply.refusal)
         }
-        if 400..<500 ~= reply.status, refused?.isOfContent == true {
+        if 400..<500 ~= reply.status, refused?.isContentFiltered == true {
             return .filtered(url: place, status: reply.status, said: reply.refusal)
         }
         return .refused(url: place, status: reply.status, said: reply.refusal)
@@ -176,7 +176,7 @@ extension EndpointConnection {
     ///
     /// - Parameter plainest: A minimal request that tests whether the endpoint works at all, if the error does not show whose fault it is.
     /// - Throws: `CancellationError`, or `OpenAIError` if it does not.
-    func isOfOneRequest(_ error: OpenAIError, plainest: EndpointRequest) async throws -> Bool {
+    func concernsOneRequest(_ error: OpenAIError, plainest: EndpointRequest) async throws -> Bool {
         switch error {
         case .filtered, .refused(_, 400, _), .refused(_, 413, _), .refused(_, 422, _): true
         case .refused(_, 500..., _), .timedOut, .unreachable, .unreadable, .inconsistent: try await tries(plainest) != nil
@@ -215,7 +215,7 @@ final class TokenBudget: Sendable {
 
 extension OpenAIError {
     /// Whether a response arrived but was invalid.
-    fileprivate var isOfAnswer: Bool {
+    fileprivate var isInvalidResponse: Bool {
         switch self {
         case .unreadable, .inconsistent: true
         default: false
@@ -244,17 +244,17 @@ extension EndpointRequest.Prompt {
 
 /// An error in the body of a response with a success status.
 private struct HiddenFailure: Decodable {
-    let error: Refusal?
+    let error: ErrorBody?
     let choices: [Choice]?
     /// `error` if the whole body is the error, as with older servers.
     let object: String?
 
     struct Choice: Decodable {
-        let error: Refusal?
+        let error: ErrorBody?
     }
 
     /// The error; nil if the response has completions.
-    var refusal: Refusal? {
+    var refusal: ErrorBody? {
         let failed = choices?.compactMap(\.error).first
         return failed ?? ((choices ?? []).isEmpty ? error : nil)
     }
@@ -269,7 +269,7 @@ extension Attempt.Result {
             // Most responses do not contain the word, and need not be parsed twice.
             guard reply.body.range(of: Data(#""error""#.utf8)) != nil,
                 let hidden = try? JSONDecoder().decode(HiddenFailure.self, from: reply.body),
-                let refusal = hidden.object == "error" ? try? JSONDecoder().decode(Refusal.self, from: reply.body) : hidden.refusal
+                let refusal = hidden.object == "error" ? try? JSONDecoder().decode(ErrorBody.self, from: reply.body) : hidden.refusal
             else { return self }
             let said = try? JSONEncoder().encode(["error": ["message": refusal.text, "code": refusal.code]])
             // LM Studio's message for an unknown path.
@@ -319,8 +319,8 @@ struct EndpointDialect: Sendable, Hashable {
     }
 
     /// Learns from an error which fields to stop sending; fields that are required or have no substitute stay.
-    mutating func learn(from refusal: Refusal, of request: EndpointRequest) {
-        guard !refusal.isOfLength, !refusal.isOfContent, !refusal.isOfUnfinished else { return }
+    mutating func learn(from refusal: ErrorBody, of request: EndpointRequest) {
+        guard !refusal.exceedsContextLength, !refusal.isContentFiltered, !refusal.isOutputLimitReached else { return }
         if refusal.names(.enableThinking), !refusesThoughts {
             refusesThoughts = true
             return
@@ -331,7 +331,7 @@ struct EndpointDialect: Sendable, Hashable {
         for field in blamed {
             switch field {
             case .maxTokens, .maxCompletionTokens:
-                if refusal.isOfAmount {
+                if refusal.isAboutValue {
                     mostTokens = refusal.amount(below: min(request.maximumTokens, mostTokens ?? .max)) ?? mostTokens
                 } else if field == .maxTokens && request.maximumTokens > 0 {
                     leaveOut([field])
@@ -379,7 +379,7 @@ struct EndpointDialect: Sendable, Hashable {
     }
 }
 
-extension Refusal {
+extension ErrorBody {
     /// Other words by which servers name a field.
     private static let otherNames: [RequestField: [String]] = [
         .count: ["candidatecount"], .frequencyPenalty: ["penalty"], .presencePenalty: ["penalty"],
@@ -406,7 +406,7 @@ extension Refusal {
     }
 
     /// Whether the error is about a field's value, not its name.
-    fileprivate var isOfAmount: Bool {
+    fileprivate var isAboutValue: Bool {
         let text = text.lowercased()
         return [
             "too large", "too high", "at most", "at least", "exceed", "less than", "greater than", "must be <", "must be >",

@@ -164,11 +164,11 @@ struct EndpointTraits: Sendable, Hashable {
     }
 
     /// Whether it reports sampled tokens with their logprobs.
-    var tellsTokens = false
+    var reportsTokens = false
     /// Whether one request gives several completions that differ.
     var drawsSeveral = false
     /// Whether it reports which stop string was met.
-    var tellsStops = false
+    var reportsStops = false
     var scoring = Scoring.none
     /// Whether its logprobs are those of the model's own distribution at any temperature; otherwise they are trusted only at 1.
     var reportsOwnDistribution = false
@@ -212,9 +212,9 @@ struct EndpointProbe: Sendable {
         let choices = try await choicesOfEverything()
         var traits = EndpointTraits()
         let sample = choices.first.flatMap(Self.told)
-        traits.tellsTokens = sample != nil
+        traits.reportsTokens = sample != nil
         traits.drawsSeveral = choices.count == 2 && choices[0].text != choices[1].text
-        traits.tellsStops = try await tellsStops()
+        traits.reportsStops = try await reportsStops()
         traits.scoring = try await scoring(of: sample)
         traits.reportsOwnDistribution = try await reportsOwnDistribution(traits)
         return traits
@@ -284,7 +284,7 @@ struct EndpointProbe: Sendable {
     /// Stops at the last letter of the most probable continuation, and checks whether the stop string is reported.
     ///
     /// This also shows whether the model accepts a temperature of 0.
-    private func tellsStops() async throws -> Bool {
+    private func reportsStops() async throws -> Bool {
         var request = plainest
         request.temperature = 0
         guard let last = try await connection.tries(request)?.choices.first?.text.last(where: \.isLetter) else { return false }

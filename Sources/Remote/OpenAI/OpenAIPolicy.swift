@@ -99,7 +99,7 @@ extension OpenAIPolicy {
     /// - Parameter key: Sent as a bearer token, never unencrypted to another machine.
     /// - Throws: `OpenAIError`, or `CancellationError`.
     public static func open(_ address: OpenAIAddress, key: Secret?, options: OpenAIOptions, pacing: Pacing) async throws -> OpenAIPolicy {
-        guard key == nil || !address.isInClear else { throw OpenAIError.keyInClear(url: address.url) }
+        guard key == nil || !address.isCleartext else { throw OpenAIError.keyInClear(url: address.url) }
         let transport = HTTPTransport(toEndpoint: address.url, key: key)
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)
     }
@@ -130,13 +130,13 @@ extension OpenAIPolicy {
     /// The endpoint's measured features, as phrases for a list.
     public var findings: [String] {
         let dialect = connection.dialect.now
-        var findings = [traits.tellsTokens ? "returns tokens with logprobs" : "returns no logprobs"]
+        var findings = [traits.reportsTokens ? "returns tokens with logprobs" : "returns no logprobs"]
         findings.append(traits.drawsSeveral ? "returns several completions per request" : "returns one completion per request")
         let unknown = dialect.unknownDefaults
         if !unknown.isEmpty { findings.append("accepts no \(unknown.joined(separator: ", no ")), so the server's default applies") }
         if !dialect.takes(.topP) { findings.append("accepts no top_p") }
         findings += dialect.losses
-        if !traits.tellsStops { findings.append("does not report stop strings, so they are matched locally") }
+        if !traits.reportsStops { findings.append("does not report stop strings, so they are matched locally") }
         findings.append(capabilities.contains(.logprobs) ? "scores given texts" : "scores no given texts")
         return findings
     }
@@ -187,8 +187,8 @@ extension OpenAIPolicy {
         let (prompt, conversation) = (try text.prompt(of: request.prompt), try text.conversation(in: request.prompt)?.asked)
         let verbatim = [conversation?.tools.map { "\"tools\":" + $0 }, conversation?.arguments.map { "\"chat_template_kwargs\":" + $0 }]
         // Of several completions together, only tokens that are reported can be counted one by one.
-        let most = traits.drawsSeveral && traits.tellsTokens ? connection.dialect.now.mostCompletions : 1
-        let sendsStops = traits.tellsStops && options.stopStrings.count <= Self.mostStops
+        let most = traits.drawsSeveral && traits.reportsTokens ? connection.dialect.now.mostCompletions : 1
+        let sendsStops = traits.reportsStops && options.stopStrings.count <= Self.mostStops
         return stride(from: 0, to: request.count, by: most).map { first in
             var asked = EndpointRequest(
                 model: address.model, prompt: prompt, maximumTokens: options.maximumTokens, temperature: options.temperature,
@@ -197,7 +197,7 @@ extension OpenAIPolicy {
                 seed: Int(request.key("sample", first).key >> 34))
             asked.count = min(most, request.count - first)
             asked.stop = sendsStops ? options.stopStrings : []
-            asked.wantsLogprobs = traits.tellsTokens
+            asked.wantsLogprobs = traits.reportsTokens
             asked.verbatim = verbatim.compactMap(\.self)
             return Share(place: place, request: asked)
         }
@@ -223,7 +223,7 @@ extension OpenAIPolicy {
             // By now the endpoint may be known to return fewer completions per request.
             let most = connection.dialect.now.mostCompletions
             if most < request.count { return try await completions(of: request, by: most, options) }
-            guard try await connection.isOfOneRequest(error, plainest: EndpointProbe.plainest(address.model, in: connection.form)) else {
+            guard try await connection.concernsOneRequest(error, plainest: EndpointProbe.plainest(address.model, in: connection.form)) else {
                 throw error
             }
             return Array(repeating: .missing("\(error)"), count: request.count)
@@ -323,15 +323,15 @@ public struct OpenAIAddress: Sendable, Hashable, CustomStringConvertible {
     public init(_ name: String) throws(OpenAIAddressError) {
         guard name.hasPrefix(Self.prefix) else { throw .noEndpoint(name) }
         let text = name.dropFirst(Self.prefix.count)
-        guard let scheme = WebPlace.schemes.first(where: text.hasPrefix) else { throw .noEndpoint(name) }
+        guard let scheme = WebAddress.schemes.first(where: text.hasPrefix) else { throw .noEndpoint(name) }
         let rest = text.dropFirst(scheme.count)
         guard let mark = rest.firstIndex(of: "#"), rest.index(after: mark) < rest.endIndex else { throw .noModel(name) }
-        guard let url = WebPlace.url(scheme: scheme, place: rest[..<mark]) else { throw .noHost(name) }
+        guard let url = WebAddress.url(scheme: scheme, place: rest[..<mark]) else { throw .noHost(name) }
         self.init(url: url, model: String(rest[rest.index(after: mark)...]))
     }
 
     /// Whether requests are sent in cleartext: plain HTTP to another machine.
-    var isInClear: Bool { WebPlace.isInClear(url) }
+    var isCleartext: Bool { WebAddress.isCleartext(url) }
 
     /// As it was written.
     public var description: String { "\(Self.prefix)\(url)#\(model)" }

@@ -109,7 +109,7 @@ public struct MismatchReading: Sendable, Hashable, Codable, CustomStringConverti
 }
 
 /// A sampler's response to one fixed request, with the trainer's logprobs at that time; comparing two of them detects stale weights.
-struct ProofDraws: Sendable, Hashable {
+struct SamplerEvidence: Sendable, Hashable {
     /// The result of comparing draws with earlier ones.
     enum Finding: Sendable, Hashable {
         /// The sampler has new weights.
@@ -133,7 +133,7 @@ struct ProofDraws: Sendable, Hashable {
     let trainer: [Float]
 
     /// Compares the draws with earlier ones; other tokens mean other weights, or a service whose samples are not reproducible.
-    func compared(with earlier: ProofDraws) -> Finding {
+    func compared(with earlier: SamplerEvidence) -> Finding {
         guard tokens == earlier.tokens else { return .new }
         let moved = MismatchReading(sampler: earlier.trainer, trainer: trainer).meanAbsolute
         guard moved > Self.coarseness else { return .undecided }

@@ -60,7 +60,7 @@ struct ResetProbe {
         _ = try await bench.calibrate()
         let before = try await bench.reading()
         try await bench.push(ProbeBench.unit, at: before)
-        _ = try await first.step(bench.adam(momentum: Self.momentum), isKnownAgain: false)
+        _ = try await first.step(bench.adam(momentum: Self.momentum), isDeduplicated: false)
         let moved = try await bench.reading() - before
         let path = try await first.save(as: "probe")
         try await first.unload()
@@ -85,6 +85,6 @@ extension ProbeBench {
     /// A service skips a step before which no pass was made, so this makes one whose gradient is 0.
     fileprivate func stepWithoutGradient(rate: Float, momentum: Float) async throws {
         try await push([[Entry(positions: Self.short, advantage: 0)]], at: 0)
-        _ = try await model.step(adam(rate: rate, momentum: momentum), isKnownAgain: false)
+        _ = try await model.step(adam(rate: rate, momentum: momentum), isDeduplicated: false)
     }
 }

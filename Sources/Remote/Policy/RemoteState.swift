@@ -13,7 +13,7 @@ struct RemoteState: Sendable, Hashable {
     }
 
     /// The checkpoint of weights and optimiser.
-    struct Place: Sendable, Hashable, Codable {
+    struct Checkpoint: Sendable, Hashable, Codable {
         /// As `save_weights` answered.
         let path: String
         /// The lineage of the weights there.
@@ -27,7 +27,7 @@ struct RemoteState: Sendable, Hashable {
     }
 
     let weights: Weights
-    let place: Place
+    let place: Checkpoint
 
     /// Whether weights and place are of one state; a run may put the weights of one and the optimiser of another together.
     var isWhole: Bool { place.weights == weights.lineage }
@@ -41,13 +41,13 @@ struct RemoteState: Sendable, Hashable {
         }
     }
 
-    init(weights: Weights, place: Place) { (self.weights, self.place) = (weights, place) }
+    init(weights: Weights, place: Checkpoint) { (self.weights, self.place) = (weights, place) }
 
     /// The state in a run's snapshot.
     init(_ snapshot: PolicySnapshot, url: String) throws(TinkerError) {
         do {
             weights = try JSONDecoder().decode(Weights.self, from: Data(snapshot.weights))
-            place = try JSONDecoder().decode(Place.self, from: Data(snapshot.optimizer))
+            place = try JSONDecoder().decode(Checkpoint.self, from: Data(snapshot.optimizer))
         } catch {
             throw .unusable(reason: "the snapshot does not belong to a model at \(url); resume the run with the model that it began with")
         }
@@ -249,7 +249,7 @@ struct StalenessCheck: Sendable, Hashable {
     }
 }
 
-extension CarriedSequence {
+extension SequenceSlopes {
     /// The sum of the slopes' magnitudes.
     fileprivate var totalSlope: Double { slopes.reduce(0) { $0 + Double(abs($1)) } }
 }

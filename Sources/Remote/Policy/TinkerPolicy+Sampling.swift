@@ -225,7 +225,7 @@ extension TinkerPolicy {
         }
         let reading = MismatchReading(sampler: sampler.flatMap(\.self), trainer: trainer.flatMap(\.self))
         guard reading.meanAbsolute <= allowed else { throw TinkerError.staleSampler(url: url, difference: reading.meanAbsolute) }
-        let draws = ProofDraws(tokens: sequences.map(\.tokens), sampler: sampler.flatMap(\.self), trainer: trainer.flatMap(\.self))
+        let draws = SamplerEvidence(tokens: sequences.map(\.tokens), sampler: sampler.flatMap(\.self), trainer: trainer.flatMap(\.self))
         switch drawn.map({ draws.compared(with: $0) }) ?? .new {
         case .new: drawn = draws
         case .undecided: break
@@ -245,7 +245,7 @@ extension TinkerPolicy {
         try check()
         if let known = saved.first(where: { isCurrent($0) }) { return known }
         let path = try await model.save(as: "s\(saved.count + 1)-\(lineage.short)")
-        let place = RemoteState.Place(path: path, weights: lineage, memory: memory, fingerprint: try await fingerprintNow(), reset: reset)
+        let place = RemoteState.Checkpoint(path: path, weights: lineage, memory: memory, fingerprint: try await fingerprintNow(), reset: reset)
         let state = RemoteState(weights: weights(lineage), place: place)
         saved.append(state)
         return state
@@ -279,7 +279,7 @@ extension TinkerPolicy {
         let state = try await state()
         if memory == noMemory { return try await duplicate(of: state) }
         _ = try await measuredResetMethod()  // here, so that not every copy measures it
-        let place = RemoteState.Place(path: "", weights: noMemory, memory: noMemory, fingerprint: [])
+        let place = RemoteState.Checkpoint(path: "", weights: noMemory, memory: noMemory, fingerprint: [])
         return try await duplicate(of: RemoteState(weights: state.weights, place: place))
     }
 

@@ -4,7 +4,7 @@ import Texts
 /// A policy for a model at a training service of the Tinker API: sampled, scored and trained remotely, with the same recipes.
 ///
 /// Objectives are evaluated here, on logprobs of a fresh forward pass, and their slopes are sent to the service when the step is made
-/// (`CarriedSequence`). Until then nothing has changed there, so either a step is made as a whole, or the policy's state is unknown
+/// (`SequenceSlopes`). Until then nothing has changed there, so either a step is made as a whole, or the policy's state is unknown
 /// and it refuses everything but `restore`. One task at a time may use it.
 public actor TinkerPolicy: TrainablePolicy {
     /// As the command line names it.
@@ -26,7 +26,7 @@ public actor TinkerPolicy: TrainablePolicy {
     /// The lineage of the optimiser's moments: that of the weights, unless the optimiser was reset.
     var memory: Lineage
     /// Sequences with slopes for the next step.
-    var accumulated: [CarriedSequence] = []
+    var accumulated: [SequenceSlopes] = []
     /// False once a slope of the next step is not finite.
     var isFinite = true
     /// Why the model's state is not known; nil while it is.
@@ -36,7 +36,7 @@ public actor TinkerPolicy: TrainablePolicy {
     /// Distinguishes the current weights from those that the sampler got last; kept when a state is restored.
     var stalenessCheck: StalenessCheck?
     /// The samples that verified the sampler's weights, if it has no prompt logprobs.
-    var drawn: ProofDraws?
+    var drawn: SamplerEvidence?
     /// States saved or loaded by this process.
     var saved: [RemoteState] = []
     /// How the service gives weights a fresh optimiser; nil until that is asked for.
@@ -133,7 +133,7 @@ extension TinkerPolicy {
         _ address: ServiceAddress, key: Secret?, text: any RemoteText, options: TinkerOptions, pacing: Pacing,
         onReading: @escaping @Sendable (MismatchReading) -> Void = { _ in }
     ) async throws -> TinkerPolicy {
-        guard key == nil || !address.isInClear else { throw TinkerError.keyInClear(url: address.url) }
+        guard key == nil || !address.isCleartext else { throw TinkerError.keyInClear(url: address.url) }
         let transport = HTTPTransport(to: address.url, key: key)
         return try await open(address, over: transport, text: text, options: options, pacing: pacing, onReading: onReading)
     }
@@ -281,7 +281,7 @@ extension TinkerPolicy {
         // A current service loads into a new model. It also waits for every request number, so the old model may be stuck at a lost one.
         if wasInDoubt, session.connection.dialect == .legacy {
             let adam = OptimStep.Adam(learningRate: 0, beta1: 0.9, beta2: 0.95, eps: 1e-8, weightDecay: 0, gradClipNorm: 0)
-            do { _ = try await model.step(adam, isKnownAgain: true) } catch let error as TinkerError {
+            do { _ = try await model.step(adam, isDeduplicated: true) } catch let error as TinkerError {
                 // A model that has no gradients may refuse it.
                 guard error.isAboutRequest else { throw error }
             }
@@ -332,7 +332,7 @@ extension TinkerPolicy {
         let logprobs = try await logprobs(of: sequences)
         let value = objective.evaluate(batch, policy: logprobs)
         for ((sequence, slopes), logprobs) in zip(zip(sequences, value.slopes), logprobs) where !sequence.targets.isEmpty {
-            accumulated.append(CarriedSequence(sequence, slopes: slopes, logprobs: logprobs.values))
+            accumulated.append(SequenceSlopes(sequence, slopes: slopes, logprobs: logprobs.values))
             if !slopes.allSatisfy(\.isFinite) { isFinite = false }
         }
         return ObjectiveReport(loss: value.loss, metrics: value.metrics, tokens: batch.tokens)
@@ -367,12 +367,12 @@ extension TinkerPolicy {
         let chunks = load.chunks(dividedBy: divisor)
         doubt = "a step was interrupted"
         do {
-            let outcomes = try await model.forwardBackward(chunks, loss: load.loss, isKnownAgain: traits.knowsRequestsAgain)
+            let outcomes = try await model.forwardBackward(chunks, loss: load.loss, isDeduplicated: traits.deduplicatesRequests)
             let positions = try zip(chunks, outcomes).flatMap { try $1.logprobs(positions: $0.map(\.positions), url: url) }
             let computed = zip(load.sequences, positions).map { Array($1.suffix($0.targets.count)) }
             try check(computed)
             let sent = reset?.corrected(adam, atStep: lineage.steps + 1) ?? adam
-            let outcome = try await model.step(sent, isKnownAgain: traits.knowsRequestsAgain)
+            let outcome = try await model.step(sent, isDeduplicated: traits.deduplicatesRequests)
             // Only the first step after a push was computed by the weights that the sampler has.
             if stalenessCheck == nil || served?.lineage == lineage {
                 stalenessCheck = StalenessCheck(of: load, computed: computed, room: contextLength) ?? stalenessCheck

@@ -9,7 +9,7 @@ protocol Call: Encodable, Sendable {
     /// Below `/api/v1/`.
     static var path: String { get }
     /// The effect of repeating the request.
-    var repetition: Repetition { get }
+    var idempotency: Idempotency { get }
 
     /// The path in a dialect.
     static func path(in dialect: Dialect) -> String
@@ -24,14 +24,14 @@ extension Call {
 }
 
 /// A request whose result comes later, by `retrieve_future`.
-protocol PromisedCall: Call, Hashable where Answer == Promise {
+protocol QueuedCall: Call, Hashable where Answer == APIFuture {
     associatedtype Outcome: Decodable & Sendable
 }
 
 /// The effect of a service getting the same request twice, because the response to the first was lost.
-enum Repetition: Sendable, Hashable {
+enum Idempotency: Sendable, Hashable {
     /// None that matters: the request only reads, or nothing else uses its result.
-    case harmless
+    case idempotent
     /// It would change the model twice, unless the service deduplicates it by `seq_id`.
     case numbered
     /// The service refuses the second (409), because the name is taken; so the first was accepted.
@@ -39,7 +39,7 @@ enum Repetition: Sendable, Hashable {
 }
 
 /// The handle of a queued request.
-struct Promise: Codable, Sendable, Hashable {
+struct APIFuture: Codable, Sendable, Hashable {
     /// The id to pass to `retrieve_future`.
     let requestID: String
     /// The model that the request is about, if the service says so.
@@ -83,7 +83,7 @@ struct FutureState: Decodable, Sendable, Hashable {
 /// Opens a session, which keeps a client's models loaded while it sends heartbeats.
 struct CreateSession: Call, Decodable, Hashable {
     static let path = "create_session"
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let tags: [String]
     let userMetadata: [String: String]
@@ -115,7 +115,7 @@ struct CreateSession: Call, Decodable, Hashable {
 /// Says that the client is still there; SkyRL-tx unloads a session's models 300 seconds after the last one.
 struct SessionHeartbeat: Call, Decodable, Hashable {
     static let path = "session_heartbeat"
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let sessionID: String
     var type = "session_heartbeat"
@@ -157,10 +157,10 @@ struct ServerCapabilities: Codable, Sendable, Hashable {
 /// Makes an adapter over a base model.
 ///
 /// There is no field for alpha: services fix it at 32.
-struct CreateModel: PromisedCall, Decodable, Hashable {
+struct CreateModel: QueuedCall, Decodable, Hashable {
     static let path = "create_model"
     /// A second adapter would stay unused until the session ends.
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     struct LoRA: Codable, Sendable, Hashable {
         let rank: Int
@@ -193,9 +193,9 @@ struct CreateModel: PromisedCall, Decodable, Hashable {
 }
 
 /// Unloads an adapter.
-struct UnloadModel: PromisedCall, Decodable, Hashable {
+struct UnloadModel: QueuedCall, Decodable, Hashable {
     static let path = "unload_model"
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let modelID: String
     var type = "unload_model"
@@ -211,7 +211,7 @@ struct UnloadModel: PromisedCall, Decodable, Hashable {
 /// Asks for a model's description.
 struct GetInfo: Call, Decodable, Hashable {
     static let path = "get_info"
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let modelID: String
     var type = "get_info"
@@ -245,11 +245,11 @@ struct GetInfo: Call, Decodable, Hashable {
 /// Saves weights in the export format, under an unused name.
 ///
 /// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and the weights that it saves for its sampler can be fetched instead.
-struct SaveWeightsExternal: PromisedCall, Decodable, Hashable {
+struct SaveWeightsExternal: QueuedCall, Decodable, Hashable {
     static let path = "save_weights_external"
     /// The least that services allow: an hour, which is enough to fetch it.
     private static let leastSeconds = 3600
-    var repetition: Repetition { .named }
+    var idempotency: Idempotency { .named }
 
     let modelID: String
     let name: String
@@ -273,12 +273,12 @@ struct SaveWeightsExternal: PromisedCall, Decodable, Hashable {
 }
 
 /// The download URLs of the files that `SaveWeightsExternal` saved.
-struct ExternalWeightsPlaces: Codable, Sendable, Hashable {
+struct ExternalWeightsURLs: Codable, Sendable, Hashable {
     /// Addresses by the files' names.
     let urls: [String: String]
 }
 
 /// The download URL of one file.
-struct FilePlace: Codable, Sendable, Hashable {
+struct DownloadURL: Codable, Sendable, Hashable {
     let url: String
 }

@@ -19,10 +19,10 @@ struct PassInput: Codable, Sendable, Hashable {
 }
 
 /// Logprobs of given tokens; nothing changes.
-struct Forward: PromisedCall, Decodable, Hashable {
+struct Forward: QueuedCall, Decodable, Hashable {
     static let path = "forward"
     typealias Outcome = PassOutcome
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let modelID: String
     let input: PassInput
@@ -36,10 +36,10 @@ struct Forward: PromisedCall, Decodable, Hashable {
 }
 
 /// Adds the gradient of a loss to the gradients of the next step.
-struct ForwardBackward: PromisedCall, Decodable, Hashable {
+struct ForwardBackward: QueuedCall, Decodable, Hashable {
     static let path = "forward_backward"
     typealias Outcome = PassOutcome
-    var repetition: Repetition { .numbered }
+    var idempotency: Idempotency { .numbered }
 
     let modelID: String
     let input: PassInput
@@ -75,9 +75,9 @@ struct PassOutcome: Codable, Sendable, Hashable {
 }
 
 /// Applies the gradients that were added, by Adam with decoupled decay, and clears them.
-struct OptimStep: PromisedCall, Decodable, Hashable {
+struct OptimStep: QueuedCall, Decodable, Hashable {
     static let path = "optim_step"
-    var repetition: Repetition { .numbered }
+    var idempotency: Idempotency { .numbered }
 
     struct Adam: Codable, Sendable, Hashable {
         let learningRate: Float
@@ -145,9 +145,9 @@ struct OptimStep: PromisedCall, Decodable, Hashable {
 }
 
 /// Saves weights and optimiser under an unused name; names have ASCII letters, digits, `-` and `_`, 255 at most.
-struct SaveWeights: PromisedCall, Decodable, Hashable {
+struct SaveWeights: QueuedCall, Decodable, Hashable {
     static let path = "save_weights"
-    var repetition: Repetition { .named }
+    var idempotency: Idempotency { .named }
 
     let modelID: String
     let name: String
@@ -168,9 +168,9 @@ struct SaveWeights: PromisedCall, Decodable, Hashable {
 }
 
 /// Saves weights in the form that the sampler takes, under an unused name.
-struct SaveWeightsForSampler: PromisedCall, Decodable, Hashable {
+struct SaveWeightsForSampler: QueuedCall, Decodable, Hashable {
     static let path = "save_weights_for_sampler"
-    var repetition: Repetition { .named }
+    var idempotency: Idempotency { .named }
 
     let modelID: String
     let name: String
@@ -191,10 +191,10 @@ struct SaveWeightsForSampler: PromisedCall, Decodable, Hashable {
 }
 
 /// Hands a model's weights to a new sampling session without keeping a checkpoint; current dialect only.
-struct OpenSampler: PromisedCall, Decodable, Hashable {
+struct OpenSampler: QueuedCall, Decodable, Hashable {
     static let path = SaveWeightsForSampler.path
     /// The same numbers name the same sampling session.
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let modelID: String
     /// Counts the sampling sessions of a session, from 0.
@@ -219,10 +219,10 @@ struct OpenSampler: PromisedCall, Decodable, Hashable {
 }
 
 /// Creates a model from a state that `SaveWeights` saved; the current dialect's form of `load_weights`.
-struct CreateModelFromWeights: PromisedCall, Decodable, Hashable {
+struct CreateModelFromWeights: QueuedCall, Decodable, Hashable {
     static let path = LoadWeights.path
     /// The same numbers name the same model.
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let sessionID: String
     /// Shares its count with `CreateModel`.
@@ -254,10 +254,10 @@ struct CreateModelFromWeights: PromisedCall, Decodable, Hashable {
 ///
 /// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always,
 /// and takes the optimiser regardless of `optimizer`.
-struct LoadWeights: PromisedCall, Decodable, Hashable {
+struct LoadWeights: QueuedCall, Decodable, Hashable {
     static let path = "load_weights"
     /// Loading the same state twice has the same result.
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let modelID: String
     let path: String
@@ -278,7 +278,7 @@ struct LoadWeights: PromisedCall, Decodable, Hashable {
 /// Asks whether saved weights exist: 425 while they are being written, 404 if there are none.
 struct WeightsInfo: Call, Decodable, Hashable {
     static let path = "weights_info"
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     let tinkerPath: String
 
@@ -367,10 +367,10 @@ struct Datum: Codable, Sendable, Hashable {
 }
 
 /// Asks for continuations of a prompt, by saved weights.
-struct Sample: PromisedCall, Decodable, Hashable {
+struct Sample: QueuedCall, Decodable, Hashable {
     static let path = "asample"
     /// The request contains its seed.
-    var repetition: Repetition { .harmless }
+    var idempotency: Idempotency { .idempotent }
 
     /// Every field is always sent: services differ in their defaults for missing ones.
     struct Params: Codable, Sendable, Hashable {

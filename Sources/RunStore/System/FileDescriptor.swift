@@ -301,7 +301,7 @@ private struct LockNote {
 ///
 /// SQLite's write-ahead log needs memory that all processes of a store share, and locks that hold among them: network file systems
 /// guarantee neither (sqlite.org/wal.html).
-enum StorePlace {
+enum StoreLocation {
     /// The type of the network file system that a folder is on, or would be on; nil for a local one.
     static func networkFileSystem(of folder: URL) -> String? {
         // Without a list of mounts the folder counts as local; setting up the log is then the test.

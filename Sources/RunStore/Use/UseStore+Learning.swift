@@ -29,7 +29,7 @@ public struct ServedWeights: Sendable, Hashable {
 /// The lock for learning in a store, which one server holds at a time.
 ///
 /// The system releases it when its process ends in any way.
-public final class LearningRight: Sendable {
+public final class LearningLock: Sendable {
     private let lock: RunLock
 
     /// Takes the lock for the store in a folder.
@@ -193,3 +193,7 @@ extension UseStore {
         }
     }
 }
+
+/// The former name of `LearningLock`.
+@available(*, deprecated, renamed: "LearningLock")
+public typealias LearningRight = LearningLock

@@ -21,7 +21,7 @@ struct CommandProgram: Sendable {
     init(_ path: String, search: String = "/usr/bin:/bin") throws(CommandVerifierError) {
         self.path = path
         place = URL(fileURLWithPath: path).standardizedFileURL.path
-        try CommandStart(of: path, at: place).check(search: search)
+        try ExecutableCheck(of: path, at: place).check(search: search)
         digest = try Self.digest(of: path, at: place)
     }
 
@@ -40,7 +40,7 @@ struct CommandProgram: Sendable {
 
     /// The hash of the program's file, once it is known to be one.
     private static func digest(of path: String, at place: String) throws(CommandVerifierError) -> String {
-        guard try CommandStart(of: path, at: place).isExecutable else { throw .notExecutable(path: path) }
+        guard try ExecutableCheck(of: path, at: place).isExecutable else { throw .notExecutable(path: path) }
         do {
             let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: place))
             defer { try? file.close() }  // nothing was written that closing could lose
@@ -56,11 +56,11 @@ struct CommandProgram: Sendable {
 }
 
 /// The properties that decide whether the system can execute a file: its permissions and its shebang line.
-private struct CommandStart {
+private struct ExecutableCheck {
     let path: String
     let isExecutable: Bool
     /// Whether any user may execute it, even if this one may not.
-    let isForSomebody: Bool
+    let hasExecuteBit: Bool
     let bytes: [UInt8]
 
     /// More than the system reads of a first line.
@@ -78,7 +78,7 @@ private struct CommandStart {
         }
         guard attributes[.type] as? FileAttributeType == .typeRegular else { throw .notAFile(path: path) }
         isExecutable = FileManager.default.isExecutableFile(atPath: place)
-        isForSomebody = (attributes[.posixPermissions] as? Int ?? 0) & 0o111 != 0
+        hasExecuteBit = (attributes[.posixPermissions] as? Int ?? 0) & 0o111 != 0
         do {
             let file = try FileHandle(forReadingFrom: url)
             defer { try? file.close() }  // nothing was written that closing could lose
@@ -90,7 +90,7 @@ private struct CommandStart {
 
     /// Refuses a file that the system would not execute, with one command that fixes all the causes that it can.
     func check(search: String = "/usr/bin:/bin") throws(CommandVerifierError) {
-        if !isExecutable && isForSomebody { throw .forbidden(path: path) }
+        if !isExecutable && hasExecuteBit { throw .forbidden(path: path) }
         let chmod = "chmod +x \(path.shellWord)"
         if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) {
             let (old, new) = (path.shellWord, (path + ".new").shellWord)

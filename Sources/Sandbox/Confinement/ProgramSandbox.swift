@@ -29,7 +29,7 @@ public struct ProgramSandbox: Sendable {
     public static func confined(name: String = "sandbox") async throws(SandboxError) -> ProgramSandbox {
         #if os(Linux)
             let tools = try SandboxTools.find(needsBubblewrap: true)
-            guard let filter = SystemCallFilter.native else {
+            guard let filter = SeccompFilter.native else {
                 throw .floorMissing(reason: "no seccomp filter is known for this processor")
             }
             let sandbox = ProgramSandbox(confinement: .sandbox, name: name, tools: tools, filter: try FilterFile(filter))
@@ -71,7 +71,7 @@ public struct ProgramSandbox: Sendable {
 
     /// Starts a command, which may wait for its program as long as it likes: the clock begins with `result(within:)`.
     func start(_ command: [String], limits: SandboxLimits) -> ChildProcess {
-        let limited = [tools.prlimit] + limits.words(confinement) + ["--"] + command
+        let limited = [tools.prlimit] + limits.prlimitArguments(confinement) + ["--"] + command
         // Linux forgets at a change of user that a program is to die with its parent, so that is asked for again.
         let other = ["--reuid=\(Self.nobody)", "--regid=\(Self.nobody)", "--clear-groups", "--pdeathsig=KILL", "--"]
         let asNobody = tools.isRoot ? [tools.setpriv] + other : []
@@ -242,7 +242,7 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
     ///
     /// Processes are counted in the program's own user namespace; outside of one, all of the user's would be counted, so there they are
     /// not limited. A core limit of 1 byte, not 0: Linux does not hold 0 against a handler that core dumps are piped to.
-    func words(_ confinement: Confinement) -> [String] {
+    func prlimitArguments(_ confinement: Confinement) -> [String] {
         [
             "--as=\(memory)", "--cpu=\(seconds)", "--fsize=\(fileSize)", "--nofile=\(openFiles)", "--core=1", "--memlock=0",
             "--msgqueue=0", "--sigpending=256",

@@ -11,16 +11,16 @@ import Foundation
 /// A second barrier behind the namespaces, and the only one for the resources that they do not cover: memory that no limit counts
 /// (`memfd_create`, System V segments), sockets of families without a namespace (such as those to a hypervisor), and parts of the kernel
 /// that a short program never needs. A refused call fails with EPERM.
-struct SystemCallFilter: Sendable {
+struct SeccompFilter: Sendable {
     /// In the machine's order of bytes, as bubblewrap reads it.
     let bytes: [UInt8]
 
     /// The filter for the processor that this program was built for; nil if its numbers are not known.
-    static let native: SystemCallFilter? = {
+    static let native: SeccompFilter? = {
         #if arch(x86_64)
-            SystemCallFilter(architecture: 0xC000_003E, refused: x86)
+            SeccompFilter(architecture: 0xC000_003E, refused: x86)
         #elseif arch(arm64)
-            SystemCallFilter(architecture: 0xC000_00B7, refused: arm)
+            SeccompFilter(architecture: 0xC000_00B7, refused: arm)
         #else
             nil
         #endif
@@ -84,7 +84,7 @@ final class FilterFile: Sendable {
     private let descriptor: FileDescriptor
 
     /// A file that vanishes with this process or this value, whichever ends first.
-    init(_ filter: SystemCallFilter) throws(SandboxError) {
+    init(_ filter: SeccompFilter) throws(SandboxError) {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-filter-\(UUID().uuidString)").path
         do {
             descriptor = try FileDescriptor.open(

@@ -114,7 +114,7 @@ extension Tape {
 ///
 /// Keys lie in panels of 32 positions, [layer][key head][capacity/32][D][32], values as [layer][key head][capacity][D]: the data that one
 /// head of one row reads is contiguous. A cache belongs to one sampling shard.
-package final class AttentionCache {
+package final class KVCache {
     /// How many sequences it holds.
     package let slots: Int
     /// The most positions of each.
@@ -171,7 +171,7 @@ extension Tape {
     ///
     /// Gives the same result as `attention` for that row, by the same kernel. Not differentiable.
     package func cachedAttention(
-        q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, slots: [Int], positions: [Int32],
+        q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: KVCache, layer: Int, slots: [Int], positions: [Int32],
         window: Int? = nil
     ) -> Tensor {
         precondition(!isRecording, "cached attention has no backward pass")
@@ -203,7 +203,7 @@ extension Tape {
     /// Gives the same result as `attention` for these rows, by the same kernel. Not differentiable.
     /// - Parameter branches: The rows of each, at least one, in order and without gaps.
     package func branchAttention(
-        q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, branches: [Range<Int>], positions: [Int32],
+        q: Tensor, k: Tensor, v: Columns, headWidth D: Int, cache: KVCache, layer: Int, branches: [Range<Int>], positions: [Int32],
         window: Int?
     ) -> Tensor {
         precondition(!isRecording, "cached attention has no backward pass")
@@ -233,7 +233,7 @@ extension Tape {
 
     /// Row by row, over the last positions alone.
     private func attend(
-        _ q: Tensor, _ k: Tensor, _ v: Columns, headWidth D: Int, cache: AttentionCache, layer: Int, slots: [Int], positions: [Int32],
+        _ q: Tensor, _ k: Tensor, _ v: Columns, headWidth D: Int, cache: KVCache, layer: Int, slots: [Int], positions: [Int32],
         window: Int, into y: Tensor
     ) {
         let group = q.width / k.width, scratch = pool.storage(ck_attend_scratch(cache.capacity))

@@ -19,7 +19,7 @@ let endpointTargets = [
         run: { input in
             var refusals: [any Error] = []
             for form in OpenAIOptions.Form.allCases {
-                for request in [Sampled(), Sampled(stops: ["b"], tellsTokens: false), Sampled(temperature: 0)] {
+                for request in [Sampled(), Sampled(stops: ["b"], reportsTokens: false), Sampled(temperature: 0)] {
                     do { try await request.check(on: input.bytes, in: form) } catch { refusals.append(error) }
                 }
             }
@@ -70,11 +70,11 @@ private let answers = [
 /// A request and what must hold of its completion, whatever was answered.
 private struct Sampled {
     var stops: [String] = []
-    var tellsTokens = true
+    var reportsTokens = true
     var temperature: Float = 1
 
     func check(status: Int = 200, on answer: [UInt8], in form: OpenAIOptions.Form) async throws {
-        let policy = policy(answering: status, answer, form, tellsTokens: tellsTokens)
+        let policy = policy(answering: status, answer, form, reportsTokens: reportsTokens)
         let request = SamplingRequest(prompt: policy.prompt(for: "a"), count: 1, key: SeedTree(root: 1))
         let options = SamplingOptions(temperature: temperature, maximumTokens: 8, stopStrings: stops)
         for completion in try await policy.sample([request], options: options).joined() {
@@ -89,11 +89,11 @@ private struct Sampled {
 }
 
 private func policy(
-    answering status: Int, _ body: [UInt8], _ form: OpenAIOptions.Form, tellsTokens: Bool = true
+    answering status: Int, _ body: [UInt8], _ form: OpenAIOptions.Form, reportsTokens: Bool = true
 ) -> OpenAIPolicy {
     let address = OpenAIAddress(url: "http://127.0.0.1:1/v1", model: "m")
     let transport = Answering(reply: Reply(status: status, body: Data(body)))
-    let traits = EndpointTraits(tellsTokens: tellsTokens, tellsStops: true, scoring: .echo(sampled: 0))
+    let traits = EndpointTraits(reportsTokens: reportsTokens, reportsStops: true, scoring: .echo(sampled: 0))
     // What cannot be read is asked for again after a pause, which must not take any time here.
     let clock = ManualClock()
     return OpenAIPolicy(
@@ -108,7 +108,7 @@ private func policy(
 struct Answering: Transport {
     let reply: Reply
 
-    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply { reply }
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply { reply }
 
     func close() async throws {}
 }

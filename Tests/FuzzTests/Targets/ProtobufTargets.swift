@@ -32,7 +32,7 @@ private let serviceURL = "http://127.0.0.1:1"
 
 /// Reads an input as a connection reads the body of a protobuf reply.
 private func result<Outcome: Decodable>(_ type: Outcome.Type, in input: FuzzInput) throws -> Outcome {
-    let reply = Reply(status: 200, body: Data(input.bytes), headers: ["content-type": RequestHead.protobuf])
+    let reply = Reply(status: 200, body: Data(input.bytes), headers: ["content-type": RequestHeaders.protobuf])
     let connection = TinkerConnection(to: serviceURL, over: Answering(reply: reply), pacing: Pacing(clock: ManualClock()))
     return try connection.read(type, from: reply, of: RetrieveFuture.path)
 }

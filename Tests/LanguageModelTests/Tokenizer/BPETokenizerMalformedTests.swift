@@ -10,7 +10,7 @@ struct BPETokenizerMalformedTests {
     private func json(_ path: [String] = [], _ value: String? = nil) throws -> Data {
         let tokenizer = try BPETrainer(vocabularySize: 260, specialTokens: ["<|end|>"]).train(on: ["abc abc abd"])
         let document = try JSONValue.read([UInt8](tokenizer.tokenizerJSON()))
-        let replacement = try value.map { text throws(JSONMistake) in try JSONValue.read(Array(text.utf8)) }
+        let replacement = try value.map { text throws(JSONSyntaxError) in try JSONValue.read(Array(text.utf8)) }
         return Data((path.isEmpty ? document : replace(document, path[...], replacement)).text(pretty: false))
     }
 

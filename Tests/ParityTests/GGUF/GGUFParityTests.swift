@@ -14,7 +14,7 @@ struct GGUFParityTests {
         let folder = try #require(Parity.folder(of: "gguf"))
         let file = try GGUFFile(folder.appendingPathComponent("formats.gguf"))
         let expected = try SafetensorsFile(folder.appendingPathComponent("formats.safetensors"))
-        #expect(Set(expected.tensorNames) == Set(GGUFFormat.allCases.map(\.name)))
+        #expect(Set(expected.tensorNames) == Set(GGMLType.allCases.map(\.name)))
         for name in expected.tensorNames {
             let found = file.floats(try file.tensor(name)).map(\.bitPattern)
             #expect(try found == expected.floats(name).map(\.bitPattern), "\(name)")

@@ -6,15 +6,15 @@ import Testing
 
 @Suite("Slopes on the wire")
 struct GradientRequestTests {
-    private func sequence(_ tokens: Int, slope: Float) -> CarriedSequence {
+    private func sequence(_ tokens: Int, slope: Float) -> SequenceSlopes {
         let targets = (0..<tokens).map { TokenID($0 % 9) }
-        return CarriedSequence(
+        return SequenceSlopes(
             ScoredSequence(context: [1, 2], targets: targets), slopes: targets.map { _ in slope }, logprobs: targets.map { _ in -0.5 })
     }
 
     @Test("an advantage is minus the slope, times what the service divides by, at the position before its target")
     func datum() {
-        let sequence = CarriedSequence(
+        let sequence = SequenceSlopes(
             ScoredSequence(context: [7, 8], targets: [9, 3, 4]), slopes: [0.5, 0, -0.25], logprobs: [-1, -2, -3])
         let datum = sequence.datum(divisor: 4)
         #expect(datum.modelInput.tokens == [7, 8, 9, 3] && datum.lossInputs.targetTokens.data == [8, 9, 3, 4])
@@ -41,7 +41,7 @@ struct GradientRequestTests {
 
     @Test("a sequence takes no more bytes than it is counted for", arguments: [1, 7, 60])
     func sizes(tokens: Int) throws {
-        let sequence = CarriedSequence(
+        let sequence = SequenceSlopes(
             ScoredSequence(context: [151_000, 3], targets: (0..<tokens).map { TokenID($0 * 997) }),
             slopes: (0..<tokens).map { 1 / Float($0 + 3) }, logprobs: (0..<tokens).map { -1 / Float($0 + 7) })
         let size = try JSONEncoder().encode(sequence.datum(divisor: 1 / 3)).count

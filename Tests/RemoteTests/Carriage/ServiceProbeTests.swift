@@ -38,8 +38,8 @@ struct ServiceProbeTests {
 
     @Test("finds whether a request may be repeated", arguments: [true, false])
     func repetition(knows: Bool) async throws {
-        let traits = try await traits(FakeWorld(FakeTraits(knowsRequestsAgain: knows)))
-        #expect(traits.knowsRequestsAgain == knows)
+        let traits = try await traits(FakeWorld(FakeTraits(deduplicatesRequests: knows)))
+        #expect(traits.deduplicatesRequests == knows)
     }
 
     @Test("finds what the sampler tells")

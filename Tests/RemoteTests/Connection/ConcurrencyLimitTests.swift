@@ -9,11 +9,11 @@ struct ConcurrencyLimitTests {
     @Test("is halved by those that are turned away together, and grows again by those that are answered")
     func size() {
         var size = AdaptiveLimit(most: 8)
-        for _ in 0..<8 { size.turnedAway(sentAt: .zero, now: .seconds(1)) }
+        for _ in 0..<8 { size.rejected(sentAt: .zero, now: .seconds(1)) }
         #expect(size.allowed == 4, "what went out before a cut says nothing new")
-        size.turnedAway(sentAt: .seconds(2), now: .seconds(3))
-        size.turnedAway(sentAt: .seconds(4), now: .seconds(5))
-        size.turnedAway(sentAt: .seconds(6), now: .seconds(7))
+        size.rejected(sentAt: .seconds(2), now: .seconds(3))
+        size.rejected(sentAt: .seconds(4), now: .seconds(5))
+        size.rejected(sentAt: .seconds(6), now: .seconds(7))
         #expect(size.allowed == 1)
         size.answered()
         #expect(size.allowed == 2)

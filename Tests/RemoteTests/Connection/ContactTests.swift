@@ -6,7 +6,7 @@ import Testing
 @testable import Remote
 
 @Suite("A place that is waited for")
-struct ContactTests {
+struct RetryCoordinatorTests {
     /// A contact on a clock that jumps, with all that people are told.
     private final class Told: Sendable {
         let clock = ManualClock()
@@ -14,17 +14,17 @@ struct ContactTests {
 
         var said: [String] { lines.withLock { $0 } }
 
-        var contact: Contact {
+        var coordinator: RetryCoordinator {
             var pacing = Pacing(clock: clock) { [clock] in clock.advance(by: $0) }
             pacing.tell = { line in self.lines.withLock { $0.append(line) } }
-            return Contact(with: "http://127.0.0.1:8000", pacing: pacing)
+            return RetryCoordinator(with: "http://127.0.0.1:8000", pacing: pacing)
         }
     }
 
     /// Asks for something that fails some times before it is answered.
-    private func ask(_ contact: Contact, failures: Int, by attempt: Attempt.Result) async throws -> Contact.Outcome {
+    private func ask(_ coordinator: RetryCoordinator, failures: Int, by attempt: Attempt.Result) async throws -> RetryCoordinator.Outcome {
         var rest = failures
-        return try await contact.ask(isRepeatable: true) {
+        return try await coordinator.ask(isIdempotent: true) {
             rest -= 1
             return rest >= 0 ? attempt : .reply(Reply(status: 200, body: Data()))
         }
@@ -36,9 +36,9 @@ struct ContactTests {
     @Test("is told of once within seconds, with cause and patience, and again when it answers")
     func told() async throws {
         let told = Told()
-        let contact = told.contact
-        _ = try await ask(contact, failures: 0, by: refused)
-        _ = try await ask(contact, failures: 8, by: refused)
+        let coordinator = told.coordinator
+        _ = try await ask(coordinator, failures: 0, by: refused)
+        _ = try await ask(coordinator, failures: 8, by: refused)
         #expect(
             told.said == [
                 "waiting for http://127.0.0.1:8000, for at most 300 s: connection refused",
@@ -50,25 +50,25 @@ struct ContactTests {
     @Test("is told of at once where it asks for a long wait, and not each time")
     func busyService() async throws {
         let told = Told()
-        let contact = told.contact
-        for _ in 0..<3 { _ = try await ask(contact, failures: 1, by: busy) }
+        let coordinator = told.coordinator
+        for _ in 0..<3 { _ = try await ask(coordinator, failures: 1, by: busy) }
         #expect(told.said.count == 2 && told.said[0].hasSuffix("it answered 429: slow down"))
     }
 
     @Test("is waited for once by all requests together, and again in a later outage")
     func outage() async throws {
         let told = Told()
-        let contact = told.contact
-        _ = try await ask(contact, failures: 0, by: refused)
+        let coordinator = told.coordinator
+        _ = try await ask(coordinator, failures: 0, by: refused)
         for _ in 0..<20 {
-            guard case .gaveUp = try await ask(contact, failures: .max, by: refused) else {
+            guard case .gaveUp = try await ask(coordinator, failures: .max, by: refused) else {
                 Issue.record("it was not given up")
                 return
             }
         }
         #expect(told.clock.monotonic() <= .seconds(300) && told.clock.monotonic() > .seconds(150))
-        _ = try await ask(contact, failures: 0, by: refused)
-        guard case .answered = try await ask(contact, failures: 8, by: refused) else {
+        _ = try await ask(coordinator, failures: 0, by: refused)
+        guard case .answered = try await ask(coordinator, failures: 8, by: refused) else {
             Issue.record("a new outage was not waited for")
             return
         }
@@ -77,16 +77,16 @@ struct ContactTests {
     @Test("is no news where a moment was enough, unless nothing listens")
     func moment() async throws {
         let told = Told()
-        _ = try await ask(told.contact, failures: 2, by: .fault(.cut("reset")))
+        _ = try await ask(told.coordinator, failures: 2, by: .fault(.cut("reset")))
         #expect(told.said.isEmpty)
-        _ = try await ask(told.contact, failures: 1, by: refused)
+        _ = try await ask(told.coordinator, failures: 1, by: refused)
         #expect(told.said.first == "waiting for http://127.0.0.1:8000, for at most 10 s: connection refused")
     }
 
     @Test("where nothing has ever listened is waited for ten seconds, and that is said")
     func wrongPort() async throws {
         let told = Told()
-        guard case .gaveUp = try await ask(told.contact, failures: .max, by: refused) else {
+        guard case .gaveUp = try await ask(told.coordinator, failures: .max, by: refused) else {
             Issue.record("it was not given up")
             return
         }

@@ -5,10 +5,10 @@ import Testing
 @testable import Remote
 
 @Suite("Promises of results")
-struct GivenPromisesTests {
+struct IssuedFuturesTests {
     /// Promises the same result to everybody.
     private struct OnePromise: Transport {
-        func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+        func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
             .fake(200, ["request_id": "1"])
         }
 
@@ -28,11 +28,11 @@ struct GivenPromisesTests {
 
     @Test("are remembered as long as their results may be waited for, and not for ever")
     func bounded() {
-        let promises = GivenPromises()
-        func take(_ id: Int, number: Int) -> Bool { promises.take("\(id)", for: SaveWeights(modelID: "m", name: "a", seqID: number)) }
-        for id in 0..<GivenPromises.most { #expect(take(id, number: id)) }
+        let futures = IssuedFutures()
+        func take(_ id: Int, number: Int) -> Bool { futures.take("\(id)", for: SaveWeights(modelID: "m", name: "a", seqID: number)) }
+        for id in 0..<IssuedFutures.most { #expect(take(id, number: id)) }
         #expect(!take(1, number: 0))
         // One more than are remembered takes the place of the oldest.
-        #expect(take(GivenPromises.most, number: 0) && take(0, number: 1) && !take(2, number: 0))
+        #expect(take(IssuedFutures.most, number: 0) && take(0, number: 1) && !take(2, number: 0))
     }
 }

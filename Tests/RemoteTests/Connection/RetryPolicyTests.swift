@@ -4,13 +4,13 @@ import Testing
 
 @Suite("Whether a request is made again")
 struct RetryPolicyTests {
-    private func course(_ isRepeatable: Bool, patience: Duration = .seconds(60)) -> RetryPolicy {
-        RetryPolicy(isRepeatable: isRepeatable, patience: patience, now: .zero)
+    private func course(_ isIdempotent: Bool, patience: Duration = .seconds(60)) -> RetryPolicy {
+        RetryPolicy(isIdempotent: isIdempotent, patience: patience, now: .zero)
     }
 
     @Test("successes and refusals are taken", arguments: [200, 201, 400, 401, 404, 409, 422], [true, false])
-    func taken(status: Int, isRepeatable: Bool) {
-        var course = course(isRepeatable)
+    func taken(status: Int, isIdempotent: Bool) {
+        var course = course(isIdempotent)
         #expect(course.step(after: .reply(status: status, retryAfter: nil), now: .zero) == .take)
     }
 
@@ -20,8 +20,8 @@ struct RetryPolicyTests {
             Attempt.reply(status: 429, retryAfter: nil), .reply(status: 425, retryAfter: nil), .fault(.notSent("refused")),
         ])
     func again(attempt: Attempt) {
-        for isRepeatable in [true, false] {
-            var course = course(isRepeatable)
+        for isIdempotent in [true, false] {
+            var course = course(isIdempotent)
             #expect(course.step(after: attempt, now: .zero) == .again(after: .milliseconds(500)))
         }
     }
@@ -68,7 +68,7 @@ struct RetryPolicyTests {
     func firstContact() {
         let refused = Attempt.fault(.notSent("refused"))
         for (heard, step) in [(refused, RetryPolicy.Step.giveUp), (.reply(status: 503, retryAfter: nil), .again(after: .seconds(1)))] {
-            var course = RetryPolicy(isRepeatable: true, patience: .seconds(60), firstContact: .seconds(10), now: .zero)
+            var course = RetryPolicy(isIdempotent: true, patience: .seconds(60), firstContact: .seconds(10), now: .zero)
             #expect(course.step(after: heard, now: .zero) == .again(after: .milliseconds(500)))
             #expect(course.step(after: refused, now: .seconds(10)) == step)
         }

@@ -12,9 +12,9 @@ struct ServiceAddressTests {
             ("tinker+https://example.org/services/prod#Qwen/Qwen3-8B", "https://example.org/services/prod", "Qwen/Qwen3-8B", false),
             ("tinker+http://[::1]:8000/m", "http://[::1]:8000", "m", false), ("tinker+http://10.0.0.2/m", "http://10.0.0.2", "m", true),
         ])
-    func read(name: String, url: String, model: String, isInClear: Bool) throws {
+    func read(name: String, url: String, model: String, isCleartext: Bool) throws {
         let address = try ServiceAddress(name)
-        #expect(address.url == url && address.baseModel == model && address.isInClear == isInClear)
+        #expect(address.url == url && address.baseModel == model && address.isCleartext == isCleartext)
         #expect(address.description == name)
     }
 

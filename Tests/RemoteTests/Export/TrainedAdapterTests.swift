@@ -99,8 +99,8 @@ struct TrainedAdapterTests {
 
     @Test("never by a path that is none", arguments: ["tinker://m/../x", "m/weights", "tinker://m/a?b", "tinker://m"])
     func paths(path: String) throws {
-        #expect(throws: TinkerError.self) { try SavedPlace(path, url: "") }
-        let known = try SavedPlace("tinker://a46d-ed4e:train:0/sampler_weights/a-1", url: "")
+        #expect(throws: TinkerError.self) { try CheckpointPath(path, url: "") }
+        let known = try CheckpointPath("tinker://a46d-ed4e:train:0/sampler_weights/a-1", url: "")
         #expect(known.request == "training_runs/a46d-ed4e:train:0/checkpoints/sampler_weights/a-1")
     }
 
@@ -108,9 +108,9 @@ struct TrainedAdapterTests {
         "never from a place that is none, or less safe than the service",
         arguments: ["file:///etc/passwd", "http+unix://socket/x", "https:///x", "https://1.2.3.4:70000/x", "http://store/x", "x"])
     func places(address: String) {
-        #expect(!WebPlace.isOfFile(address, namedBy: "https://service"))
-        #expect(WebPlace.isOfFile("https://store:8443/x?signature=1", namedBy: "https://service"))
-        #expect(WebPlace.isOfFile("http://store/x", namedBy: "http://service"))
+        #expect(!WebAddress.isDownloadable(address, namedBy: "https://service"))
+        #expect(WebAddress.isDownloadable("https://store:8443/x?signature=1", namedBy: "https://service"))
+        #expect(WebAddress.isDownloadable("http://store/x", namedBy: "http://service"))
     }
 
     @Test("for the service that has the model alone")

@@ -5,14 +5,14 @@ import Foundation
 
 /// A service that reads only the forms of the Tinker SDK 0.43. It converts them and computes like any other.
 extension FakeService {
-    func answerCurrent(_ path: String, _ body: Data, _ head: RequestHead, _ state: inout State) throws -> Reply {
+    func answerCurrent(_ path: String, _ body: Data, _ head: RequestHeaders, _ state: inout State) throws -> Reply {
         if path == "client/config" { return try .fake(["pjwt_auth_enabled": true]) }
         if path == "auth/token" {
             state.tokens += 1
             return .fake(200, ["jwt": "jwt-\(state.tokens)"])
         }
         guard head.token?.matches("jwt-\(state.tokens)") == true else { throw FakeRefusal(status: 401, detail: "invalid_token") }
-        guard (head.contentType == RequestHead.protobuf) == (path == ForwardBackward.path) else {
+        guard (head.contentType == RequestHeaders.protobuf) == (path == ForwardBackward.path) else {
             throw FakeRefusal(status: 415, detail: "Unsupported Media Type")
         }
         switch path {
@@ -28,12 +28,12 @@ extension FakeService {
             let id = "model_\(state.modelCount)"
             state.models[id] = FakeModel()
             _ = try load(LoadWeights(modelID: id, path: request.path, optimizer: request.optimizer, seqID: 1), &state)
-            return try .fake(promise(.fake(200, ["type": "load_weights", "model_id": id]), &state))
+            return try .fake(future(.fake(200, ["type": "load_weights", "model_id": id]), &state))
         case SaveWeightsForSampler.path:
             let request: OpenSampler = try read(body)
             let id = "session_1:sample:\(request.samplerSeqID)"
             state.pushed[id] = try model(request.modelID, &state).state
-            return try .fake(promise(.fake(200, ["sampling_session_id": id]), &state))
+            return try .fake(future(.fake(200, ["sampling_session_id": id]), &state))
         case Sample.path:
             var request: Sample = try read(body)
             guard let id = request.samplingSessionID, request.seqID != nil else { throw FakeRefusal(status: 422, detail: "no session") }
@@ -93,7 +93,7 @@ extension FakeService {
         } else {
             return reply
         }
-        guard type == RequestHead.protobuf else { throw FakeRefusal(status: 406, detail: "Not Acceptable") }
-        return Reply(status: 200, body: Data(message.bytes), headers: ["content-type": RequestHead.protobuf])
+        guard type == RequestHeaders.protobuf else { throw FakeRefusal(status: 406, detail: "Not Acceptable") }
+        return Reply(status: 200, body: Data(message.bytes), headers: ["content-type": RequestHeaders.protobuf])
     }
 }

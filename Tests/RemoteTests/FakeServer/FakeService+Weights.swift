@@ -7,7 +7,7 @@ extension FakeService {
         let path = "tinker://\(request.modelID)/weights/\(request.name)"
         guard state.saved[path] == nil else { throw FakeRefusal(status: 409, detail: "Checkpoint '\(request.name)' already exists") }
         state.saved[path] = try model(request.modelID, &state).state
-        return try .fake(promise(try .fake(SaveWeights.Outcome(path: path)), &state))
+        return try .fake(future(try .fake(SaveWeights.Outcome(path: path)), &state))
     }
 
     func push(_ request: SaveWeightsForSampler, _ state: inout State) throws -> Reply {
@@ -17,7 +17,7 @@ extension FakeService {
         // The probe's own push is not the one that goes stale.
         if request.name != "probe", state.firstPush == nil { state.firstPush = weights }
         state.pushed[path] = traits.servesFirstPush && request.name != "probe" ? state.firstPush : weights
-        return try .fake(promise(try .fake(SaveWeightsForSampler.Outcome(path: path)), &state))
+        return try .fake(future(try .fake(SaveWeightsForSampler.Outcome(path: path)), &state))
     }
 
     func load(_ request: LoadWeights, _ state: inout State) throws -> Reply {
@@ -30,13 +30,13 @@ extension FakeService {
         if !request.optimizer && traits.loadsWeightsAlone {
             state.models[request.modelID]?.state.optimizer = FakeModel.State().optimizer
         }
-        return try .fake(promise(.fake(200, ["type": "load_weights"]), &state))
+        return try .fake(future(.fake(200, ["type": "load_weights"]), &state))
     }
 
     func saveExternal(_ request: SaveWeightsExternal, _ state: inout State) throws -> Reply {
         _ = try model(request.modelID, &state)
         let path = "tinker://\(request.modelID)/external_weights/\(request.name)"
-        return try .fake(promise(try .fake(SaveWeightsExternal.Outcome(path: path)), &state))
+        return try .fake(future(try .fake(SaveWeightsExternal.Outcome(path: path)), &state))
     }
 
     /// What lies at a path of its files, or leads to them.
@@ -51,7 +51,7 @@ extension FakeService {
         }
         if path.hasPrefix("training_runs/"), path.hasSuffix("/external_weights_urls") {
             let places = state.files.keys.map { ($0, "http://127.0.0.1:8000/api/v1/files/\($0)") }
-            return try .fake(ExternalWeightsPlaces(urls: Dictionary(uniqueKeysWithValues: places)))
+            return try .fake(ExternalWeightsURLs(urls: Dictionary(uniqueKeysWithValues: places)))
         }
         throw FakeRefusal(status: 404, detail: "Not Found")
     }

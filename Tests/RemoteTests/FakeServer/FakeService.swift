@@ -12,7 +12,7 @@ final class FakeService: Sendable {
         var unloaded: [String] = []
         var futures: [String: (reply: Reply, looks: Int)] = [:]
         /// The promises of numbered requests.
-        var promises: [Numbered: (promise: Promise, body: Data)] = [:]
+        var futures: [Numbered: (future: APIFuture, body: Data)] = [:]
         var saved: [String: FakeModel.State] = [:]
         var pushed: [String: FakeModel.State] = [:]
         var firstPush: FakeModel.State?
@@ -51,15 +51,15 @@ final class FakeService: Sendable {
         state.withLock { state in
             state.models = [:]
             state.futures = [:]
-            state.promises = [:]
+            state.futures = [:]
             state.isSessionKnown = false
         }
     }
 
     /// Answers a request, `body` being nil for GET.
-    func answer(_ path: String, _ body: Data?) -> Reply { answer(path, body, RequestHead()) }
+    func answer(_ path: String, _ body: Data?) -> Reply { answer(path, body, RequestHeaders()) }
 
-    func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply {
+    func answer(_ path: String, _ body: Data?, _ head: RequestHeaders) -> Reply {
         do {
             return try state.withLock { state in
                 guard traits.dialect == .current else { return try answer(path, body ?? Data(), &state) }
@@ -105,10 +105,10 @@ final class FakeService: Sendable {
     func read<Request: Decodable>(_ body: Data) throws -> Request { try JSONDecoder().decode(Request.self, from: body) }
 
     /// Keeps a result and promises it.
-    func promise(_ outcome: Reply, model: String? = nil, _ state: inout State) -> Promise {
-        let promise = Promise(requestID: "\(state.futures.count + 1)", modelID: model)
-        state.futures[promise.requestID] = (outcome, traits.looks)
-        return promise
+    func future(_ outcome: Reply, model: String? = nil, _ state: inout State) -> APIFuture {
+        let future = APIFuture(requestID: "\(state.futures.count + 1)", modelID: model)
+        state.futures[future.requestID] = (outcome, traits.looks)
+        return future
     }
 
     private func future(_ request: RetrieveFuture, _ state: inout State) throws -> Reply {

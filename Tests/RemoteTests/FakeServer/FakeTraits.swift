@@ -5,7 +5,7 @@ struct FakeTraits: Sendable, Hashable {
     /// What gradients are divided by.
     var divisor = LossDivisor.sum
     /// Whether a numbered request that comes again gets the first one's promise.
-    var knowsRequestsAgain = true
+    var deduplicatesRequests = true
     /// Whether a saved state can be loaded into a model that has had requests.
     var loadsInPlace = true
     /// Whether weights are loaded without the optimiser where that is asked for.
@@ -51,6 +51,6 @@ struct FakeTraits: Sendable, Hashable {
 
     /// As SkyRL-tx 0.3.0 on JAX.
     static let skyRL = FakeTraits(
-        divisor: LossDivisor(perPosition: true, across: .sequences, scope: .step), knowsRequestsAgain: false,
+        divisor: LossDivisor(perPosition: true, across: .sequences, scope: .step), deduplicatesRequests: false,
         loadsWeightsAlone: false, clipsGradients: false, dividesByWeights: true)
 }

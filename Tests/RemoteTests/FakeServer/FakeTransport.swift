@@ -26,7 +26,7 @@ final class FakeTransport: FileTransport {
     /// Whether it was not closed.
     var isOpen: Bool { open.withLock { $0 } }
 
-    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
         guard isOpen else { throw TransportFault.notSent("closed") }
         switch faults.next(path) {
         case nil: return answer(path, body, head)
@@ -75,7 +75,7 @@ final class FakeTransport: FileTransport {
 
     func close() async throws { open.withLock { $0 = false } }
 
-    private func answer(_ path: String, _ body: Data?, _ head: RequestHead) -> Reply {
+    private func answer(_ path: String, _ body: Data?, _ head: RequestHeaders) -> Reply {
         let reply = service.answer(path, body, head)
         guard path == RetrieveFuture.path && reply.status == 200 else { return reply }
         let change = rewriting.withLock { $0 }

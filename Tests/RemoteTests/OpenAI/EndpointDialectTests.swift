@@ -145,7 +145,7 @@ struct EndpointDialectTests {
             "The prompt has too many stops, and no echo",
         ] {
             var dialect = EndpointDialect()
-            dialect.learn(from: try JSONDecoder().decode(Refusal.self, from: Reply.said(400, said).body), of: request)
+            dialect.learn(from: try JSONDecoder().decode(ErrorBody.self, from: Reply.said(400, said).body), of: request)
             #expect(dialect == EndpointDialect(), "\(said)")
         }
     }
@@ -157,7 +157,7 @@ struct EndpointDialectTests {
         for said in [
             "max_tokens is too large: 9000. This model supports at most 4096 completion tokens, whereas you provided 9000.",
             "parameter.enable_thinking must be set to false for non-streaming calls",
-        ] { dialect.learn(from: try JSONDecoder().decode(Refusal.self, from: Reply.said(400, said).body), of: request) }
+        ] { dialect.learn(from: try JSONDecoder().decode(ErrorBody.self, from: Reply.said(400, said).body), of: request) }
         #expect(dialect.mostTokens == 4096 && dialect.refusesThoughts && dialect.refused.isEmpty && dialect.losses.count == 2)
         request.dialect = dialect
         let sent = try #require(try JSONSerialization.jsonObject(with: try JSONEncoder().encode(request)) as? [String: Any])

@@ -91,13 +91,13 @@ struct EndpointFaultTests {
             (400, #"[{"error":{"code":400,"message":"API key not valid. Please pass a valid one.","status":"INVALID_ARGUMENT"}}]"#, false),
             (403, #"{"error":"Invalid API key"}"#, false), (401, "", false),
         ])
-    func account(status: Int, body: String, isOfCredit: Bool) async throws {
+    func account(status: Int, body: String, isOutOfCredit: Bool) async throws {
         let world = EndpointWorld()
         let connection = connection(Reply(status: status, body: Data(body.utf8)), in: world)
         let error = await #expect(throws: OpenAIError.self) { try await connection.ask(EndpointWorld.request()) }
         switch error {
-        case .noCredit(_, status, let said): #expect(isOfCredit && said.lowercased().contains("credit"))
-        case .unauthorized(_, false, let said): #expect(!isOfCredit && (body.isEmpty || said.contains("API key")))
+        case .noCredit(_, status, let said): #expect(isOutOfCredit && said.lowercased().contains("credit"))
+        case .unauthorized(_, false, let said): #expect(!isOutOfCredit && (body.isEmpty || said.contains("API key")))
         default: Issue.record("\(String(describing: error))")
         }
         #expect(world.faults.log.count == 1 && world.clock.monotonic() == .zero)

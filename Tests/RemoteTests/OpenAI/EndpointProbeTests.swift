@@ -14,7 +14,7 @@ struct EndpointProbeTests {
     @Test("everything, where it does everything, and by few requests")
     func everything() async throws {
         let all = EndpointTraits(
-            tellsTokens: true, drawsSeveral: true, tellsStops: true, scoring: .echo(sampled: 0), reportsOwnDistribution: true)
+            reportsTokens: true, drawsSeveral: true, reportsStops: true, scoring: .echo(sampled: 0), reportsOwnDistribution: true)
         let world = EndpointWorld()
         let policy = try await world.policy()
         let dialect = policy.connection.dialect.now
@@ -28,7 +28,7 @@ struct EndpointProbeTests {
     @Test("in chat, given texts are not scored")
     func chat() async throws {
         let traits = try await traits(FakeEndpointTraits(), .chat)
-        #expect(traits.scoring == .none && traits.tellsTokens && !traits.reportsOwnDistribution)
+        #expect(traits.scoring == .none && traits.reportsTokens && !traits.reportsOwnDistribution)
     }
 
     @Test("nothing, where it does nothing more, whether it says so or not", arguments: [true, false])
@@ -36,7 +36,7 @@ struct EndpointProbeTests {
         var fake = FakeEndpointTraits.plain
         fake.isStrict = isStrict
         let traits = try await traits(fake)
-        #expect(!traits.tellsTokens && !traits.drawsSeveral && !traits.tellsStops && traits.scoring == .none)
+        #expect(!traits.reportsTokens && !traits.drawsSeveral && !traits.reportsStops && traits.scoring == .none)
     }
 
     @Test(

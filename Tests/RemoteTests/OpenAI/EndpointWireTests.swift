@@ -130,7 +130,7 @@ struct EndpointWireTests {
             (#"{"errors":[{"code":7003,"message":"no route"}],"success":false}"#, "no route", nil),
         ] as [(String, String, String?)])
     func refusals(body: String, said: String, code: String?) throws {
-        let refusal = try WireJSON.read(Refusal.self, body)
+        let refusal = try WireJSON.read(ErrorBody.self, body)
         #expect(refusal.text == said && refusal.code == code)
     }
 }

@@ -52,7 +52,7 @@ final class CrowdedTransport: Transport {
     /// Whether it was not closed.
     var isOpen: Bool { transport.isOpen }
 
-    func exchange(_ path: String, body: Data?, head: RequestHead, within limit: Duration) async throws -> Reply {
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
         concurrency.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
         defer { concurrency.withLock { $0.now -= 1 } }
         // Lets others in, where there are any.

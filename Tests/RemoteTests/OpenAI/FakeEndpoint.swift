@@ -7,13 +7,13 @@ import Synchronization
 struct FakeEndpointTraits: Sendable {
     /// Whether it answers what it does not know with 422; else it drops it without a word.
     var isStrict = false
-    var tellsTokens = true
+    var reportsTokens = true
     /// Whether the end has a token of its own among those that are told.
     var tellsEnd = true
     var drawsSeveral = true
     /// The values that switch top_k off.
     var allTokens: Set<Int> = [-1]
-    var tellsStops = true
+    var reportsStops = true
     /// The fewest tokens to be sampled beside an echo; nil where it gives nothing back.
     var echo: Int? = 0
     /// What is added to logprobs of given texts, as by a server that computes them otherwise.
@@ -29,7 +29,7 @@ struct FakeEndpointTraits: Sendable {
 
     /// As transformers serve 5.23 does it.
     static let plain = FakeEndpointTraits(
-        isStrict: true, tellsTokens: false, drawsSeveral: false, allTokens: [], tellsStops: false, echo: nil,
+        isStrict: true, reportsTokens: false, drawsSeveral: false, allTokens: [], reportsStops: false, echo: nil,
         neutral: [.frequencyPenalty, .presencePenalty])
 }
 
@@ -129,8 +129,8 @@ final class FakeEndpoint: FakeAnswering {
         var json: [String: Any] = ["index": member, "finish_reason": reason]
         let said = String(decoding: shown, as: UTF8.self)
         if isChat { json["message"] = ["role": "assistant", "content": said] } else { json["text"] = (isEcho ? text : "") + said }
-        if let stopped, traits.tellsStops { json["stop_reason"] = stopped }
-        if asked.logprobs != nil, traits.tellsTokens { json["logprobs"] = told(draw, text: text, isChat: isChat, isEcho: isEcho) }
+        if let stopped, traits.reportsStops { json["stop_reason"] = stopped }
+        if asked.logprobs != nil, traits.reportsTokens { json["logprobs"] = told(draw, text: text, isChat: isChat, isEcho: isEcho) }
         return (json, draw.letters.count + (draw.end == nil ? 0 : 1))
     }
 

@@ -12,9 +12,9 @@ struct OpenAIAddressTests {
             ("openai+https://example.org/api/v1#a#b", "https://example.org/api/v1", "a#b", false),
             ("openai+http://10.0.0.2/v1#m", "http://10.0.0.2/v1", "m", true),
         ])
-    func read(name: String, url: String, model: String, isInClear: Bool) throws {
+    func read(name: String, url: String, model: String, isCleartext: Bool) throws {
         let address = try OpenAIAddress(name)
-        #expect(address.url == url && address.model == model && address.isInClear == isInClear)
+        #expect(address.url == url && address.model == model && address.isCleartext == isCleartext)
         #expect(address.description == name)
     }
 

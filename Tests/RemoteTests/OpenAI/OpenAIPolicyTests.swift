@@ -87,7 +87,7 @@ struct OpenAIPolicyTests {
 
     @Test("ends completions at stop strings, which stay part of them", arguments: [true, false])
     func stops(isTold: Bool) async throws {
-        let policy = try await EndpointWorld(FakeEndpointTraits(tellsStops: isTold, isEndless: true)).policy()
+        let policy = try await EndpointWorld(FakeEndpointTraits(reportsStops: isTold, isEndless: true)).policy()
         let options = SamplingOptions(maximumTokens: 64, stopStrings: ["a"])
         let completions = try await policy.sample(requests(policy, ["ab", "cd"]), options: options).joined()
         for completion in completions where completion.stopReason == .stopString {

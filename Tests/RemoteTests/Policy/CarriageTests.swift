@@ -7,7 +7,7 @@ import Testing
 
 /// The table of the tests' service is the one of `ScriptedPolicy`, which learns here: both must learn the same.
 @Suite("Objectives at a service")
-struct CarriageTests {
+struct SequenceSlopesTests {
     private static let advantages: [[Float]] = [[1, -0.5, 0.25], [-2, 0], [0.125, 0.5], [0, 0]]
 
     /// Weights positive, negative and fractional, masks, groups, rewards: something for each objective.

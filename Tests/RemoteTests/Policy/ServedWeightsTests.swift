@@ -109,8 +109,8 @@ struct ServedWeightsTests {
 
     @Test("draws are old where the trainer has moved and the sampler has not")
     func findings() {
-        func draws(_ tokens: [TokenID], sampler: Float, trainer: Float) -> ProofDraws {
-            ProofDraws(tokens: [tokens], sampler: tokens.map { _ in sampler }, trainer: tokens.map { _ in trainer })
+        func draws(_ tokens: [TokenID], sampler: Float, trainer: Float) -> SamplerEvidence {
+            SamplerEvidence(tokens: [tokens], sampler: tokens.map { _ in sampler }, trainer: tokens.map { _ in trainer })
         }
         let first = draws([1, 2], sampler: -1.25, trainer: -1)
         #expect(draws([1, 2], sampler: -1.25, trainer: -1.5).compared(with: first) == .stale(0.5))

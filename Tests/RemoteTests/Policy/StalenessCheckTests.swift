@@ -8,7 +8,7 @@ struct StalenessCheckTests {
     private func load(_ sequences: [(context: Int, targets: Int, slope: Float)]) -> GradientRequest {
         GradientRequest(
             sequences.map { sequence in
-                CarriedSequence(
+                SequenceSlopes(
                     ScoredSequence(
                         context: [TokenID](repeating: 1, count: sequence.context),
                         targets: [TokenID](repeating: 2, count: sequence.targets)),

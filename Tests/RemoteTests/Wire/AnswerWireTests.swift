@@ -5,13 +5,13 @@ import Testing
 @Suite("Answers on the wire")
 struct AnswerWireTests {
     @Test("a queued request is known by a number, with or without its model")
-    func promises() throws {
+    func futures() throws {
         let skyRL = #"{"future_id":"3","status":"pending","request_id":"3"}"#
-        #expect(try WireJSON.read(Promise.self, skyRL) == Promise(requestID: "3", modelID: nil))
+        #expect(try WireJSON.read(APIFuture.self, skyRL) == APIFuture(requestID: "3", modelID: nil))
         let created = #"""
             {"model_id":"model_1","base_model":"b","lora_config":{"rank":8,"seed":null},"status":"created","request_id":"4"}
             """#
-        #expect(try WireJSON.read(Promise.self, created) == Promise(requestID: "4", modelID: "model_1"))
+        #expect(try WireJSON.read(APIFuture.self, created) == APIFuture(requestID: "4", modelID: "model_1"))
     }
 
     @Test("sessions, capabilities and models are read, whatever else is said of them")
@@ -78,6 +78,6 @@ struct AnswerWireTests {
             (#"{"detail":[{"loc":["body","data",0,"x"],"msg":"Field required","type":"missing"}]}"#, "body.data.0.x: Field required"),
         ])
     func refusals(text: String, said: String) throws {
-        #expect(try WireJSON.read(Refusal.self, text).text == said)
+        #expect(try WireJSON.read(ErrorBody.self, text).text == said)
     }
 }
