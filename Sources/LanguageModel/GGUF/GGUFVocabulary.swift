@@ -81,7 +81,7 @@ struct GGUFVocabulary: Sendable {
     }
 
     private static func preTokenizerName(of tokenizer: BPETokenizer) throws(GGUFWritingError) -> String {
-        guard tokenizer.parts.normalizer.steps.allSatisfy({ $0 == .compose }) else {
+        guard tokenizer.parts.normalizer.steps.allSatisfy({ $0 == .nfc }) else {
             throw .unsupported("llama.cpp does not support the normalizer of its tokenizer.json")
         }
         switch (tokenizer.preTokenizer, tokenizer.parts.ignoresMerges) {

@@ -30,7 +30,7 @@ final class WebClient: Sendable {
         let place: URL
         /// The maximum size in bytes.
         let limit: Int
-        /// The bytes that an earlier request has downloaded. The rest is requested by `Range`; a server without ranges sends everything.
+        /// The bytes that an earlier request has downloaded; only the rest is requested, but a server without ranges sends everything.
         var present = 0
         /// Called with the file's size whenever data has arrived.
         var tell: @Sendable (Int) -> Void = { _ in }

@@ -98,7 +98,8 @@ struct TemplateLayoutTests {
         "a template that cannot be used is refused with its file, its line and the formats by name",
         arguments: [
             ("{{ messages", "line 1"), ("\n{% include 'x' %}", "line 2"), ("nothing", "does not render the user's"),
-            ("{{ messages[-1].content }}", "omits the model's earlier answers"), ("{{ raise_exception('no') }}", "refuses the conversation: no"),
+            ("{{ messages[-1].content }}", "omits the model's earlier answers"),
+            ("{{ raise_exception('no') }}", "refuses the conversation: no"),
         ])
     func refused(template: String, words: String) {
         let error = #expect(throws: ConversationError.self) { _ = try encoder(template) }

@@ -11,7 +11,7 @@ final class FakeService: Sendable {
         var modelCount = 0
         var unloaded: [String] = []
         var futures: [String: (reply: Reply, looks: Int)] = [:]
-        /// The promises of numbered requests.
+        /// The futures of numbered requests.
         var futures: [Numbered: (future: APIFuture, body: Data)] = [:]
         var saved: [String: FakeModel.State] = [:]
         var pushed: [String: FakeModel.State] = [:]
@@ -104,7 +104,7 @@ final class FakeService: Sendable {
 
     func read<Request: Decodable>(_ body: Data) throws -> Request { try JSONDecoder().decode(Request.self, from: body) }
 
-    /// Keeps a result and promises it.
+    /// Keeps a result and returns its future.
     func future(_ outcome: Reply, model: String? = nil, _ state: inout State) -> APIFuture {
         let future = APIFuture(requestID: "\(state.futures.count + 1)", modelID: model)
         state.futures[future.requestID] = (outcome, traits.looks)

@@ -4,7 +4,7 @@
 struct FakeTraits: Sendable, Hashable {
     /// What gradients are divided by.
     var divisor = LossDivisor.sum
-    /// Whether a numbered request that comes again gets the first one's promise.
+    /// Whether a numbered request that comes again gets the first one's future.
     var deduplicatesRequests = true
     /// Whether a saved state can be loaded into a model that has had requests.
     var loadsInPlace = true

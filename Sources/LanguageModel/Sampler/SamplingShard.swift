@@ -1,0 +1,211 @@
+import Synchronization
+import Tensors
+import Texts
+
+/// One shard of a sampling call: a cache with slots and the rows that are being continued; a queue fills free slots.
+struct SamplingShard {
+    private let job: SamplingJob
+    private let queue: ContinuationQueue
+    private let pool: BufferPool
+    private let passes: CachedPasses
+    private let workers: WorkerGroup?
+    private var freeSlots: [Int]
+    private var active: [Row] = []
+    /// The keys and values of the job's prefix in each block, from the first prefill on.
+    private var past: [Transformer.KeysAndValues] = []
+
+    /// A continuation in progress.
+    private struct Row {
+        let entry: ContinuationQueue.Entry
+        let slot: Int
+        var sequence = SampledSequence()
+        var isFinished = false
+        /// Its row in the last pass, shared by all samples of its prompt that had drawn the same tokens; nil after the prefill.
+        var passRow: Int?
+
+        /// Takes the next token, and ends if it is the last.
+        mutating func take(_ drawn: DrawnToken, _ job: SamplingJob) {
+            sequence.tokens.append(drawn.token)
+            sequence.logprobs.append(drawn.logprob)
+            sequence.drawnLogprobs.append(drawn.drawnLogprob)
+            let length = sequence.tokens.count
+            if job.stopTokens.contains(drawn.token) {
+                sequence.end = .stopToken
+            } else if let stopTest = job.stopTest, stopTest(sequence.tokens) {
+                sequence.end = .stopTest
+            } else if !job.nextTokens.isEmpty && job.nextTokens[sequence.tokens] == nil {
+                sequence.end = .stopTest
+            } else if length >= job.maximumTokens
+                || job.requests[entry.request].prompt.count + length >= job.transformer.architecture.contextLength
+            {
+                sequence.end = .length
+            } else {
+                return
+            }
+            isFinished = true
+        }
+    }
+
+    /// Equal for continuations of one prompt that have drawn the same tokens so far.
+    private struct History: Hashable {
+        let request: Int
+        let passRow: Int?
+        let token: Int32
+    }
+
+    /// A shard of at most so many rows at a time, which the workers, if any, continue together.
+    init(_ job: SamplingJob, queue: ContinuationQueue, rows: Int, pool: BufferPool, workers: WorkerGroup? = nil) {
+        self.workers = workers
+        self.job = job
+        self.queue = queue
+        self.pool = pool
+        let slots = max(1, min(queue.count, rows))
+        passes = CachedPasses(job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, pool: pool)
+        freeSlots = Array((0..<slots).reversed())
+    }
+
+    /// Drains the queue; `finish` is called once for each continuation, unless the computation is cancelled before.
+    mutating func run(finish: (ContinuationQueue.Entry, SampledSequence) -> Void) {
+        guard job.maximumTokens > 0 else {
+            for entry in queue.take(queue.count) { finish(entry, SampledSequence()) }
+            return
+        }
+        while !Cancellation.isCancelled {
+            // Few prompts at a time make thin products, so a refill waits until a quarter of the slots is free.
+            if active.isEmpty || freeSlots.count * 4 >= passes.slots {
+                let entries = queue.take(freeSlots.count)
+                if entries.isEmpty && active.isEmpty { return }
+                if entries.isEmpty { decode() } else { prefill(entries) }
+            } else {
+                decode()
+            }
+            active.removeAll { row in
+                guard row.isFinished else { return false }
+                job.count(endAfter: row.sequence.tokens.count)
+                finish(row.entry, row.sequence)
+                freeSlots.append(row.slot)
+                return true
+            }
+        }
+    }
+
+    /// Fills free slots: each prompt passes through the model once, its keys and values go to the slots of all its samples, and the
+    /// first token of each is drawn.
+    private mutating func prefill(_ entries: ArraySlice<ContinuationQueue.Entry>) {
+        var prompts: [(request: Int, slots: [Int])] = []
+        var rows: [(prompt: Int, row: Row)] = []
+        for entry in entries {
+            guard let slot = freeSlots.popLast() else { preconditionFailure("more continuations than free slots") }
+            if prompts.last?.request != entry.request { prompts.append((entry.request, [])) }
+            prompts[prompts.count - 1].slots.append(slot)
+            rows.append((prompts.count - 1, Row(entry: entry, slot: slot)))
+        }
+        // Prompts are read in groups small enough to bound a pass's memory.
+        let skipped = job.prefix?.count ?? 0
+        let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) {
+            job.requests[prompts[$0].request].prompt.count - skipped
+        }
+        if let prefix = job.prefix, !prefix.isEmpty, past.isEmpty { past = passes.keysAndValues(of: prefix, workers: workers) }
+        for group in groups where !Cancellation.isCancelled {
+            let read = group.map { (Array(job.requests[prompts[$0].request].prompt[skipped...]), prompts[$0].slots) }
+            let logits =
+                job.prefix == nil ? passes.logits(after: read, workers: workers) : passes.logits(after: read, past: past, workers: workers)
+            guard !Cancellation.isCancelled else { return }
+            let first = active.count, own = rows.filter { group.contains($0.prompt) }
+            active += own.map(\.row)
+            draw(Array(first..<active.count), from: logits, at: own.map { $0.prompt - group[0] })
+        }
+        job.count(tokensOf: rows.count)
+    }
+
+    /// Continues every active row by one token; samples that are equal so far pass through the model as one.
+    private mutating func decode() {
+        var passRows = [History: Int](minimumCapacity: active.count)
+        var (tokens, positions, slots, copies) = ([Int32](), [Int32](), [Int](), [(row: Int, slot: Int)]())
+        for member in active.indices {
+            let row = active[member], last = row.sequence.tokens.count - 1
+            let history = History(request: row.entry.request, passRow: row.passRow, token: row.sequence.tokens[last])
+            if let known = passRows[history] {
+                active[member].passRow = known
+                copies.append((known, row.slot))
+                continue
+            }
+            (passRows[history], active[member].passRow) = (tokens.count, tokens.count)
+            tokens.append(history.token)
+            positions.append(Int32(job.requests[history.request].prompt.count + last))
+            slots.append(row.slot)
+        }
+        let logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
+        guard !Cancellation.isCancelled else { return }
+        draw(Array(active.indices), from: logits, at: active.compactMap(\.passRow))
+        job.count(tokensOf: active.count)
+    }
+
+    /// Draws the next tokens of some active rows, each from a row of logits.
+    private mutating func draw(_ members: [Int], from logits: Tensor, at rows: [Int]) {
+        let draws = zip(members, rows).map { member, row in
+            let (entry, tokens) = (active[member].entry, active[member].sequence.tokens), keys = job.requests[entry.request].keys
+            let isGreedy = job.lastIsGreedy && entry.member == keys.count - 1
+            return TokenDraw(
+                row: row, rule: isGreedy ? DrawRule(temperature: 0, topK: 0, topP: 1) : job.rule, key: keys[entry.member],
+                counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
+        }
+        for (member, token) in zip(members, logits.draw(draws, pool: pool, workers: workers)) { active[member].take(token, job) }
+    }
+
+    /// Tokens of prompts that pass through the model together, but for one that is longer.
+    private static let promptTokens = 2048
+}
+
+/// The data that all shards of one sampling call share.
+struct SamplingJob: Sendable {
+    let transformer: Transformer
+    let adapter: LowRankAdapter?
+    let requests: [ContinuationRequest]
+    let rule: DrawRule
+    let maximumTokens: Int
+    /// The most positions that a sequence may take.
+    let capacity: Int
+    let stopTokens: Set<Int32>
+    let stopTest: (@Sendable ([Int32]) -> Bool)?
+    /// The tokens that may follow each prefix of a continuation; empty if decoding is not constrained.
+    let nextTokens: [[Int32]: [Int32]]
+    let lastIsGreedy: Bool
+    /// The tokens that all prompts begin with, which a shard reads once; nil if the model cannot share prefixes.
+    let prefix: [Int32]?
+    /// Counts each continuation as a unit, by its tokens; nil if progress is not reported.
+    let work: LongWork?
+
+    /// One token's share of the progress of a continuation of maximum length.
+    private var partsOfToken: Int { LongWork.partsOfUnit / max(1, maximumTokens) }
+
+    /// Counts a token of each of some continuations.
+    func count(tokensOf rows: Int) { work?.advance(byParts: rows * partsOfToken) }
+
+    /// Counts the remaining progress of a continuation that has ended after so many tokens.
+    func count(endAfter tokens: Int) { work?.advance(byParts: LongWork.partsOfUnit - tokens * partsOfToken) }
+}
+
+/// A queue of continuations that wait for a slot in a batch, handed out in order to any shard that asks.
+final class ContinuationQueue: Sendable {
+    /// One sample of one request.
+    typealias Entry = (request: Int, member: Int)
+
+    /// How many there were at first.
+    let count: Int
+    private let waiting: Mutex<ArraySlice<Entry>>
+
+    init(_ entries: ArraySlice<Entry>) {
+        count = entries.count
+        waiting = Mutex(entries)
+    }
+
+    /// Takes the next ones, at most `limit`; none if the queue is empty.
+    func take(_ limit: Int) -> ArraySlice<Entry> {
+        waiting.withLock { waiting in
+            let next = waiting.prefix(limit)
+            waiting = waiting.dropFirst(limit)
+            return next
+        }
+    }
+}

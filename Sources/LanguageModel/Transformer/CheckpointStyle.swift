@@ -1,0 +1,98 @@
+/// A convention for the names of a checkpoint's arrays and the layout of its matrices.
+public enum CheckpointStyle: Sendable, Hashable {
+    /// The names of Llama's checkpoints, which most families have taken over.
+    case llama
+    /// GPT-2's: queries, keys and values are one layer, and the matrices of blocks are stored as [inputs, outputs].
+    case gpt2
+
+    /// The prefix of all names but the head's; checkpoints without a head may omit it.
+    var prefix: String { self == .gpt2 ? "transformer." : "model." }
+
+    /// The embedding table.
+    var embedding: String { prefix + (self == .gpt2 ? "wte" : "embed_tokens") }
+
+    /// The rows of learned positions.
+    var positions: String { prefix + "wpe" }
+
+    /// The norm before the head.
+    var finalNorm: String { prefix + (self == .gpt2 ? "ln_f" : "norm") }
+
+    /// The prefix of the names of a block's arrays.
+    func block(_ layer: Int) -> String { prefix + (self == .gpt2 ? "h.\(layer)." : "layers.\(layer).") }
+
+    /// The norms of a block; nil for those that it lacks.
+    func norms(_ placement: Architecture.NormPlacement) -> BlockNorms<String> {
+        switch (self, placement) {
+        case (.gpt2, _): BlockNorms(beforeAttention: "ln_1", beforeFeedForward: "ln_2")
+        case (.llama, .before): BlockNorms(beforeAttention: "input_layernorm", beforeFeedForward: "post_attention_layernorm")
+        case (.llama, .after): BlockNorms(afterAttention: "post_attention_layernorm", afterFeedForward: "post_feedforward_layernorm")
+        case (.llama, .around):
+            BlockNorms(
+                beforeAttention: "input_layernorm", afterAttention: "post_attention_layernorm",
+                beforeFeedForward: "pre_feedforward_layernorm", afterFeedForward: "post_feedforward_layernorm")
+        }
+    }
+
+    /// The linear layers of a block whose weights lie in one matrix each, in the order of its rows.
+    var blockLayers: BlockLayers {
+        self == .gpt2
+            ? BlockLayers(queryKeyValue: [.queryKeyValue], gateUp: [.up])
+            : BlockLayers(queryKeyValue: [.query, .key, .value], gateUp: [.gate, .up])
+    }
+
+    /// A linear layer within its block, or the head.
+    func name(of layer: AdapterTarget) -> String {
+        switch (self, layer) {
+        case (_, .head): "lm_head"
+        case (.gpt2, .attentionOutput): "attn.c_proj"
+        case (.gpt2, .up): "mlp.c_fc"
+        case (.gpt2, .down): "mlp.c_proj"
+        case (_, .queryKeyValue): "attn.c_attn"
+        case (_, .query), (_, .key), (_, .value), (_, .attentionOutput): "self_attn.\(layer.rawValue)"
+        case (_, .gate), (_, .up), (_, .down): "mlp.\(layer.rawValue)"
+        }
+    }
+
+    /// The end of a layer's path that identifies its kind, by which PEFT finds it.
+    func shortName(of layer: AdapterTarget) -> String { self == .gpt2 ? name(of: layer) : layer.rawValue }
+
+    /// Whether a checkpoint stores the columns of a matrix as rows.
+    func isTransposed(_ name: String, shape: [Int]) -> Bool { self == .gpt2 && shape.count == 2 && name.hasPrefix(prefix + "h.") }
+
+    /// Whether an array follows from the configuration, so that nothing is lost if it is skipped: the rotary frequencies of old
+    /// checkpoints, GPT-2's masks.
+    func isDerived(_ name: String) -> Bool {
+        switch self {
+        case .llama: name.hasSuffix(".rotary_emb.inv_freq")
+        case .gpt2: name.hasSuffix(".attn.bias") || name.hasSuffix(".attn.masked_bias")
+        }
+    }
+}
+
+/// Something for each norm that a block may have.
+struct BlockNorms<Value> {
+    var beforeAttention: Value?
+    var afterAttention: Value?
+    var beforeFeedForward: Value?
+    var afterFeedForward: Value?
+
+    /// The same norms with `transform` applied to each value.
+    func map<Other>(_ transform: (Value) -> Other) -> BlockNorms<Other> {
+        BlockNorms<Other>(
+            beforeAttention: beforeAttention.map(transform), afterAttention: afterAttention.map(transform),
+            beforeFeedForward: beforeFeedForward.map(transform), afterFeedForward: afterFeedForward.map(transform))
+    }
+}
+
+extension BlockNorms: Sendable where Value: Sendable {}
+
+/// The linear layers of a block by the matrices that hold them.
+struct BlockLayers: Sendable {
+    let queryKeyValue: [AdapterTarget]
+    let attentionOutput = [AdapterTarget.attentionOutput]
+    let gateUp: [AdapterTarget]
+    let down = [AdapterTarget.down]
+
+    /// All, in the order of the forward pass.
+    var all: [[AdapterTarget]] { [queryKeyValue, attentionOutput, gateUp, down] }
+}
