@@ -1,4 +1,4 @@
-/// Records operations and plays their gradients back.
+/// An autodiff tape, which records operations and plays their gradients back.
 ///
 /// Operations are methods, one file each with forward and backward side by side. A tape belongs to one thread. With
 /// `recording: false` the same operations only compute: the sampler and the trainer share one forward.
@@ -6,15 +6,15 @@ public final class Tape {
     /// Whether gradients will be asked for.
     public let isRecording: Bool
     let pool: BufferPool
-    /// Where parameters' gradients are added up; the parameters of others are constants, for which no product is computed.
+    /// The accumulator of parameters' gradients; other parameters are constants, for which no product is computed.
     private let parameterGradients: ParameterGradients?
-    /// The cores that share each operation; nil where the tape's thread does them alone.
+    /// The cores that share each operation; nil if the tape's thread does them alone.
     let workers: WorkerGroup?
     /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
     var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
 
-    /// A tape that adds the gradients of one set of parameters to `gradients`; nil where none are wanted.
+    /// A tape that adds the gradients of one set of parameters to `gradients`; nil if none are wanted.
     public init(recording: Bool, pool: BufferPool = BufferPool(), gradients: ParameterGradients? = nil) {
         isRecording = recording
         self.pool = pool
@@ -38,9 +38,9 @@ public final class Tape {
         self.workers = workers
     }
 
-    /// Runs the recorded operations backward from `tensor`, whose gradient is `seed` (ones where nil), and forgets them.
+    /// Runs the recorded operations backward from `tensor`, whose gradient is `seed` (ones if nil), and forgets them.
     ///
-    /// Each operation's memory is given back as soon as it has been played. Where the computation is cancelled, the rest is not played.
+    /// Each operation's memory is given back as soon as it has been played. If the computation is cancelled, the rest is not played.
     public func backward(from tensor: Tensor, seed: [Float]? = nil) {
         precondition(isRecording, "this tape does not record")
         precondition(seed.map { $0.count == tensor.count } ?? true, "a seed of \(seed?.count ?? 0) for shape \(tensor.shape)")
@@ -69,9 +69,10 @@ public final class Tape {
         }
     }
 
-    /// Gives back the memory of an operation's result until the backward pass asks for it, where that operation can compute it again.
+    /// Gives back the memory of an operation's result until the backward pass asks for it, if that operation can compute it again.
     ///
-    /// For results that cost little to compute beside what they cost to keep. To be called once the forward pass has used the tensor.
+    /// For results that cost little to compute compared with the cost of keeping them. To be called once the forward pass has used the
+    /// tensor.
     public func forget(_ tensor: Tensor) {
         if isRecording { tensor.forget() }
     }
@@ -88,7 +89,7 @@ public final class Tape {
         }
     }
 
-    /// Adds a backward step for what was added to `output` in place: it runs before the step of the operation that made `output`, to which
+    /// Adds a backward step for an in-place addition to `output`: it runs before the step of the operation that made `output`, to which
     /// it leaves the gradient.
     func recordAddition(to output: Tensor, _ step: @escaping (_ dOutput: UnsafeMutablePointer<Float>) -> Void) {
         guard output.requiresGradient else { return }
@@ -98,7 +99,7 @@ public final class Tape {
         }
     }
 
-    /// Where contributions to dLoss/dtensor go.
+    /// The destination of contributions to dLoss/dtensor.
     ///
     /// `isFresh` means that the memory holds nothing yet and must be set, not added to.
     struct GradientSlot {
@@ -107,10 +108,10 @@ public final class Tape {
         let count: Int
         let isFresh: Bool
         var base: UnsafeMutablePointer<Float> { unsafe storage.base + offset }
-        /// What a product is to be added to: itself, or nothing while it is fresh.
+        /// The addend for a product: the slot itself, or nil while it is fresh.
         var addend: UnsafePointer<Float>? { isFresh ? nil : unsafe UnsafePointer(base) }
 
-        /// The slot with zeros written where it was fresh, for what only adds.
+        /// The slot with zeros written if it was fresh, for operations that only add.
         func zeroed() -> GradientSlot {
             if isFresh { storage.clear(offset..<offset + count) }
             return GradientSlot(storage: storage, offset: offset, count: count, isFresh: false)
@@ -129,7 +130,7 @@ public final class Tape {
         return GradientSlot(storage: storage, offset: 0, count: tensor.count, isFresh: true)
     }
 
-    /// The slot with zeros written where it was fresh, for kernels that only add.
+    /// The slot with zeros written if it was fresh, for kernels that only add.
     func zeroedGradient(of tensor: Tensor) -> UnsafeMutablePointer<Float> {
         unsafe gradient(of: tensor).zeroed().base
     }
@@ -140,124 +141,4 @@ public final class Tape {
         guard tensor.parameterOffset != nil else { return true }
         return parameterGradients.map { $0.parameters === tensor.parameters } ?? false
     }
-}
-
-/// A dense fp32 array: shape and memory.
-///
-/// Made by a `Tape`'s operations, by `Parameters`, or from numbers.
-///
-/// `@unchecked Sendable`: a tensor belongs to one tape and its thread; parameters' tensors hold no gradient of their own.
-public final class Tensor: @unchecked Sendable {
-    /// Sizes, outermost first; row-major.
-    public let shape: [Int]
-    let offset: Int
-    /// Where its gradient lies in a tape's parameter gradients, for a parameter.
-    let parameterOffset: Int?
-    /// Whose parameter it is; a tape adds up the gradients of one set of parameters only.
-    let parameters: Parameters?
-    /// Its matrix packed for products, for a parameter.
-    let packing: PackedMatrix?
-    /// Its matrix where it no longer changes, which then has no memory in the order of its rows.
-    let frozen: FrozenMatrix?
-    /// dLoss/dself, made when the first contribution arrives; nil for parameters.
-    var gradient: Storage?
-    let requiresGradient: Bool
-    private var held: Storage?
-    /// Fills a tensor's memory again from its inputs.
-    private var recipe: (() -> Storage)?
-
-    init(
-        shape: [Int], storage: Storage, offset: Int = 0, parameterOffset: Int? = nil, parameters: Parameters? = nil,
-        packing: PackedMatrix? = nil, requiresGradient: Bool
-    ) {
-        self.shape = shape
-        held = storage
-        self.offset = offset
-        self.parameterOffset = parameterOffset
-        self.parameters = parameters
-        self.packing = packing
-        frozen = nil
-        self.requiresGradient = requiresGradient
-    }
-
-    /// A parameter matrix that no longer changes.
-    init(_ frozen: FrozenMatrix, parameterOffset: Int, parameters: Parameters) {
-        shape = [frozen.rows, frozen.columns]
-        offset = 0
-        self.parameterOffset = parameterOffset
-        self.parameters = parameters
-        packing = nil
-        self.frozen = frozen
-        requiresGradient = true
-    }
-
-    /// Its memory; computed again where it was given back.
-    var storage: Storage {
-        if let held { return held }
-        precondition(frozen == nil, "a frozen matrix of shape \(shape) is only multiplied with, and read by rows")
-        guard let recipe else { preconditionFailure("a tensor's memory is gone and nothing can compute it again") }
-        let storage = recipe()
-        held = storage
-        return storage
-    }
-
-    /// States how the memory can be filled again, so that it may be given back.
-    func isComputed(by recipe: @escaping () -> Storage) {
-        self.recipe = recipe
-    }
-
-    /// Gives the memory back until somebody asks for it, where it can be computed again.
-    func forget() {
-        if recipe != nil { held = nil }
-    }
-
-    /// A constant, or a leaf whose gradient is wanted.
-    public convenience init(_ values: [Float], shape: [Int], requiresGradient: Bool = false) {
-        precondition(shape.reduce(1, *) == values.count, "\(values.count) values do not fill shape \(shape)")
-        let storage = Storage(count: values.count)
-        storage.write(values)
-        self.init(shape: shape, storage: storage, requiresGradient: requiresGradient)
-    }
-
-    /// How many numbers it holds.
-    public var count: Int { shape.reduce(1, *) }
-
-    /// The size of the last axis; 1 for a scalar.
-    public var width: Int { shape.last ?? 1 }
-
-    /// The product of all axes but the last.
-    public var rows: Int { shape.dropLast().reduce(1, *) }
-
-    /// A copy of its numbers, row-major.
-    public var values: [Float] { storage.read(offset..<offset + count) }
-
-    /// A copy of dLoss/dself after `Tape.backward`, or nil where nothing arrived.
-    ///
-    /// Parameters' gradients are with the tape.
-    public var gradientValues: [Float]? { gradient?.read(0..<count) }
-
-    /// The columns `range` of each row, without a copy.
-    public func columns(_ range: Range<Int>) -> Columns {
-        precondition(range.lowerBound >= 0 && range.upperBound <= width, "columns \(range) of a row of \(width)")
-        return Columns(tensor: self, start: range.lowerBound, width: range.count)
-    }
-
-    /// All columns.
-    public var allColumns: Columns { Columns(tensor: self, start: 0, width: width) }
-
-    package var base: UnsafeMutablePointer<Float> { unsafe storage.base + offset }
-}
-
-/// Some columns of a tensor's rows, in place: the queries within fused query-key-value rows, say.
-public struct Columns: Sendable {
-    /// Whose columns.
-    public let tensor: Tensor
-    /// The first.
-    public let start: Int
-    /// How many.
-    public let width: Int
-
-    /// Distance from one row to the next.
-    var stride: Int { tensor.width }
-    var base: UnsafeMutablePointer<Float> { unsafe tensor.base + start }
 }

@@ -2,7 +2,7 @@
 package enum JSONNode: Sendable, Hashable {
     case null
     case bool(Bool)
-    /// In canonical form, an integer's digits or the shortest decimal that gives the Double; or, where it was read so, as written.
+    /// In canonical form, an integer's digits or the shortest decimal that gives the Double; or, if it was read so, as written.
     case number(String)
     case string(String)
     case array([JSONNode])
@@ -22,7 +22,7 @@ package enum JSONNode: Sendable, Hashable {
         }
     }
 
-    /// The node at a path of names; nil where there is none.
+    /// The node at a path of names; nil if there is none.
     package subscript(path: some Collection<String>) -> JSONNode? {
         guard let name = path.first else { return self }
         guard case .object(let members) = self else { return nil }
@@ -32,14 +32,14 @@ package enum JSONNode: Sendable, Hashable {
 
 extension JSONNode: JSONTree {
     /// The value that the whole text spells; `keepsNumbers` leaves numbers as they are written instead of in canonical form.
-    package static func read(_ text: String, keepsNumbers: Bool = false) throws(JSONMistake) -> JSONNode {
+    package static func read(_ text: String, keepsNumbers: Bool = false) throws(JSONSyntaxError) -> JSONNode {
         var reader = JSONReader(Array(text.utf8)) { digits in keepsNumbers ? .number(digits) : JSONNode(number: digits) }
         return try reader.document()
     }
 
-    /// What a list or an object consists of, in its order and as it is written; the members of an object with their names.
+    /// The elements of a list or the members of an object, in order and as they are written; members with their names.
     ///
-    /// Nil where the text does not begin with one.
+    /// Nil if the text does not begin with one.
     package static func parts(of text: String) -> [(name: String?, text: String)]? {
         var reader = JSONReader(Array(text.utf8), number: JSONNode.number)
         return reader.parts()
@@ -51,7 +51,7 @@ extension JSONNode: JSONTree {
 
     static func name(_ text: String) -> String { text }
 
-    static func mayStand(within levels: Int, isGroup: Bool) -> Bool { levels < 99 }
+    static func mayNest(within levels: Int, isGroup: Bool) -> Bool { levels < 99 }
 
     /// Compact JSON with sorted keys: equal values have equal texts.
     package var text: String {

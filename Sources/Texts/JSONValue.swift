@@ -21,7 +21,7 @@ package enum JSONValue: Hashable, Sendable {
         }
     }
 
-    /// The member `key` of an object; `nil` where it is absent or this is not an object.
+    /// The member `key` of an object; `nil` if it is absent or this is not an object.
     ///
     /// Linear: meant for small objects.
     package subscript(_ key: String) -> JSONValue? {
@@ -48,7 +48,7 @@ package enum JSONValue: Hashable, Sendable {
         if case .bool(let value) = self { value } else { nil }
     }
 
-    /// What this value is, for messages: "null", "a string", and so on.
+    /// A description of this value, for messages: "null", "a string", and so on.
     package var kind: String {
         switch self {
         case .null: "null"
@@ -64,7 +64,7 @@ package enum JSONValue: Hashable, Sendable {
 
 extension JSONValue: JSONTree {
     /// The document in `bytes`.
-    package static func read(_ bytes: [UInt8]) throws(JSONMistake) -> JSONValue {
+    package static func read(_ bytes: [UInt8]) throws(JSONSyntaxError) -> JSONValue {
         var reader = JSONReader<JSONValue>(bytes) { digits in
             if let integer = Int(digits) { return .integer(integer) }
             return Double(digits).flatMap { $0.isFinite ? .number($0) : nil }
@@ -85,7 +85,7 @@ extension JSONValue: JSONTree {
 
     static func name(_ text: String) -> Name { Name(text: text) }
 
-    static func mayStand(within levels: Int, isGroup: Bool) -> Bool { levels < 64 || !isGroup }
+    static func mayNest(within levels: Int, isGroup: Bool) -> Bool { levels < 64 || !isGroup }
 
     /// This document as text: on one line, or indented by two spaces a level.
     ///

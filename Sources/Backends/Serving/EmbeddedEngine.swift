@@ -1,15 +1,14 @@
 public import Autodidact
 public import LanguageModel
-import Randomness
 public import Tensors
 import Texts
 
-/// The embedded CPU engine as one that continues the prompts of many at once.
+/// The embedded CPU engine for serving: it continues the prompts of many clients in one continuous batch.
 ///
-/// A sequence is what `EmbeddedPolicy` samples from the same weights with the same options and key: bit for bit where our product kernels
-/// run, whatever else is in the batch.
+/// A sequence equals the sample of `EmbeddedPolicy` for the same weights, options and key: bit for bit if our product kernels run,
+/// regardless of the rest of the batch.
 public final class EmbeddedEngine: GenerationEngine {
-    /// How much it takes on.
+    /// The limits on context length, batch size and queue length.
     public struct Limits: Sendable, Hashable {
         /// The most tokens of a prompt and its continuation together; at most the model's context.
         public var context: Int
@@ -28,17 +27,17 @@ public final class EmbeddedEngine: GenerationEngine {
     private let cores: Cores
     private let limits: Limits
     private let queue: RequestQueue
-    /// What names the weights.
+    /// The weights' identifier.
     public let weights: String?
-    /// As the model's own chat template writes calls, and as text where it has no place for them; nil for a model that knows no messages.
+    /// As the model's own chat template writes calls, and as text if it has no place for them; nil for a model that knows no messages.
     public let toolCallForm: ToolCallForm?
 
-    /// Prompt tokens that a step reads beside the tokens that it draws: who is being answered does not wait long for who comes.
+    /// Prompt tokens that a step reads besides the tokens that it draws, so that running responses do not wait long for new requests.
     private static let promptTokens = 1024
 
     /// An engine over a model, or over an adapter of it; the weights must not change any more.
     ///
-    /// - Parameter weights: What names the weights, if anything does.
+    /// - Parameter weights: The weights' identifier, if they have one.
     public init(
         _ model: ModelDirectory, conversation: ConversationEncoder, adapter: LowRankAdapter? = nil, weights: String? = nil, limits: Limits,
         cores: Cores = .all
@@ -60,21 +59,21 @@ public final class EmbeddedEngine: GenerationEngine {
 
     /// The limit of tokens.
     public var contextLength: Int { limits.context }
-    /// The limit of those who wait.
+    /// The maximum number of waiting sequences.
     public var sequencesAtMost: Int { limits.waiting }
     /// Those of the tokenizer: the head may have more rows.
     public var vocabularySize: Int { model.tokenizer.vocabularySize }
 
-    /// What the tokenizer's files put before a text, and its tokens.
+    /// The tokens of a text, after those that the tokenizer's files put before it.
     public func prompt(of text: String) throws(GenerationRefusal) -> [TokenID] {
         if let mark = model.tokenizer.specialTokens.first(where: { text.utf8.firstRange(of: $0.content.utf8) != nil }) {
             throw .mark(mark.content)
         }
-        // No mark is left in it; what else was added to the vocabulary is recognised, as everywhere.
+        // It contains no special token by now; other added tokens are recognised, as everywhere.
         return model.tokenizer.framing.before + model.tokenizer.encode(text, allowSpecial: true)
     }
 
-    /// What the model's chat template says against the messages.
+    /// The reason why the model's chat template rejects the messages; nil if it accepts them.
     public func refusal(of turns: [ConversationTurn]) -> String? {
         do {
             _ = try prompt(of: AskedConversation(turns))
@@ -86,7 +85,7 @@ public final class EmbeddedEngine: GenerationEngine {
         }
     }
 
-    /// Whatever the grammar, the vocabulary can write it.
+    /// The vocabulary can write any grammar.
     public var takesConstraints: Bool { true }
 
     /// The messages in the model's conversation format.
@@ -94,7 +93,7 @@ public final class EmbeddedEngine: GenerationEngine {
         conversation.tokens(of: turns.map { Message($0) }, opensReply: true)
     }
 
-    /// The messages as the model's chat template writes them, told of tools and of further values.
+    /// The messages as the model's chat template writes them, with tools and template arguments.
     public func prompt(of asked: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
         if let arguments = asked.arguments {
             let names = JSONNode.parts(of: arguments)?.map { $0.name ?? "" } ?? [""]
@@ -129,171 +128,29 @@ public final class EmbeddedEngine: GenerationEngine {
         return try queue.enter(request, weights: weights)
     }
 
-    /// Continues what is asked for, one token for every sequence at a time; sleeps while nothing is.
+    /// Runs the batch, one token for every sequence at a time; sleeps while there is no request.
     public func run() async {
-        var roster = BatchRoster(tokenizer: model.tokenizer, stopTokens: stopTokens)
+        var scheduler = BatchScheduler(tokenizer: model.tokenizer, stopTokens: stopTokens)
         let batch = ContinuousBatch(model.transformer, adapter: adapter, rows: limits.rows, capacity: limits.context, cores: cores)
         for await _ in queue.wakeups {
             repeat {
-                queue.leave(roster.receive(queue.takeNews(), in: batch))
-                queue.leave(roster.admit(to: batch, promptTokens: Self.promptTokens))
-                roster.receive(batch.step(), in: batch)
-                // On a machine of one core nobody else would come in.
+                queue.leave(scheduler.receive(queue.takeNews(), in: batch))
+                queue.leave(scheduler.admit(to: batch, promptTokens: Self.promptTokens))
+                scheduler.receive(batch.step(), in: batch)
+                // On a machine with one core no other task would get to run.
                 await Task.yield()
-            } while !roster.isEmpty && !Task.isCancelled
+            } while !scheduler.isEmpty && !Task.isCancelled
         }
         queue.close()
-        _ = roster.receive(queue.takeNews(), in: batch)
-        roster.abandonAll()
+        _ = scheduler.receive(queue.takeNews(), in: batch)
+        scheduler.abandonAll()
     }
 
-    /// Closes the door: `run` ends once those who are in have been answered.
+    /// Stops accepting requests: `run` ends once the accepted ones have been answered.
     public func stop() { queue.close() }
 
     private var stopTokens: Set<TokenID> {
         conversation.endOfTurn.map { model.endOfTextTokens.union([$0]) } ?? model.endOfTextTokens
-    }
-}
-
-/// A request under way: what its sequences have written, told as it becomes certain.
-struct OpenRequest {
-    private let request: GenerationRequest
-    private let tokenizer: BPETokenizer
-    private let events: AsyncStream<GenerationEvent>.Continuation
-    private var texts: [SequenceText]
-    /// Sequences that have not ended.
-    private(set) var open: Set<Int>
-
-    private struct SequenceText {
-        var tokens: TokenTextStream
-        var scanner: StopScanner
-    }
-
-    init(_ arrival: RequestQueue.Arrival, tokenizer: BPETokenizer) {
-        (request, self.tokenizer) = (arrival.request, tokenizer)
-        events = arrival.events
-        open = Set(0..<request.sequences)
-        texts = (0..<request.sequences).map { [request] sequence in
-            let context = request.continuesText ? request.prompts[sequence / request.samples] : []
-            return SequenceText(tokens: TokenTextStream(tokenizer, after: context), scanner: StopScanner(request.options.stopStrings))
-        }
-    }
-
-    /// A sequence as the batch takes it.
-    func entry(_ sequence: Int, stopTokens: Set<TokenID>) -> BatchEntry {
-        let (prompt, sample) = (sequence / request.samples, sequence % request.samples)
-        let options = request.options
-        let guide = request.constraint.map {
-            GrammarGuide($0, spelledMarks: request.spelledMarks, tokenizer: tokenizer, stopTokens: stopTokens)
-        }
-        let penalties = request.penalties
-        return BatchEntry(
-            prompt: request.prompts[prompt], key: request.keys[prompt]("sample", sample).key,
-            rule: DrawRule(temperature: options.temperature, topK: options.topK, topP: options.topP),
-            maximumTokens: options.maximumTokens, stopTokens: stopTokens, alternatives: request.alternatives ?? 0,
-            scoresPrompt: request.scoresPrompts, guide: guide,
-            penalties: TokenPenalties(frequency: penalties.frequency, presence: penalties.presence, repetition: penalties.repetition))
-    }
-
-    /// Tells what a step did to a sequence; false where a stop string has ended it, so that it has to leave the batch.
-    mutating func receive(_ outcome: BatchOutcome, of sequence: Int) -> Bool {
-        if let scores = outcome.prompt {
-            let first = GeneratedToken(request.prompts[sequence / request.samples][0], logprob: nil)
-            events.yield(.prompt(sequence: sequence, [first] + scores.map { GeneratedToken($0) }))
-        }
-        var end = outcome.end.map { StopReason($0) }
-        if let drawn = outcome.drawn {
-            var piece = texts[sequence].tokens.append(drawn.chosen.token)
-            if let mark = tokenizer.spelledMark(drawn.chosen.token, among: request.spelledMarks) {
-                piece += texts[sequence].tokens.finish() + mark
-            }
-            let text = texts[sequence].scanner.append(piece)
-            events.yield(.token(sequence: sequence, GeneratedToken(drawn), text: text))
-            if texts[sequence].scanner.hasStopped { end = .stopString }
-        }
-        guard let end else { return true }
-        open.remove(sequence)
-        let piece = texts[sequence].tokens.finish()
-        var rest = texts[sequence].scanner.append(piece)
-        // What the last bytes spell can be a stop string too.
-        let isStopped = texts[sequence].scanner.hasStopped
-        if !isStopped { rest += texts[sequence].scanner.finish() }
-        events.yield(.end(sequence: sequence, isStopped ? .stopString : end, text: rest))
-        if open.isEmpty { events.finish() }
-        return end != .stopString || outcome.end != nil
-    }
-
-    /// Ends the events where the request is over before its sequences are.
-    func abandon() { events.finish() }
-}
-
-extension GeneratedToken {
-    fileprivate init(_ token: BatchToken) {
-        self.init(
-            token.chosen.token, logprob: token.chosen.logprob, alternatives: token.alternatives.map { Scored($0.token, $0.logprob) })
-    }
-}
-
-/// Holds the tokens of a sequence to the constraint of its request.
-struct GrammarGuide: TokenGuide {
-    /// How far the text has come.
-    private struct Course {
-        let start: TextGrammar.Position
-        /// What the grammar holds behind; nil where it holds from the beginning.
-        let opening: [UInt8]?
-        /// Where the text is in the grammar; nil where anything may follow.
-        var position: TextGrammar.Position?
-        /// The last bytes before the grammar holds, at most as many as open it.
-        var seen: [UInt8] = []
-
-        /// Moves on by some bytes; false where one of them cannot follow.
-        mutating func take(_ bytes: [UInt8]) -> Bool {
-            for byte in bytes {
-                if position != nil {
-                    guard position?.take(byte) == true else { return false }
-                    if opening != nil, position?.isFull == true { position = nil }
-                } else if let opening {
-                    seen = seen.suffix(opening.count - 1) + [byte]
-                    if seen == opening { (position, seen) = (start, []) }
-                }
-            }
-            return true
-        }
-    }
-
-    private let tokenizer: BPETokenizer
-    private let stopTokens: Set<TokenID>
-    private let spelledMarks: Set<String>
-    private var course: Course
-
-    init(_ constraint: TextConstraint, spelledMarks: Set<String>, tokenizer: BPETokenizer, stopTokens: Set<TokenID>) {
-        (self.tokenizer, self.stopTokens, self.spelledMarks) = (tokenizer, stopTokens, spelledMarks)
-        let start = TextGrammar.Position(in: constraint.grammar)
-        let opening = constraint.opening.map { Array($0.utf8) }
-        course = Course(start: start, opening: opening, position: opening == nil ? start : nil)
-    }
-
-    func admits(_ token: TokenID) -> Bool {
-        guard let position = course.position else {
-            var course = course
-            return stopTokens.contains(token) || course.take(bytes(of: token))
-        }
-        if stopTokens.contains(token) { return position.canEnd }
-        let bytes = bytes(of: token)
-        // Most tokens fail at once, and a token without text would never come to an end.
-        guard let first = bytes.first, position.admits(first) else { return false }
-        var course = course
-        return course.take(bytes)
-    }
-
-    mutating func take(_ token: TokenID) -> Bool {
-        _ = course.take(bytes(of: token))
-        return course.opening != nil || course.position?.isFull != true
-    }
-
-    private func bytes(of token: TokenID) -> [UInt8] {
-        tokenizer.isSpecial(token)
-            ? tokenizer.spelledMark(token, among: spelledMarks).map { Array($0.utf8) } ?? [] : Array(tokenizer.bytes(of: token))
     }
 }
 

@@ -96,7 +96,7 @@ enum { VALUE_ROWS = 2, VALUE_VECTORS = 1 };
 VALUES(2, 1)
 #endif
 
-// The last columns of a head whose width is no multiple of 16.
+// The last columns of a head whose width is not a multiple of 16.
 static void values_part(long n, const float *w, const float *values, long stride, long part, float factor, float *out) {
     v16 even = {0}, odd = {0};
     long j = 0;
@@ -200,8 +200,8 @@ static void kernel_store_keys(long rows, long width, const float *x, long x_stri
     }
 }
 
-// Query rows that pass through the backward pass together: few for short sequences, where a square block wastes most of its
-// upper half, more for long ones, where every block passes over all keys before it.
+// Query rows that pass through the backward pass together: few for short sequences, in which a square block wastes most of its
+// upper half, more for long ones, in which every block passes over all keys before it.
 INLINE long backward_block(long n) { return n <= 96 ? 12 : n <= 256 ? 24 : 48; }
 
 // For row i: P_j again, dP_j = dout·v_j, dS_j = P_j (dP_j − dout·out), dq = Σ dS_j k_j, dk_j += dS_j q, dv_j += P_j dout.

@@ -1,4 +1,3 @@
-import Foundation
 import Tensors
 
 extension ModelConfiguration: Codable {
@@ -65,7 +64,7 @@ extension ModelConfiguration: Codable {
         layers = try fields.required(family.field(.layers))
         attentionHeads = try fields.required(family.field(.attentionHeads))
         if family.learnsPositions {
-            // GPT-2's: four times the width unless told otherwise, and as many key heads as heads.
+            // GPT-2's: four times the width by default, and as many key heads as heads.
             intermediateSize = try fields.optional(family.field(.intermediateSize)) ?? 4 * max(0, min(hiddenSize, 1 << 30))
             keyValueHeads = attentionHeads
             headDimension = try Self.headDimension(hiddenSize: hiddenSize, heads: attentionHeads, family: family, file: fields.file)
@@ -132,7 +131,7 @@ extension ModelConfiguration: Codable {
         guard heads > 0, hiddenSize % heads == 0 else {
             throw .outOfRange(
                 file: file, field: family.field(.attentionHeads).rawValue, value: "\(heads)",
-                allowed: "a divisor of \(family.field(.hiddenSize).rawValue) \(hiddenSize), where there is no head_dim")
+                allowed: "a divisor of \(family.field(.hiddenSize).rawValue) \(hiddenSize), if there is no head_dim")
         }
         return hiddenSize / heads
     }
@@ -150,17 +149,17 @@ extension ModelConfiguration: Codable {
     }
 }
 
-/// What the blocks of some families do each in their own way: which positions they see, and how these are told.
+/// Per-block settings of some families: the attention window and the position encoding.
 extension ModelConfiguration {
     /// The rotary embeddings of a file.
     struct Rotations {
         var theta: Double
         var scaling = RotaryScaling.none
-        /// Of sliding blocks, where the family has them.
+        /// Of sliding blocks, if the family has them.
         var slidingTheta: Double?
     }
 
-    /// `rope_theta` and `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5; where both stand they must agree.
+    /// `rope_theta` and `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5; if both are present they must agree.
     ///
     /// With blocks that slide, `rope_parameters` holds the parameters of either kind by its name.
     static func rotations(
@@ -176,7 +175,7 @@ extension ModelConfiguration {
             guard let nested else { return }
             guard outside == nil || outside == nested else {
                 throw .malformed(
-                    file: fields.file, field: key.rawValue, reason: "its rope_theta is \(nested), but the one outside is \(outside ?? 0)")
+                    file: fields.file, field: key.rawValue, reason: "its rope_theta is \(nested), but the top-level one is \(outside ?? 0)")
             }
             outside = nested
         }
@@ -198,7 +197,7 @@ extension ModelConfiguration {
             let value = try found.scaling(maxPositions: originalPositions)
             guard scaling == nil || scaling?.value == value else {
                 throw .malformed(
-                    file: fields.file, field: key.rawValue, reason: "it asks for another position scaling than \(scaling?.field ?? "")")
+                    file: fields.file, field: key.rawValue, reason: "its position scaling differs from \(scaling?.field ?? "")")
             }
             scaling = (value, key.rawValue)
             try agree(found.theta, with: &theta, key: key)
@@ -273,9 +272,9 @@ extension ModelConfiguration {
 }
 
 extension ModelFamily {
-    /// How the blocks of a model with so many attend; empty where all do alike.
+    /// How the blocks of a model with so many attend; empty if all do alike.
     func blockKinds(layers: Int) -> [ModelConfiguration.BlockKind] {
-        // What a file says is checked later.
+        // The file's values are checked later.
         let layers = max(0, min(layers, ModelConfiguration.mostLayers))
         switch pattern {
         case .alike: return []
@@ -284,10 +283,10 @@ extension ModelFamily {
         }
     }
 
-    /// `sliding_window`, where blocks slide.
+    /// `sliding_window`, if blocks slide.
     var slidingWindow: Int? { if case .used(let width) = window { width } else { nil } }
 
-    /// `rope_local_base_freq`, where blocks slide.
+    /// `rope_local_base_freq`, if blocks slide.
     var slidingRopeTheta: Double? { slidingWindow == nil ? nil : 10_000 }
 
     /// `query_pre_attn_scalar`, in Gemma's files.
@@ -324,117 +323,5 @@ private struct RopeParametersByKind: Codable {
         var container = encoder.container(keyedBy: Key.self)
         try container.encodeIfPresent(full, forKey: .full)
         try container.encodeIfPresent(sliding, forKey: .sliding)
-    }
-}
-
-/// Reads the fields of one configuration object, which may lie within another, and says which field of which file is wrong.
-struct ConfigurationFields<Key: CodingKey> {
-    private let container: KeyedDecodingContainer<Key>
-    private let names: [String]
-    let file: String
-    /// The field of the file that holds this object; empty for the file itself.
-    let path: String
-
-    init(_ decoder: any Decoder, keyedBy: Key.Type) throws(ConfigurationError) {
-        file = CodingUserInfoKey.configurationFile.flatMap { decoder.userInfo[$0] as? String } ?? "config.json"
-        path = decoder.codingPath.map(\.stringValue).joined(separator: ".")
-        do {
-            container = try decoder.container(keyedBy: Key.self)
-            names = try decoder.container(keyedBy: AnyName.self).allKeys.map(\.stringValue).sorted()
-        } catch {
-            if path.isEmpty { throw .unreadable(file: file, reason: "it must hold one JSON object") }
-            throw .malformed(file: file, field: path, reason: "its value must be an object")
-        }
-    }
-
-    /// Whether the field is there, be it null.
-    func contains(_ key: Key) -> Bool { container.contains(key) }
-
-    /// The names of the fields that are no `Key`, sorted.
-    func strangers() -> [String] { names.filter { Key(stringValue: $0) == nil } }
-
-    /// The value of a field; `nil` where it is absent or null.
-    func optional<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value? {
-        do {
-            return try container.decodeIfPresent(Value.self, forKey: key)
-        } catch let error as ConfigurationError {
-            throw error
-        } catch {
-            throw .malformed(file: file, field: name(key), reason: "its value must be \(Self.words(for: Value.self))")
-        }
-    }
-
-    /// The value of a field that has no default.
-    func required<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value {
-        guard let value = try optional(key, as: Value.self) else { throw .missing(file: file, field: name(key)) }
-        return value
-    }
-
-    func check(_ holds: Bool, _ key: Key, _ value: some CustomStringConvertible, _ allowed: String) throws(ConfigurationError) {
-        guard holds else { throw .outOfRange(file: file, field: name(key), value: value.description, allowed: allowed) }
-    }
-
-    func refuse(_ key: Key, found: String, supported: String) -> ConfigurationError {
-        .unsupported(file: file, field: name(key), found: found, supported: supported)
-    }
-
-    private func name(_ key: Key) -> String { path.isEmpty ? key.stringValue : "\(path).\(key.stringValue)" }
-
-    /// Any name, to list those of an object.
-    private struct AnyName: CodingKey {
-        let stringValue: String
-        let intValue: Int? = nil
-
-        init(stringValue: String) { self.stringValue = stringValue }
-
-        init?(intValue: Int) { nil }
-    }
-
-    private static func words(for type: Any.Type) -> String {
-        switch type {
-        case is Int.Type, is Int32.Type: "a whole number"
-        case is Double.Type: "a number"
-        case is Bool.Type: "true or false"
-        case is String.Type: "a string"
-        case is [String].Type: "a list of strings"
-        case is [Int].Type: "a list of whole numbers"
-        case is TokenIDList.Type: "a token id or a list of token ids"
-        default: "an object"
-        }
-    }
-}
-
-extension CodingUserInfoKey {
-    /// The file that is being decoded, for messages.
-    static var configurationFile: CodingUserInfoKey? { CodingUserInfoKey(rawValue: "autodidact.configuration-file") }
-}
-
-/// Reads and writes whole configuration files.
-enum ConfigurationDocument {
-    static func load<Value: Decodable>(_ type: Value.Type, from url: URL) throws(ConfigurationError) -> Value {
-        let data: Data
-        do { data = try ModelFile.text(at: url) } catch { throw .unreadable(file: url.path, reason: error.reason) }
-        let decoder = JSONDecoder()
-        if let key = CodingUserInfoKey.configurationFile { decoder.userInfo[key] = url.path }
-        do {
-            return try decoder.decode(Value.self, from: data)
-        } catch let error as ConfigurationError {
-            throw error
-        } catch {
-            throw .unreadable(file: url.path, reason: "it is not valid JSON")
-        }
-    }
-
-    /// Indented, with sorted keys and a final newline: equal values give equal files.
-    static func save(_ value: some Encodable, to url: URL) throws(ConfigurationError) {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        do {
-            var data = try encoder.encode(value)
-            data.append(UInt8(ascii: "\n"))
-            try data.write(to: url, options: .atomic)
-        } catch {
-            throw .unwritable(file: url.path, reason: error.localizedDescription)
-        }
     }
 }

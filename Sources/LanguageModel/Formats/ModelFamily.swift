@@ -1,6 +1,4 @@
-import Tensors
-
-/// A family of open models: what sets its decoders apart, and what transformers assumes where its `config.json` is silent.
+/// A family of open models: the features of its decoders, and the defaults that transformers assumes for its `config.json`.
 struct ModelFamily: Hashable, Sendable {
     /// `model_type` in `config.json`.
     let modelType: String
@@ -10,12 +8,12 @@ struct ModelFamily: Hashable, Sendable {
     var normalizesHeads = false
     /// Whether the whole query and key rows do.
     var normalizesRows = false
-    /// What normalises the residual stream, and where.
+    /// The kind and the position of the residual stream's norms.
     var norm = Architecture.Norm.rms
     var normPlacement = Architecture.NormPlacement.before
-    /// What stands between the feed-forward block's projections.
+    /// The activation between the feed-forward block's projections.
     var activation = Architecture.Activation.swiGLU
-    /// Whether positions are learned instead of told by rotation.
+    /// Whether positions are learned instead of rotary.
     var learnsPositions = false
     /// Whether token embeddings are multiplied by the root of their width.
     var scalesEmbeddings = false
@@ -27,17 +25,17 @@ struct ModelFamily: Hashable, Sendable {
     var mayBiasAttention = false
     /// Whether `mlp_bias` may ask for biases of the feed-forward block.
     var mayBiasFeedForward = false
-    /// How its files say that attention sees the whole sequence, where that is the only kind that is supported.
+    /// How its files say that attention sees the whole sequence, if that is the only kind that is supported.
     var window = Window.absent
-    /// Which blocks attend otherwise than the rest, where the file does not say.
+    /// Which blocks attend otherwise than the rest, if the file does not say.
     var pattern = Pattern.alike
     /// `max_position_embeddings`.
     let maxPositions: Int
-    /// `num_key_value_heads` where the file has no such field; nil where there are as many as query heads.
+    /// `num_key_value_heads` if the file has no such field; nil if there are as many as query heads.
     ///
     /// A null in the file always means as many as query heads.
     var keyValueHeads: Int?
-    /// `head_dim`; nil where it is `hidden_size / num_attention_heads`.
+    /// `head_dim`; nil if it is `hidden_size / num_attention_heads`.
     var headDimension: Int?
     /// `rms_norm_eps`.
     var normEpsilon = 1e-6
@@ -51,13 +49,13 @@ struct ModelFamily: Hashable, Sendable {
     var eosTokenIDs: [Int32] = []
     /// `pad_token_id`.
     var padTokenID: Int32?
-    /// What its files call fields that have another name in most families.
+    /// The family's own names for fields that most families name differently.
     var fieldNames: [ModelConfiguration.Key: ModelConfiguration.Key] = [:]
 
     /// The name of a field in its files.
     func field(_ key: ModelConfiguration.Key) -> ModelConfiguration.Key { fieldNames[key] ?? key }
 
-    /// What its files call the activation; the first is written.
+    /// The names of the activation in its files; the first is written.
     var activationNames: [String] {
         switch activation {
         case .swiGLU: ["silu"]
@@ -66,15 +64,15 @@ struct ModelFamily: Hashable, Sendable {
         }
     }
 
-    /// Where a `config.json` could ask for attention to the last positions alone.
+    /// The way in which a `config.json` can ask for sliding-window attention.
     enum Window: Hashable {
-        /// Nowhere; `sliding_window`, should it be there, has to be null.
+        /// None; `sliding_window`, if present, has to be null.
         case absent
         /// `use_sliding_window` has to be false, then `sliding_window` means nothing.
         case switched
         /// `sliding_window` is the width of the blocks that `layer_types` calls sliding.
         case used(default: Int)
-        /// `sliding_window` has to be null; where the field is missing, transformers takes this many positions.
+        /// `sliding_window` has to be null; if the field is missing, transformers takes this many positions.
         case field(default: Int)
     }
 
@@ -91,7 +89,7 @@ struct ModelFamily: Hashable, Sendable {
     /// The families that can be read, with the defaults of their configuration classes in transformers.
     static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2]
 
-    /// The family of a `model_type`, where it is supported.
+    /// The family of a `model_type`, if it is supported.
     static func named(_ modelType: String) -> ModelFamily? { all.first { $0.modelType == modelType } }
 
     /// Qwen3, dense (arXiv:2505.09388).
@@ -134,122 +132,4 @@ struct ModelFamily: Hashable, Sendable {
     static let olmo2 = ModelFamily(
         modelType: "olmo2", className: "Olmo2ForCausalLM", normalizesRows: true, normPlacement: .after, mayBiasAttention: true,
         maxPositions: 2048, normEpsilon: 1e-5, eosTokenIDs: [50_279], padTokenID: 1)
-}
-
-/// `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5.
-struct RopeParameters: Codable {
-    /// `rope_theta`, where it stands here.
-    let theta: Double?
-    private let type: String
-    private let factor: Double?
-    private let lowFrequencyFactor: Double?
-    private let highFrequencyFactor: Double?
-    private let originalPositions: Int?
-    /// Where it was read, for messages.
-    private let file: String
-    private let field: String
-
-    /// The names of the file.
-    enum Key: String, CodingKey, CaseIterable {
-        case factor
-        case theta = "rope_theta"
-        case type = "rope_type"
-        case oldType = "type"
-        case lowFrequencyFactor = "low_freq_factor"
-        case highFrequencyFactor = "high_freq_factor"
-        case originalPositions = "original_max_position_embeddings"
-        case partialFactor = "partial_rotary_factor"
-    }
-
-    /// Reads the entries; one that is not known is refused by name, because it would change what the positions mean.
-    init(from decoder: any Decoder) throws {
-        let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
-        file = fields.file
-        field = fields.path
-        if let stranger = fields.strangers().first {
-            throw ConfigurationError.unsupported(
-                file: file, field: field, found: "the entry “\(stranger)”", supported: Key.allCases.map(\.rawValue).joined(separator: ", "))
-        }
-        let partialFactor: Double = try fields.optional(.partialFactor) ?? 1
-        guard partialFactor == 1 else { throw fields.refuse(.partialFactor, found: "\(partialFactor)", supported: "1") }
-        theta = try fields.optional(.theta)
-        // transformers 5 may leave the usual type out; in the form of transformers 4 an entry without one is a mistake.
-        let silent = field.hasPrefix(ModelConfiguration.Key.ropeParameters.rawValue) ? "default" : "without a type"
-        type = try fields.optional(.type) ?? fields.optional(.oldType) ?? silent
-        factor = try fields.optional(.factor)
-        lowFrequencyFactor = try fields.optional(.lowFrequencyFactor)
-        highFrequencyFactor = try fields.optional(.highFrequencyFactor)
-        originalPositions = try fields.optional(.originalPositions)
-    }
-
-    /// The scaling that the entries ask for; `maxPositions` stands in for a missing `original_max_position_embeddings`.
-    func scaling(maxPositions: Int) throws(ConfigurationError) -> RotaryScaling {
-        func required(_ value: Double?, _ key: Key) throws(ConfigurationError) -> Double {
-            guard let value else { throw .missing(file: file, field: "\(field).\(key.rawValue)") }
-            return value
-        }
-        let scaling: RotaryScaling
-        switch type {
-        case "default":
-            scaling = .none
-        case "linear":
-            scaling = .linear(factor: try required(factor, .factor))
-        case "llama3":
-            scaling = .llama3(
-                factor: try required(factor, .factor), lowFrequencyFactor: try required(lowFrequencyFactor, .lowFrequencyFactor),
-                highFrequencyFactor: try required(highFrequencyFactor, .highFrequencyFactor),
-                originalPositions: originalPositions ?? maxPositions)
-        default:
-            throw .unsupported(file: file, field: field, found: "position scaling “\(type)”", supported: "default, linear, llama3")
-        }
-        try scaling.validate(file: file, field: field)
-        return scaling
-    }
-}
-
-extension RopeParameters {
-    /// The entries for a scaling; `theta` is left out where it is nil.
-    init(theta: Double?, scaling: RotaryScaling) {
-        self.theta = theta
-        file = "config.json"
-        field = ModelConfiguration.Key.ropeParameters.rawValue
-        switch scaling {
-        case .none:
-            (type, factor, lowFrequencyFactor, highFrequencyFactor, originalPositions) = ("default", nil, nil, nil, nil)
-        case .linear(let factor):
-            (type, self.factor, lowFrequencyFactor, highFrequencyFactor, originalPositions) = ("linear", factor, nil, nil, nil)
-        case .llama3(let factor, let low, let high, let positions):
-            (type, self.factor, lowFrequencyFactor, highFrequencyFactor, originalPositions) = ("llama3", factor, low, high, positions)
-        }
-    }
-
-    /// Writes the entries that are set.
-    func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: Key.self)
-        try container.encode(type, forKey: .type)
-        try container.encodeIfPresent(theta, forKey: .theta)
-        try container.encodeIfPresent(factor, forKey: .factor)
-        try container.encodeIfPresent(lowFrequencyFactor, forKey: .lowFrequencyFactor)
-        try container.encodeIfPresent(highFrequencyFactor, forKey: .highFrequencyFactor)
-        try container.encodeIfPresent(originalPositions, forKey: .originalPositions)
-    }
-}
-
-extension RotaryScaling {
-    /// Checks the range of every factor.
-    func validate(file: String, field: String) throws(ConfigurationError) {
-        func check(_ holds: Bool, _ key: RopeParameters.Key, _ value: Double, _ allowed: String) throws(ConfigurationError) {
-            guard holds else { throw .outOfRange(file: file, field: "\(field).\(key.rawValue)", value: "\(value)", allowed: allowed) }
-        }
-        switch self {
-        case .none: break
-        case .linear(let factor):
-            try check(factor >= 1 && factor.isFinite, .factor, factor, "1 or more")
-        case .llama3(let factor, let low, let high, let originalPositions):
-            try check(factor >= 1 && factor.isFinite, .factor, factor, "1 or more")
-            try check(low > 0 && low.isFinite, .lowFrequencyFactor, low, "positive numbers")
-            try check(high > low && high.isFinite, .highFrequencyFactor, high, "above low_freq_factor, which is \(low)")
-            try check(originalPositions > 0, .originalPositions, Double(originalPositions), "positive numbers")
-        }
-    }
 }

@@ -1,10 +1,10 @@
 import Foundation
 import Texts
 
-/// The tokenizer in the metadata, as the `tokenizer.json` that would say the same.
+/// The tokenizer in the metadata, as the `tokenizer.json` that is equivalent to it.
 extension GGUFFile {
     /// The kinds of tokens in `tokenizer.ggml.token_type`.
-    enum TokenKind: Int {
+    enum TokenType: Int {
         case normal = 1
         case unknown, control, userDefined, unused, byte
     }
@@ -75,13 +75,13 @@ extension GGUFFile {
         return .object(members)
     }
 
-    private func kinds(of count: Int) throws(GGUFError) -> [TokenKind] {
+    private func kinds(of count: Int) throws(GGUFError) -> [TokenType] {
         let field = "tokenizer.ggml.token_type"
         guard let value = metadata[field] else { return Array(repeating: .normal, count: count) }
         guard case .integers(let numbers) = value, numbers.count == count else {
             throw .malformed(file: name, field: field, reason: "it must be a list of \(count) whole numbers")
         }
-        return numbers.map { TokenKind(rawValue: $0) ?? .normal }
+        return numbers.map { TokenType(rawValue: $0) ?? .normal }
     }
 
     /// How text is cut into words by the name of a pre-tokenizer.
@@ -109,7 +109,7 @@ extension GGUFFile {
         }
         let unknown = try token("unknown_token_id").map { Int($0) } ?? 0
         guard tokens.indices ~= unknown else {
-            throw .malformed(file: name, field: "tokenizer.ggml.unknown_token_id", reason: "\(unknown) is no token")
+            throw .malformed(file: name, field: "tokenizer.ggml.unknown_token_id", reason: "\(unknown) is not a token id")
         }
         let marksFront = try flag("tokenizer.ggml.add_space_prefix") ?? true
         func replace(_ old: String, by new: String) -> JSONValue {

@@ -1,11 +1,11 @@
 import Synchronization
 public import Tensors
 
-/// A batch that sequences join and leave between any two tokens, spread over cores.
+/// A continuous batch: sequences join and leave between any two tokens, and are spread over cores.
 ///
 /// Each step draws one token for every sequence; those that have joined since the last one have their prompts read in it, and each has a
 /// rule, key and end of its own. A sequence is a function of weights, prompt, rule and key alone: on machines with our product kernels
-/// bit for bit what `Sampler` gives, whatever else is in the batch.
+/// bit for bit the same as from `Sampler`, regardless of the rest of the batch.
 public struct ContinuousBatch {
     /// The most positions that a sequence may take.
     public let capacity: Int
@@ -45,9 +45,9 @@ public struct ContinuousBatch {
     /// How many sequences can join before the next step.
     public var freeRows: Int { lanes.reduce(0) { $0 + $1.work.withLock(\.freeRows) } }
 
-    /// Takes a sequence in; there must be a free row, and room for its positions.
+    /// Adds a sequence; there must be a free row, and room for its positions.
     ///
-    /// Sequences of one prompt that join together share its reading, where they fit on one core.
+    /// Sequences of one prompt that join together share its prefill, if they fit on one core.
     public func join(_ entry: BatchEntry, id: Int) {
         precondition(
             !entry.prompt.isEmpty && entry.positions <= capacity, "a sequence of \(entry.positions) positions in a batch of \(capacity)")
@@ -57,12 +57,12 @@ public struct ContinuousBatch {
         lanes[place].work.withLock { $0.join(entry, id: id) }
     }
 
-    /// Lets a sequence go that nobody waits for any more; one that is not there is no mistake.
+    /// Removes a sequence that is no longer wanted; an unknown id is ignored.
     public func leave(_ id: Int) {
         for lane in lanes where lane.work.withLock({ $0.leave(id) }) { return }
     }
 
-    /// One token for every sequence; what ended has left the batch.
+    /// One token for every sequence; sequences that ended have left the batch.
     public func step() -> [BatchOutcome] {
         let results = Mutex<[[BatchOutcome]]>(Array(repeating: [], count: lanes.count))
         if isTogether {
@@ -92,13 +92,13 @@ public struct BatchEntry: Sendable {
     public let maximumTokens: Int
     /// The tokens that end it.
     public let stopTokens: Set<Int32>
-    /// How many of the most probable tokens are told at each place; 0 for none.
+    /// How many of the most probable tokens are reported at each position; 0 for none.
     public let alternatives: Int
     /// Whether the logprobs of the prompt's own tokens are wanted.
     public let scoresPrompt: Bool
-    /// What says which tokens may follow; nil where all may.
+    /// The constraint on the next token; nil if any token may follow.
     public let guide: (any TokenGuide)?
-    /// How much less probable tokens are that it has already.
+    /// The penalties for tokens that the sequence already contains.
     public let penalties: TokenPenalties
 
     /// A sequence of this prompt.
@@ -121,215 +121,45 @@ public struct BatchEntry: Sendable {
     public var positions: Int { prompt.count + maximumTokens }
 }
 
-/// A token that was read or drawn, with what else was probable there.
+/// A token of a prompt or completion, with the most probable alternatives.
 public struct BatchToken: Sendable, Hashable {
     /// Its index and its logprob under the model's own distribution.
     public let chosen: RankedToken
-    /// The most probable tokens at its place, the most probable first.
+    /// The most probable tokens at its position, the most probable first.
     public let alternatives: [RankedToken]
 }
 
-/// What a step did to one sequence.
+/// The result of one step for one sequence.
 public struct BatchOutcome: Sendable {
-    /// Whose it is.
+    /// The sequence's id.
     public let id: Int
     /// The prompt's tokens but the first, of which nothing is known; nil unless they were asked for and have just been read.
     public internal(set) var prompt: [BatchToken]?
-    /// What was drawn; nil where nothing was to be drawn.
+    /// The sampled token; nil if none was to be sampled.
     public internal(set) var drawn: BatchToken?
-    /// Why it ended, after which it has left the batch; nil where it goes on.
+    /// Why it ended, after which it has left the batch; nil if it continues.
     public internal(set) var end: ContinuationEnd?
 }
 
-/// What one core continues of a running batch.
-struct BatchLane {
-    private let passes: SlottedPasses
-    private let pool: BufferPool
-    private var freeSlots: [Int]
-    private var joining: [Row] = []
-    private var active: [Row] = []
-
-    /// Positions of a prompt whose logits are held at once.
-    private static let positionsAtOnce = 128
-
-    /// A sequence under way.
-    private struct Row {
-        let id: Int
-        let entry: BatchEntry
-        let slot: Int
-        /// How many tokens were drawn, and the last of them.
-        var count = 0
-        var last: Int32 = 0
-        /// What says which tokens may follow by now.
-        var guide: (any TokenGuide)?
-        /// Its tokens, where those that it has are to be less probable.
-        var penalized: PenalizedTokens?
-
-        init(id: Int, entry: BatchEntry, slot: Int) {
-            (self.id, self.entry, self.slot, guide) = (id, entry, slot, entry.guide)
-            penalized = PenalizedTokens(entry.penalties, prompt: entry.prompt)
-        }
-
-        /// The draw of its next token, from a row of logits.
-        func draw(at row: Int) -> TokenDraw { TokenDraw(row: row, rule: entry.rule, key: entry.key, counter: count) }
-
-        /// Takes what was drawn from a row of logits, or another token where that one may not follow.
-        mutating func take(_ first: DrawnToken, from logits: Tensor, at row: Int, pool: BufferPool, into outcome: inout BatchOutcome) {
-            var (token, open) = (first.token, (logits: logits, row: row))
-            if let penalized {
-                open = (penalized.logits(from: logits, row: row), 0)
-                token = open.logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: count, pool: pool).token
-            }
-            if let guide, !guide.admits(token) {
-                let admitted = guide.admitted(insteadOf: token, from: open.logits, row: open.row) { logits, number in
-                    // No place of a sequence has such a number.
-                    logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: count + number << 32, pool: pool)
-                }
-                guard let admitted else {
-                    // Nothing that the vocabulary has may follow: the text is cut here.
-                    outcome.end = .length
-                    return
-                }
-                token = admitted
-            }
-            penalized?.append(token)
-            // Whatever it was drawn from, its logprob is the model's own.
-            let drawn = RankedToken(token: token, logprob: token == first.token ? first.logprob : logits.logprob(row: row, of: token))
-            outcome.drawn = BatchToken(chosen: drawn, alternatives: logits.mostProbable(entry.alternatives, row: row))
-            (count, last) = (count + 1, token)
-            if entry.stopTokens.contains(token) {
-                outcome.end = .stopToken
-            } else if guide?.take(token) == false {
-                outcome.end = .stopTest
-            } else if count >= entry.maximumTokens {
-                outcome.end = .length
-            }
-        }
-    }
-
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int) {
-        let pool = BufferPool()
-        self.pool = pool
-        passes = SlottedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, pool: pool)
-        freeSlots = Array((0..<rows).reversed())
-    }
-
-    var freeRows: Int { freeSlots.count }
-
-    /// Whether a sequence of the same prompt has joined since the last step, with which it would be read.
-    func reads(_ prompt: [Int32]) -> Bool { joining.contains { $0.entry.prompt == prompt } }
-
-    /// Takes a sequence in; its prompt is read in the next step.
-    mutating func join(_ entry: BatchEntry, id: Int) {
-        guard let slot = freeSlots.popLast() else { preconditionFailure("more sequences than free rows") }
-        joining.append(Row(id: id, entry: entry, slot: slot))
-    }
-
-    /// Lets a sequence go; false where it is not here.
-    mutating func leave(_ id: Int) -> Bool {
-        for rows in [\BatchLane.joining, \BatchLane.active] {
-            guard let place = self[keyPath: rows].firstIndex(where: { $0.id == id }) else { continue }
-            freeSlots.append(self[keyPath: rows].remove(at: place).slot)
-            return true
-        }
-        return false
-    }
-
-    /// Draws one token for every sequence, and reads the prompts of those that have joined.
-    mutating func step(_ workers: WorkerGroup? = nil) -> [BatchOutcome] {
-        var outcomes = decode(workers)
-        outcomes += read(workers)
-        let ended = Set(outcomes.filter { $0.end != nil }.map(\.id))
-        active.removeAll { row in
-            guard ended.contains(row.id) else { return false }
-            freeSlots.append(row.slot)
-            return true
-        }
-        return outcomes
-    }
-
-    private mutating func decode(_ workers: WorkerGroup?) -> [BatchOutcome] {
-        guard !active.isEmpty else { return [] }
-        let positions = active.map { Int32($0.entry.prompt.count + $0.count - 1) }
-        let logits = passes.advance(active.map(\.last), at: positions, slots: active.map(\.slot), workers: workers)
-        var outcomes: [BatchOutcome] = []
-        let drawn = logits.draw(active.indices.map { active[$0].draw(at: $0) }, pool: pool, workers: workers)
-        for index in active.indices {
-            var outcome = BatchOutcome(id: active[index].id)
-            active[index].take(drawn[index], from: logits, at: index, pool: pool, into: &outcome)
-            outcomes.append(outcome)
-        }
-        return outcomes
-    }
-
-    private mutating func read(_ workers: WorkerGroup?) -> [BatchOutcome] {
-        guard !joining.isEmpty else { return [] }
-        var prompts: [(tokens: [Int32], slots: [Int])] = []
-        var places: [Int] = []
-        for row in joining {
-            let known = prompts.firstIndex { $0.tokens == row.entry.prompt }
-            places.append(known ?? prompts.count)
-            if let known { prompts[known].slots.append(row.slot) } else { prompts.append((row.entry.prompt, [row.slot])) }
-        }
-        let reading = passes.read(prompts, workers: workers)
-        let logits = reading.logitsOfNext()
-        let drawing = joining.indices.filter { joining[$0].entry.maximumTokens > 0 }
-        let drawn = zip(drawing, logits.draw(drawing.map { joining[$0].draw(at: places[$0]) }, pool: pool, workers: workers))
-        let tokens = Dictionary(uniqueKeysWithValues: drawn.map { ($0, $1) })
-        var outcomes: [BatchOutcome] = []
-        for (index, place) in zip(joining.indices, places) {
-            var (row, outcome) = (joining[index], BatchOutcome(id: joining[index].id))
-            if row.entry.scoresPrompt { outcome.prompt = Self.scores(of: row.entry, prompt: place, in: reading) }
-            if let token = tokens[index] {
-                row.take(token, from: logits, at: place, pool: pool, into: &outcome)
-            } else {
-                outcome.end = .length
-            }
-            active.append(row)
-            outcomes.append(outcome)
-        }
-        joining = []
-        return outcomes
-    }
-
-    /// The logprobs of a prompt's own tokens but the first.
-    private static func scores(of entry: BatchEntry, prompt: Int, in reading: PromptReading) -> [BatchToken] {
-        var tokens: [BatchToken] = []
-        let scored = entry.prompt.count - 1
-        for start in stride(from: 0, to: scored, by: positionsAtOnce) {
-            let positions = start..<min(start + positionsAtOnce, scored)
-            let logits = reading.logits(ofPrompt: prompt, at: positions)
-            for (row, position) in positions.enumerated() {
-                let token = entry.prompt[position + 1]
-                tokens.append(
-                    BatchToken(
-                        chosen: RankedToken(token: token, logprob: logits.logprob(row: row, of: token)),
-                        alternatives: logits.mostProbable(entry.alternatives, row: row)))
-            }
-        }
-        return tokens
-    }
-}
-
-/// Says which tokens may follow in one sequence of a batch.
+/// A constraint on the next token of one sequence in a batch (constrained decoding).
 public protocol TokenGuide: Sendable {
     /// Whether a token may follow.
     func admits(_ token: Int32) -> Bool
-    /// Moves on by a token that may follow and does not end the sequence; false where nothing can follow it.
+    /// Moves on by a token that may follow and does not end the sequence; false if nothing can follow it.
     mutating func take(_ token: Int32) -> Bool
 }
 
 extension TokenGuide {
-    /// What is drawn where only some tokens may follow: each as probable as the model has it among them.
+    /// Samples among the allowed tokens, each in proportion to the model's probability.
     ///
-    /// What may not follow is taken out and drawn again, which gives that distribution and mostly asks for one token alone. Only where the
-    /// model keeps wanting what it cannot have are all tokens asked for.
+    /// A forbidden token is masked and the draw is repeated, which gives that distribution and usually tests only one token. All tokens are
+    /// tested only if the model keeps drawing forbidden ones.
     ///
     /// - Parameters:
-    ///   - first: What was drawn from all tokens, and may not follow.
+    ///   - first: The forbidden token that was drawn from the full vocabulary.
     ///   - row: Of the logits [n, V].
-    ///   - draw: Draws from the only row of other logits, each number from another place of the sequence's stream.
-    /// - Returns: Nil where no token may follow.
+    ///   - draw: Draws from the only row of other logits, each number from another position of the sequence's stream.
+    /// - Returns: Nil if no token may follow.
     func admitted(
         insteadOf first: Int32, from logits: Tensor, row: Int, draw: (_ logits: Tensor, _ number: Int) -> DrawnToken
     ) -> Int32? {

@@ -52,7 +52,7 @@ final class HubConnection: Sendable {
             let siblings: [File]?
         }
         guard let listing = try? JSONDecoder().decode(Listing.self, from: answer), HubModelName.isCommit(listing.sha) else {
-            throw .unreadable(place: place, reason: "it is no list of a model's files")
+            throw .unreadable(place: place, reason: "it is not a list of a model's files")
         }
         return (listing.sha, listing.siblings?.map(\.rfilename) ?? [])
     }
@@ -70,7 +70,7 @@ final class HubConnection: Sendable {
         // Some proxies send small files without a length.
         if size == nil, isHash, !file.hasSuffix(".safetensors") { size = try await answer(to: place, about: name).body.count }
         guard let size, size >= 0, isHash else {
-            throw HubError.unreadable(place: place, reason: "it does not say size and hash of the file")
+            throw HubError.unreadable(place: place, reason: "it does not state the file's size and hash")
         }
         return FileHead(name: file, hash: hash, size: size)
     }
@@ -123,7 +123,7 @@ final class HubConnection: Sendable {
         for _ in 0..<Self.mostPages {
             let reply = try await answer(to: place, about: name)
             guard let entries = try? JSONDecoder().decode([Entry].self, from: reply.body) else {
-                throw HubError.unreadable(place: place, reason: "it is no list of a model's files")
+                throw HubError.unreadable(place: place, reason: "it is not a list of a model's files")
             }
             names += entries.filter { $0.type == "file" }.map(\.path)
             guard let link = reply.headers["link"]?.firstMatch(of: /<([^>]+)>\s*;\s*rel="?next/) else { return names }
@@ -160,7 +160,7 @@ final class HubConnection: Sendable {
         for _ in 0..<Self.mostRedirections {
             var request = WebClient.Request(url: url, headers: ["User-Agent: autodidact", "Accept-Encoding: identity"])
             (request.isHead, request.idle, request.file) = (isHead, settings.patience, file)
-            if let token = settings.token, isOwn(url), !WebPlace.isInClear(url) {
+            if let token = settings.token, isOwn(url), !WebAddress.isCleartext(url) {
                 request.headers.append("Authorization: Bearer \(token.revealed)")
             }
             var reply = try await client.answer(to: request)
@@ -189,79 +189,9 @@ final class HubConnection: Sendable {
         return "\(scheme)://\(host.lowercased()):\(parts.port ?? (scheme == "https" ? 443 : 80))"
     }
 
-    /// The target of a redirection; an absolute address is taken as it stands, since it may be signed.
+    /// The target of a redirection; an absolute address is used unchanged, since it may be signed.
     private static func place(_ location: String, from url: String) -> String? {
-        if WebPlace.schemes.contains(where: location.lowercased().hasPrefix) { return location }
+        if WebAddress.schemes.contains(where: location.lowercased().hasPrefix) { return location }
         return URL(string: location, relativeTo: URL(string: url))?.absoluteString
     }
-}
-
-/// Decides whether and when a failed request to a hub is repeated: a pure value.
-struct HubRetries {
-    /// Twice the window of the hub's rate limits; a longer wait becomes an error that names it.
-    private static let longestWait = Duration.seconds(600)
-
-    private let connections: Int
-    private let errors: Int
-    private var failures = 0
-    private var backoff = Backoff()
-
-    /// - Parameters:
-    ///   - connections: The attempts in a row after which a failed connection is final.
-    ///   - errors: The same for a status that may pass, such as 429 or 503.
-    init(connections: Int, errors: Int) { (self.connections, self.errors) = (connections, errors) }
-
-    /// Forgets earlier failures, after data has arrived.
-    mutating func succeed() { self = HubRetries(connections: connections, errors: errors) }
-
-    /// The wait before the next attempt.
-    ///
-    /// - Throws: `HubError.unreachable` after the last attempt.
-    mutating func wait(after fault: TransportFault, at hub: String, jitter: Double) throws -> Duration {
-        failures += 1
-        let reason =
-            switch fault {
-            case .impossible(let reason), .notSent(let reason), .cut(let reason): reason
-            case .timedOut(let limit): "nothing came within \(limit.inWords)"
-            case .tooLong(let bytes): "the answer has more than \(bytes) bytes"
-            }
-        var isLasting = false
-        if case .impossible = fault { isLasting = true }
-        guard failures < connections, !isLasting else { throw HubError.unreachable(hub: hub, reason: reason) }
-        return backoff.next(asked: nil, jitter: jitter)
-    }
-
-    /// The wait before the next attempt; nil for a success.
-    ///
-    /// - Throws: `HubError` for a refusal, or after the last attempt.
-    mutating func wait(
-        after reply: Reply, from place: String, about name: HubModelName, settings: HubSettings, jitter: Double
-    ) throws -> Duration? {
-        if (200..<400).contains(reply.status) { return nil }
-        let hub = settings.endpoint, hasToken = settings.token != nil
-        let refusal = HubError.refused(place: place, status: reply.status, said: reply.hubMessage)
-        switch (reply.status, reply.headers["x-error-code"]) {
-        case (_, "GatedRepo"): throw HubError.gated(name, hub: hub, hasToken: hasToken)
-        case (_, "RevisionNotFound"): throw HubError.unknownRevision(name, hub: hub)
-        // The model exists, so the hub's own words say most. An account's download allowance does not return within minutes.
-        case (_, "EntryNotFound"), (_, "EgressLimitReached"): throw refusal
-        case (401, let code) where hasToken && code != "RepoNotFound": throw HubError.refusedToken(hub: hub)
-        // Without a token the hub answers 401 for private models and for unknown ones alike.
-        case (401, _), (404, _): throw HubError.unknown(name, hub: hub, hasToken: hasToken)
-        case (408, _), (425, _), (429, _), (500..., _):
-            failures += 1
-            guard failures < errors, reply.retryAfter ?? .zero <= Self.longestWait else {
-                guard reply.status == 429 else { throw refusal }
-                throw HubError.rateLimited(hub: hub, seconds: reply.retryAfter.map { Int($0 / .seconds(1)) }, hasToken: hasToken)
-            }
-            // The hub counts in whole seconds, so a limit may last one more.
-            return backoff.next(asked: reply.retryAfter.map { $0 + .seconds(1) }, jitter: jitter)
-        default: throw refusal
-        }
-    }
-}
-
-extension Reply {
-    /// The hub's explanation of an error, from the header or else from the body; empty if there is none.
-    fileprivate var hubMessage: String { headers["x-error-message"] ?? refused?.text ?? "" }
 }

@@ -87,7 +87,7 @@ struct OpenAIPolicyTests {
 
     @Test("ends completions at stop strings, which stay part of them", arguments: [true, false])
     func stops(isTold: Bool) async throws {
-        let policy = try await EndpointWorld(FakeEndpointTraits(tellsStops: isTold, isEndless: true)).policy()
+        let policy = try await EndpointWorld(FakeEndpointTraits(reportsStops: isTold, isEndless: true)).policy()
         let options = SamplingOptions(maximumTokens: 64, stopStrings: ["a"])
         let completions = try await policy.sample(requests(policy, ["ab", "cd"]), options: options).joined()
         for completion in completions where completion.stopReason == .stopString {
@@ -128,7 +128,7 @@ struct OpenAIPolicyTests {
             name: policy.name, address: policy.address, options: policy.options, traits: policy.traits,
             connection: EndpointWorld(FakeEndpointTraits(drawsSeveral: false)).connection(), text: policy.text)
         let none = try await liar.sample(requests(liar, ["ab"]), options: SamplingOptions(maximumTokens: 2))[0]
-        #expect(none.count == 3 && none.allSatisfy { $0.missing?.contains("3 completions were asked for, and 1 came") == true })
+        #expect(none.count == 3 && none.allSatisfy { $0.missing?.contains("3 completions were requested, but 1 were returned") == true })
         for sequence in [
             ScoredSequence(context: [], targets: policy.encode("a")),
             ScoredSequence(context: policy.encode("a"), targets: [TokenPieces.end]),
