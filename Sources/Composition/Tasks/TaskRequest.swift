@@ -1,11 +1,19 @@
-package import Autodidact
+public import Autodidact
 import Foundation
 package import Remote
 import RunStore
 public import TaskLibrary
 import Texts
 
-/// The task of a run, and how its file is read.
+/// A task, named as `--task` names it: a built-in task, or a file of problems with its verifier.
+///
+/// ```swift
+/// let problems = try await TaskRequest("sums.jsonl", verifier: "number").withFamily { family in
+///     var stream = family.problems(.train, levels: [], key: SeedTree(root: 1))
+///     return stream.next(3)
+/// }
+/// print(problems.map(\.prompt))
+/// ```
 public struct TaskRequest: Sendable, Hashable, Codable {
     /// A task of the catalogue, or the path of a file; nil for the default task.
     public var name: String?
@@ -23,6 +31,22 @@ public struct TaskRequest: Sendable, Hashable, Codable {
         _ name: String? = nil, verifier: String? = nil, fields: RowFields = RowFields(), rubric: String? = nil, maximumTokens: Int? = nil
     ) {
         (self.name, self.verifier, self.fields, self.rubric, self.maximumTokens) = (name, verifier, fields, rubric, maximumTokens)
+    }
+
+    /// Opens the task, and stops the sandbox, verifier processes and judge connections that it needs when `work` ends.
+    ///
+    /// - Parameter isUnconfined: Whether programs that a model writes run without a sandbox.
+    /// - Throws: `BadInput`, `UnknownTask` or `TaskFileError` for a task that cannot be used; `SandboxError`; the error of `work`.
+    public func withFamily<Result>(
+        isUnconfined: Bool = false, environment: RunEnvironment = RunEnvironment(), _ work: (any TaskFamily) async throws -> Result
+    ) async throws -> Result {
+        try await environment.fetchJudge(of: verifier)
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
+            let task = try OpenedTask(self, programs: programs).with(maximumTokens: maximumTokens ?? 0)
+            try await programs.prepare(judging: task)
+            if let note = task.note { environment.notify(note) }
+            return try await work(task.family)
+        }
     }
 }
 
