@@ -1,14 +1,9 @@
 import ArgumentParser
 import Autodidact
-import Backends
 import Composition
 import LanguageModel
 import Remote
-import Reports
-import RunStore
 import TaskLibrary
-import Tensors
-import Texts
 
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -102,80 +97,21 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     mutating func run() async throws {
-        if let preferences { return try examine(preferences: preferences) }
-        let task = task ?? ""
-        guard TaskName.isFile(task) else {
-            throw TaskName.refusal(of: task)
-                ?? BadInput("'\(task)' is not the path of a file; tasks that come with Autodidact are checked by its tests")
+        let console = output.console
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: own)
+        let refusal: String?
+        if let preferences {
+            let findings = try CheckRequest.examine(preferences: preferences, environment: environment)
+            try console.show(findings, text: findings.text(color: console.color))
+            refusal = findings.refusal
+        } else {
+            var request = CheckRequest(task: own.request(task), model: model, problems: problems)
+            (request.conversation, request.settings) = (conversation, assignments)
+            (request.resumes, request.isUnconfined) = (resumption.resume, programs.isUnconfined)
+            let examination = try await request.run(environment: environment)
+            try console.show(examination, text: examination.text(color: console.color))
+            refusal = examination.refusal
         }
-        let (path, console, own) = (task, output.console, own)
-        let cores = problems == nil ? Cores(1) : engine.cores
-        let conversation = conversation
-        let shelf = try await models.shelf(with: model, console: console)
-        let name = try model.map { name throws(BadInput) in try ModelName(name, on: shelf) }
-        let names = [name].compactMap(\.self)
-        let backend = try RemoteSettings.resolved(assignments, for: names, judge: own.request().judgePlace)
-        // An endpoint does not tell how it counts, and can be measured all the same.
-        let isCounted = problems == nil || name?.place != .endpoint
-        let reader = try (isCounted ? name : nil).map {
-            try PromptReader($0, conversation: conversation, settings: backend, cores: cores)
-        }
-        let problems = problems
-        let key = problems == nil ? nil : try remote.key(for: names)
-        let answers = problems == nil ? nil : try resumption.answerFile(of: "check \(task)", by: names, console: console)
-        let (confinement, environment) = (programs.confinement, try await own.environment(models, engine, console: console))
-        let examination = try await Interruption.shared.stopping {
-            console.note("stopping")
-        } perform: {
-            try await ProgramHost.with(confinement, in: environment) { programs in
-                let verifier = try own.request().rowVerifier(programs: programs)
-                let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: own.fields), named: path, fields: own.fields)
-                let (task, faults) = try JSONLTask.examine(rows, fields: own.fields, verifier: verifier, runner: programs.needed)
-                try task.checkRubric()
-                try await programs.prepare(backend: backend)
-                let room = own.maximumTokens ?? JSONLTask.defaultMaximumTokens
-                var examination = try await TaskExamination(
-                    task.with(maximumTokens: room), faults: faults, reader: reader, taught: reader?.taughtTasks ?? [],
-                    tell: console.note)
-                try Task.checkCancellation()
-                if let name, let problems, examination.refusal == nil {
-                    let measured =
-                        if let policy = reader?.policy {
-                            await MeasuredPolicy(policy)
-                        } else {
-                            try await MeasuredPolicy(
-                                name, on: shelf, cores: cores, conversation: conversation, key: key, settings: backend, host: programs)
-                        }
-                    examination.add(
-                        try await accuracy(
-                            of: measured, on: task.with(maximumTokens: room), problems: problems, keeping: answers, console: console))
-                }
-                return examination
-            }
-        }
-        try console.show(examination, text: examination.text(color: console.color))
-        if let refusal = examination.refusal { throw BadInput(refusal) }
+        if let refusal { throw BadInput(refusal) }
     }
-}
-
-/// What a model solves of a file's held-out problems; `answers` keeps those of one at an endpoint until it is measured.
-private func accuracy(
-    of model: MeasuredPolicy, on task: JSONLTask, problems: Int, keeping answers: AnswerFile?, console: Console
-) async throws -> EvalResultJSON {
-    var model = model
-    if let answers { model.keep(answers.answers) }
-    let measurement: AccuracyMeasurement
-    do {
-        measurement = try await evaluation(
-            of: model, on: task, levels: [], settings: EvaluationSettings(problems: problems), clock: SystemClock())
-        if let note = measurement.note { console.note(note) }
-        if let failure = measurement.failure { throw failure }
-    } catch {
-        answers?.tellWhatIsKept(after: error, console)
-        throw error
-    }
-    try answers?.remove()
-    return EvalResultJSON(
-        model: model.policy.name, task: task.card.slug, result: measurement.result, leftOut: measurement.leftOut, votedBy: task.votedBy,
-        notes: measurement.conditions + measurement.notes)
 }

@@ -1,14 +1,7 @@
 import ArgumentParser
-import Autodidact
-import Backends
 import Composition
-import Foundation
 import LanguageModel
-import Remote
 import Reports
-import RunStore
-import Tensors
-import Texts
 
 struct ModelsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -23,7 +16,7 @@ struct ModelsCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            let (entries, console) = (try models.shelf().named, output.console)
+            let console = output.console, entries = try ModelRequest.list(environment: RunEnvironment(console, models: models))
             try console.show(
                 entries,
                 text: entries.isEmpty
@@ -54,29 +47,11 @@ struct ModelsCommand: AsyncParsableCommand {
 
         mutating func run() async throws {
             let console = output.console
-            let model = try ModelName(name, on: try await models.shelf(with: name, console: console))
-            let settings = try elsewhere.settings(for: [model])
-            let key = try elsewhere.remote.key(for: [model])
-            if conversation != ConversationFormat.automatic, model.place != .endpoint {
-                throw BadInput("--conversation would have no effect: the model is not at an endpoint")
-            }
-            switch model {
-            case .here(let place):
-                let description = await ModelDescription(try OpenedModel(place, weights: .frozen))
-                try console.show(description, text: description.text(color: console.color))
-            case .service(let address):
-                var pacing = settings.pacing(at: .service, clock: SystemClock())
-                pacing.tell = console.note
-                let offer = try await ServiceOffer(of: address, key: key, pacing: pacing)
-                let description = RemoteDescription(offer, at: address)
-                try console.show(description, text: description.text(color: console.color))
-            case .endpoint(let address):
-                let conversation = conversation
-                let description = try await ProgramHost.with(in: RunEnvironment(output.console)) { host in
-                    let policy = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
-                    return RemoteDescription(policy, at: address)
-                }
-                try console.show(description, text: description.text(color: console.color))
+            let description = try await ModelRequest(name, conversation: conversation, settings: elsewhere.assignments)
+                .describe(environment: RunEnvironment(console, models: models, remote: elsewhere.remote))
+            switch description {
+            case .local(let model): try console.show(description, text: model.text(color: console.color))
+            case .remote(let model): try console.show(description, text: model.text(color: console.color))
             }
         }
     }
@@ -95,63 +70,13 @@ struct ModelsCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() async throws {
-            guard let model = HubModelName(name) else { throw BadInput("'\(name.shown)' is no model of the hub; write OWNER/NAME") }
-            let (shelf, console) = (try ModelShelf(folder: nil), output.console)
-            let settings = try HubSettings(environment: ProcessInfo.processInfo.environment)
-            if settings.isOffline {
-                throw BadInput(
-                    "HF_HUB_OFFLINE forbids to ask for the newest state of '\(model)'; unset it, or take what 'autodidact models' lists")
-            }
-            let snapshot = try await shelf.download(model, settings: settings, isRead: false, environment: RunEnvironment(console))
-            let fetched = FetchedModel(name: "\(model)", commit: snapshot.commit, folder: snapshot.folder.path)
+            let console = output.console, fetched = try await ModelRequest(name).fetch(environment: RunEnvironment(console))
             try console.show(fetched, text: fetched.folder)
         }
     }
 }
 
-/// A model that lies in the cache.
-private struct FetchedModel: Encodable {
-    let name: String
-    let commit: String
-    let folder: String
-}
-
-/// All that is known of a model.
-struct ModelDescription: Encodable {
-    let name: String
-    let folder: String
-    /// The commit of the hub that the files are of; nil for a folder of the user's own.
-    let commit: String?
-    let architecture: String
-    let parameters: Int
-    let layers: Int
-    let width: Int
-    let feedForward: Int
-    let heads: Int
-    let keyHeads: Int
-    let headWidth: Int
-    let vocabulary: Int
-    let contextLength: Int
-    let tiesHead: Bool
-    /// The format that it is prompted in by default; nil where its chat template cannot be run.
-    let conversation: String?
-    /// SHA-256 of the weights as a run names them.
-    let weightsHash: String
-
-    init(_ model: OpenedModel) async {
-        let configuration = model.directory.configuration
-        (name, folder, parameters) = (model.name, model.place.folder.path, model.parameters)
-        commit = model.place.snapshot?.commit
-        architecture = configuration.modelType
-        (layers, width, feedForward) = (configuration.layers, configuration.hiddenSize, configuration.intermediateSize)
-        (heads, keyHeads, headWidth) = (configuration.attentionHeads, configuration.keyValueHeads, configuration.headDimension)
-        (vocabulary, contextLength) = (configuration.vocabularySize, configuration.maxPositions)
-        tiesHead = configuration.tiesWordEmbeddings
-        // What a run would refuse is still shown.
-        conversation = (try? model.conversation(ConversationFormat.automatic))?.format.name
-        weightsHash = await EmbeddedPolicy(model.directory, name: model.name, cores: Cores(1)).weightsHash
-    }
-
+extension ModelDescription {
     /// The description for people.
     func text(color: TerminalColor) -> String {
         let heads = "\(heads) query and \(keyHeads) key heads of \(headWidth)"
@@ -167,29 +92,7 @@ struct ModelDescription: Encodable {
     }
 }
 
-/// What is known of a model that computes elsewhere, once it was asked.
-struct RemoteDescription: Encodable {
-    let name: String
-    let url: String
-    let model: String
-    /// What a recipe may ask of it.
-    let capabilities: [String]
-    /// What was measured at an endpoint; empty for a training service, which is measured when a run begins.
-    let findings: [String]
-    /// Tokens that a service says its model takes; absent where it does not say.
-    let contextLength: Int?
-
-    init(_ policy: OpenAIPolicy, at address: OpenAIAddress) {
-        (name, url, model) = (address.description, address.url, address.model)
-        (capabilities, findings, contextLength) = (policy.capabilities.map(\.rawValue).sorted(), policy.findings, nil)
-    }
-
-    init(_ offer: ServiceOffer, at address: ServiceAddress) {
-        (name, url, model) = (address.description, address.url, address.baseModel)
-        (capabilities, findings) = (Capability.allCases.map(\.rawValue).sorted(), [])
-        contextLength = offer.contextLength
-    }
-
+extension RemoteDescription {
     /// The description for people.
     func text(color: TerminalColor) -> String {
         var rows = [

@@ -1,9 +1,6 @@
 import ArgumentParser
 import Autodidact
-import Backends
 import Composition
-import LanguageModel
-import Remote
 import Reports
 import RunStore
 import Texts
@@ -23,135 +20,16 @@ struct PlanCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func run() async throws {
-        let (console, options, models, engine) = (output.console, options, models, engine)
-        let request = options.request
+        let (console, request) = (output.console, options.request)
         if request.parentRun == nil, !store.repeated.isEmpty { throw BadInput("--store would have no effect without --from") }
-        let parent = try request.parentRun.map { [store] in try ParentRun($0, in: try store.openExisting()) }
-        let plan = try await Interruption.shared.stopping {
-            console.note("stopping")
-        } perform: {
-            let environment = try await options.own.environment(models, engine, console: console)
-            return try await ProgramHost.with(options.programs.confinement, in: environment) { programs in
-                let vote = try request.vote()
-                if let note = vote?.note { console.note(note) }
-                let asked = try request.composed(programs: programs, task: vote?.draft(), parent: parent?.manifest)
-                let modelName = try parent?.model(requested: request.model, on: try models.shelf()) ?? request.model
-                let shelf = try await models.shelf(with: modelName, console: console)
-                let name = try ModelName(modelName ?? RunRequest.defaultModel, on: shelf)
-                _ = try options.remote.key(for: [name])
-                try asked.check(name)
-                /// For a model that the plan does not ask: one that is large, or elsewhere.
-                func tellOfRefusals() async throws {
-                    if asked.settings.conversation == ConversationFormat.plain.name { return }
-                    let guarded = try await request.protectingRefusals(in: asked, taught: [], programs: programs) { true }
-                    let added = guarded.settings.retention
-                    if added.tasks == asked.settings.retention.tasks { return }
-                    console.note(
-                        "note: if this is a chat model that refuses harmful requests, the run also protects that; to plan for it, add "
-                            + "--set retention.tasks=\(added.tasks.joined(separator: ",")) retention.problems=\(added.problems)")
-                }
-                guard case .here(let place) = name else {
-                    try await tellOfRefusals()
-                    if let note = asked.fileNote { console.note(note) }
-                    return try RunPlan(asked, trainedAt: name, vote: vote, tell: console.note)
-                }
-                let model = try OpenedModel(toTry: place, weights: asked.settings.weightUse)
-                let policy = try model.policy(engine.cores, of: asked.settings)
-                try asked.check(policy)
-                if asked.task.judgePlace == .endpoint {
-                    try await tellOfRefusals()
-                    if let note = asked.fileNote { console.note(note) }
-                    return RunPlan(asked, model: model.name, taught: model.taughtTasks, cost: nil)
-                }
-                try await programs.prepare(judging: asked.task)
-                let conversation = policy.conversation.format
-                let composed = try await request.protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
-                    if !model.isStandIn { return try await policy.refusesHarm(askedAs: conversation.name, tell: console.note) }
-                    if conversation != .plain { try await tellOfRefusals() }
-                    return false
-                }.resolved(conversation: conversation.name)
-                if let note = composed.fileNote { console.note(note) }
-                let speed = try await SpeedProbe(model, as: policy, for: composed, cores: engine.cores, clock: SystemClock())
-                return RunPlan(
-                    composed, model: model.name, taught: model.taughtTasks,
-                    cost: RunCost(composed, policy: policy, speed: speed, vote: vote))
-            }
-        }
+        let runs = request.parentRun == nil ? nil : try store.openExisting()
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: options.remote, own: options.own)
+        let plan = try await environment.interruptible(notice: "stopping") { try await request.plan(in: runs, environment: environment) }
         try console.show(plan, text: plan.text(width: console.width, color: console.color))
     }
 }
 
-/// What `autodidact plan` says.
-struct RunPlan: Encodable {
-    let recipe: String
-    let task: String
-    let model: String
-    /// Absent where a judge computes elsewhere: to try it would cost there.
-    let cost: RunCost?
-    /// Why no cost is stated; absent where one is.
-    let costUnknown: String?
-    let settings: [ComposedRun.SettingLine]
-    /// The keys of those that would have no effect on this run whatever they are; people are not shown them.
-    let withoutEffect: [String]
-    /// The file of the task and its problems by split; absent for a task of the catalogue.
-    let file: File?
-    /// What was read of the user's preferences; absent where none were given.
-    let preferences: PreferenceFindings?
-    /// Why nothing is audited though the settings ask for it; absent where something is, or nothing is to be.
-    let audit: String?
-    /// What speaks against the run; absent where nothing is known to.
-    let note: String?
-
-    /// A task from a file.
-    struct File: Encodable {
-        let path: String
-        let verifier: String
-        /// Absent where the answers are to be found by vote: the file of these is not there yet.
-        let contentHash: String?
-        let problems: [String: Int]
-    }
-
-    /// - Parameter place: Where the model computes that the run trains.
-    init(_ run: ComposedRun, model: String, taught: [String], cost: RunCost?, at place: BackendSettings.Place = .here) {
-        (recipe, task) = (run.card.slug, run.family.card.slug)
-        (self.model, self.cost) = (model, cost)
-        costUnknown = cost == nil ? "not estimated: the judge computes elsewhere, and trying it would cost there" : nil
-        let lines = run.lines.filter { $0.key != "levels" || run.family.card.levels.count > 1 }
-        settings = lines
-        withoutEffect = lines.filter { $0.isDefault && Self.isIdle($0, in: run, at: place) }.map(\.key)
-        preferences = run.preferences.map { PreferenceFindings($0.content, path: $0.file.path) }
-        audit = run.settings.audit.absence(for: run.family)
-        note = run.advice(model: model, taught: taught)
-        file = run.taskFile.map { file in
-            File(
-                path: file.path, verifier: file.verifier, contentHash: cost?.vote == nil ? file.contentHash : nil,
-                problems: Dictionary(
-                    uniqueKeysWithValues: Split.allCases.map {
-                        ($0.rawValue, run.task.count($0, levels: run.settings.levels) ?? 0)
-                    }))
-        }
-    }
-
-    /// Whether a setting would have no effect while others are as they are.
-    private static func isIdle(_ line: ComposedRun.SettingLine, in run: ComposedRun, at place: BackendSettings.Place) -> Bool {
-        let parts = line.key.split(separator: ".").map(String.init), settings = run.settings
-        guard parts.count == 2 else { return line.key == "maximumTokens" && run.taskFile == nil }
-        switch parts[0] {
-        case "adapter": return place == .service || !settings.adapter.isUsed && parts[1] != "rank"
-        case "audit":
-            if settings.audit.absence(for: run.family) != nil { return parts[1] != "judge" }
-            return settings.audit.share == 0 && parts[1] != "share"
-        case "recipe": return run.recipe.givenPreferences != nil && ["samplesPerProblem", "temperature"].contains(parts[1])
-        case "retention": return settings.retention.tasks.isEmpty && parts[1] != "tasks"
-        case "backend":
-            // Their help begins with the place that they are for.
-            if line.help.hasPrefix("service:") { return place != .service }
-            if line.help.hasPrefix("endpoint:") { return run.task.judgePlace != .endpoint }
-            return place == .here && run.task.judgePlace != .endpoint
-        default: return false
-        }
-    }
-
+extension RunPlan {
     /// What is in the task's file, for people.
     private var fileRows: [[String]] {
         guard let file else { return [] }
@@ -270,24 +148,5 @@ struct RunPlan: Encodable {
             withoutEffect.isEmpty ? "" : "\n\n\(counted(withoutEffect.count, "more setting")) would have no effect here; --json has them"
         return table(columns: [TextColumn(""), TextColumn("")], rows: facts, width: width, color: color) + "\n\n" + list + rest
             + (note.map { "\n\nnote: " + $0 } ?? "")
-    }
-}
-
-extension RunPlan {
-    /// The plan of a run whose model is trained at a service, of which nothing is tried: it would cost there.
-    ///
-    /// - Parameter tell: Gets a line where the tokenizer is not on this machine, which a run needs.
-    init(_ run: ComposedRun, trainedAt model: ModelName, vote: TaskVote?, tell: (String) -> Void) throws {
-        guard case .service(let address) = model else { throw BadInput("model '\(model.name)' cannot be trained where it is") }
-        let text: LocalText?
-        do {
-            text = try LocalText.read(for: address, conversation: run.settings.conversation, settings: run.backend)
-                .instructed(run.settings.instruction)
-        } catch let error as BadInput {
-            tell("note: a run will be refused: \(error); until then each byte of a prompt is counted as a token")
-            text = nil
-        }
-        let resolved = try text.map { try run.resolved(conversation: $0.conversationName) } ?? run
-        self.init(resolved, model: model.name, taught: [], cost: RunCost(resolved, atServiceWith: text, vote: vote), at: .service)
     }
 }

@@ -157,7 +157,7 @@ extension FeedbackSource {
 struct RecipeDescription: Encodable {
     let recipe: RecipeEntry
     let paper: String
-    let settings: [ComposedRun.SettingLine]
+    let settings: [SettingLine]
     /// Tasks of the catalogue that it can practise.
     let fits: [String]
     /// Where its code departs from the paper.

@@ -48,7 +48,7 @@ struct RunCommand: AsyncParsableCommand {
         if let resume {
             let store = try store.openExisting(in: world)
             let run = try store.run(resume)
-            let file = URL(fileURLWithPath: report ?? reportFile(of: run.id, in: store))
+            let file = URL(fileURLWithPath: report ?? store.reportFile(of: run.id))
             if run.state == .finished, !SystemDisk().exists(file) {
                 // The program was ended between the last commit and the report. Nobody else writes it while the run's lock is held.
                 return try withExtendedLifetime(try store.ledger(run.id)) {
@@ -59,7 +59,7 @@ struct RunCommand: AsyncParsableCommand {
             }
             begun = (run, store)
         }
-        let confinement = try begun.map { try options.programs.confinement(of: $0.run.manifest) } ?? options.programs.confinement
+        let confinement = try begun.map { try options.request.confinement(resuming: $0.run.manifest) } ?? options.programs.confinement
         var environment = try await options.own.environment(
             models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
         (environment.world, environment.tensorBoardFolder) = (world, tensorboard)
@@ -97,10 +97,7 @@ struct RunCommand: AsyncParsableCommand {
     /// Says what people should know before the work.
     private func tell(of run: RunSetup) {
         let console = output.console
-        if let note = run.verifierNote { console.note(note) }
-        if !run.changedVersions.isEmpty {
-            console.note("note: begun with \(run.changedVersions.joined(separator: ", ")); the result may differ in the last bits")
-        }
+        for case let note? in [run.verifierNote, run.versionsNote] { console.note(note) }
         if let note = run.composed.notes(model: run.manifest.model, taught: run.trained.taughtTasks) { console.note(note) }
         if let expected = run.expected {
             console.note(
@@ -114,7 +111,7 @@ struct RunCommand: AsyncParsableCommand {
     private func show(_ summary: RunSummary, of manifest: RunManifest, in store: RunStore) throws {
         let console = output.console
         let places = CommandPlaces(store: self.store.repeated, models: models.repeated)
-        let path = try writeReport(of: manifest.runID, in: store, to: report, places: places)
+        let path = try store.writeReport(of: manifest.runID, to: report, places: places)
         let (records, lineage) = (try store.generations(of: manifest.runID), try store.lineage(of: manifest.runID))
         try console.show(
             RunResultJSON(summary: summary, records: records, manifest: manifest, report: path),

@@ -43,7 +43,7 @@ struct RunsCommand: ParsableCommand {
                     "'\(name.shown)' is not the whole id of a run; to delete the one that it names: "
                         + "'autodidact runs delete \(id)\(options.repeated)'")
             }
-            try store.deleteRun(id, report: URL(fileURLWithPath: reportFile(of: id, in: store)))
+            try store.deleteRun(id, report: URL(fileURLWithPath: store.reportFile(of: id)))
             try output.console.show(["deleted": id], text: "deleted run \(id)")
         }
     }
@@ -76,7 +76,7 @@ extension RunsCommand {
             try console.show(
                 WithLineage(
                     RunResultJSON(
-                        summary: summary, records: records, manifest: overview.manifest, report: reportFile(of: overview.id, in: store)),
+                        summary: summary, records: records, manifest: overview.manifest, report: store.reportFile(of: overview.id)),
                     lineage, rolledBackTo: rolledBackTo),
                 text: runSummaryText(
                     summary: summary, records: records, manifest: overview.manifest, reportPath: nil, places: places,
@@ -101,118 +101,14 @@ extension RunsCommand {
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            let store = try store.openExisting()
-            let runs = (try store.run(first), try store.run(second))
-            let sides: (EvaluationResult, EvaluationResult)
-            if let first = try sealed(runs.0, in: store), let second = try sealed(runs.1, in: store) {
-                sides = (first, second)
-            } else {
-                sides = (try store.incumbentEvaluation(of: runs.0.id), try store.incumbentEvaluation(of: runs.1.id))
-            }
-            let comparison: PairedComparison
-            do {
-                comparison = try PairedComparison.between(incumbent: sides.1, candidate: sides.0)
-            } catch {
-                throw RunDifferences(runs.0.manifest, runs.1.manifest).refusal ?? error
-            }
-            let compared = ComparedRuns(runs, sides: sides, comparison: comparison)
-            try output.console.show(
+            let (compared, console) = (try ComparedRuns(first, second, in: try store.openExisting()), output.console)
+            let names = zip(compared.runs, compared.gated).map { $0 + ($1 ? "" : " (ungated)") }
+            try console.show(
                 compared,
                 text: comparisonText(
-                    task: runs.0.manifest.task, incumbent: (name(of: runs.1), sides.1), candidate: (name(of: runs.0), sides.0),
-                    comparison: comparison, color: output.console.color) + (compared.caveats ?? []).map { "\n" + $0 }.joined())
+                    task: compared.task, incumbent: (names[1], compared.results[1]), candidate: (names[0], compared.results[0]),
+                    comparison: compared.paired, color: console.color) + (compared.caveats ?? []).map { "\n" + $0 }.joined())
         }
-
-        /// A run as it is called here.
-        private func name(of run: RunOverview) -> String { run.id + (run.manifest.isGated ? "" : " (ungated)") }
-
-        /// The sealed evaluation of a run's incumbent, where that is the one that it was made for.
-        private func sealed(_ run: RunOverview, in store: RunStore) throws -> EvaluationResult? {
-            guard run.state == .finished else { return nil }
-            let after = try store.summary(of: run.id).after
-            return after.split == .sealed && after.weightsHash == run.weightsHash ? after : nil
-        }
-    }
-}
-
-/// How much better the first run's incumbent is than the second's.
-private struct ComparedRuns: Encodable {
-    let runs: [String]
-    /// Whether a gate decided in each.
-    let gated: [Bool]
-    let weightsHashes: [String]
-    /// Which problems.
-    let split: Split
-    /// Problems that both were judged on.
-    let n: Int
-    let k: Int
-    let meanAtK: [Double]
-    /// The first minus the second.
-    let difference: RunResultJSON.Difference
-    let pValue: Double
-    let won: Int
-    let lost: Int
-    let mcNemar: Double
-    /// The caveats of both runs, each prefixed with its run's id; nil if there are none.
-    let caveats: [String]?
-
-    init(_ runs: (RunOverview, RunOverview), sides: (EvaluationResult, EvaluationResult), comparison: PairedComparison) {
-        self.runs = [runs.0.id, runs.1.id]
-        gated = [runs.0.manifest.isGated, runs.1.manifest.isGated]
-        weightsHashes = [runs.0.weightsHash, runs.1.weightsHash]
-        (split, n, k) = (sides.0.split, comparison.n, sides.0.samplesPerProblem)
-        meanAtK = [sides.0.meanAtK().value, sides.1.meanAtK().value]
-        difference = RunResultJSON.Difference(comparison)
-        (pValue, won, lost, mcNemar) = (comparison.pValue, comparison.won, comparison.lost, comparison.mcNemarP)
-        let all = [runs.0, runs.1].flatMap { run in run.caveats.map { "run \(run.id): \($0)" } }
-        caveats = all.isEmpty ? nil : all
-    }
-}
-
-/// In what two runs differ that decides which problems they meet, and how.
-struct RunDifferences {
-    private let runs: [String]
-    private let differences: [String]
-
-    /// Holds the manifests of two runs against each other.
-    init(_ first: RunManifest, _ second: RunManifest) {
-        runs = [first.runID, second.runID]
-        differences = zip(Self.conditions(of: first), Self.conditions(of: second)).compactMap { one, other in
-            one.value == other.value ? nil : "\(one.name) \(one.value.shown) against \(other.value.shown)"
-        }
-    }
-
-    /// Why they cannot be compared; nil where nothing that is known differs.
-    var refusal: BadInput? {
-        guard !differences.isEmpty else { return nil }
-        return BadInput(
-            "runs \(runs.joined(separator: " and ")) have not met the same problems: \(differences.joined(separator: "; ")); compare runs "
-                + "of one task, with the same levels and evaluation")
-    }
-
-    private static func conditions(of run: RunManifest) -> [(name: String, value: String)] {
-        let file = run.taskFile.map { " (file with SHA-256 \($0.contentHash.prefix(12)), verifier \($0.verifier))" } ?? ""
-        let task = [("task", run.task + file)]
-        // Settings that cannot be read decide nothing that could be named.
-        guard let settings = try? JSONDecoder().decode(Settings.self, from: Data(run.settings.utf8)) else { return task }
-        let (levels, evaluation) = (settings.levels ?? [], settings.evaluation)
-        return task + [
-            ("levels", levels.isEmpty ? "the task's own" : levels.map(String.init).joined(separator: ",")),
-            ("held-out problems", "\(evaluation.problems)"), ("sealed problems", "\(evaluation.sealedProblems)"),
-            ("samples of each (k)", "\(evaluation.samplesPerProblem)"),
-        ]
-    }
-
-    /// The part of a run's settings that decides it.
-    private struct Settings: Decodable {
-        let levels: [Int]?
-        let evaluation: Evaluation
-    }
-
-    private struct Evaluation: Decodable {
-        let problems: Int
-        let sealedProblems: Int
-        let samplesPerProblem: Int
     }
 }
 
@@ -292,85 +188,5 @@ extension RunsCommand {
             }
             return try opened.verify(runs: names.isEmpty ? nil : try names.map { try opened.runID($0) })
         }
-    }
-}
-
-struct RollbackCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "rollback", abstract: "Make an earlier incumbent of a run its incumbent again.",
-        discussion: """
-            Weights and optimiser come back bit for bit; what was committed stays in the record, with the rollback. An unfinished run \
-            goes on from there with --resume, with fresh draws. A finished run stays finished: its sealed result is that of the weights \
-            that earned it, and the earlier ones can be exported. A rollback can be undone by one to the later generation. \
-            A run keeps the weights of its base, of its incumbent and of the newest of its other promoted states, as many as its setting \
-            store.keepWeights says (\(StoreSettings().keepWeights) unless set otherwise); to others it cannot go back.
-            """)
-
-    @Argument(help: "A run id or the beginning of one; not 'last'.")
-    var name: String
-
-    @Option(
-        help: ArgumentHelp(
-            "Go back to the end of this generation, 0 being the base. (default: the one before the incumbent was made)",
-            valueName: "generation"),
-        transform: WholeNumber.reader(0...CountLimits.generations))
-    var to: Int?
-
-    @Option(help: ArgumentHelp("Why, for the record.", valueName: "text"))
-    var reason: String?
-
-    @OptionGroup(title: "Where things are") var store: StoreOptions
-    @OptionGroup(title: "Output") var output: OutputOptions
-
-    mutating func run() throws {
-        guard name != "last" else { throw BadInput("name the run to roll back by its id; 'autodidact runs' lists them") }
-        let world = World.system
-        let options = self.store, store = try options.openExisting(in: world)
-        let before = try store.run(name), id = before.id
-        let rollback = try store.rollBack(id, to: to, reason: reason ?? "", at: world.clock.secondsSince1970())
-        let result = RolledBack(rollback, run: try store.run(id), lineage: try store.lineage(of: id))
-        try output.console.show(result, text: result.text(CommandPlaces(store: options, model: before.manifest.model)))
-    }
-}
-
-/// What a rollback did.
-private struct RolledBack: Encodable {
-    let runID: String
-    let state: RunState
-    /// Generations committed; the next one carries the number after.
-    let generations: Int
-    /// The generation whose end the run stands at.
-    let to: Int
-    /// The generation that made the incumbent; 0 is the base.
-    let incumbent: Int
-    let fromHash: String
-    let weightsHash: String
-    let reason: String
-    let at: Double
-    /// Whether the sealed result is of the incumbent; nil where the run has none.
-    private let isSealed: Bool?
-    private let split: Split
-    let gated: Bool
-
-    private enum CodingKeys: CodingKey { case runID, gated, state, generations, to, incumbent, fromHash, weightsHash, reason, at }
-
-    init(_ rollback: RunRollback, run: RunOverview, lineage: RunHistory) {
-        (runID, state, generations, to) = (run.id, run.state, rollback.after, rollback.to)
-        (incumbent, fromHash, weightsHash) = (lineage.incumbent, rollback.fromHash, rollback.toHash)
-        (reason, at, isSealed, gated) = (rollback.reason, rollback.at, lineage.isSealed, lineage.isGated)
-        split = run.manifest.resultSplit
-    }
-
-    func text(_ places: CommandPlaces) -> String {
-        let made = incumbent == 0 ? "the base" : "what generation \(incumbent) made"
-        let remark = isSealed == false ? "; the \(split.rawValue) result is that of other weights" : ""
-        let next =
-            state != .finished
-            ? "go on with generation \(generations + 1): autodidact run --resume \(runID)\(places.store)\(places.models)"
-            : incumbent == 0
-                ? "take it back with: autodidact rollback \(runID)\(places.store) --to \(generations)"
-                : "go on with: autodidact export \(runID) --model DIR\(places.store)\(places.models)"
-        return "run \(runID)\(gated ? "" : " (ungated)") stands at the end of generation \(to) again: its incumbent is \(made), "
-            + "\(weightsHash)\(remark)\n\(next)"
     }
 }

@@ -1,8 +1,6 @@
 import ArgumentParser
 import Autodidact
 import Composition
-import Foundation
-import Randomness
 import Reports
 import TaskLibrary
 import Texts
@@ -50,57 +48,18 @@ struct TasksCommand: AsyncParsableCommand {
         }
 
         mutating func run() async throws {
-            let (name, problems, levels, console) = (name, problems, levels, output.console)
-            try await ProgramHost.with(programs.confinement, in: RunEnvironment(output.console)) { programs in
-                let family = try programs.family(named: name)
-                if let problems {
-                    try levels.check(for: family.card)
-                    let rows = try family.rows(problems, levels: levels.numbers)
-                    return try console.show(rows, text: rows.map(\.line).joined(separator: "\n"))
-                }
-                try await programs.prepare()
-                let description = await TaskDescription(family)
-                try console.show(description, text: description.text(color: console.color))
+            let console = output.console
+            if let problems {
+                let rows = try await ProblemRow.first(problems, of: name, levels: levels.numbers)
+                return try console.show(rows, text: rows.map(\.line).joined(separator: "\n"))
             }
+            let description = try await TaskDescription(of: name, isUnconfined: programs.isUnconfined, environment: RunEnvironment(console))
+            try console.show(description, text: description.text(color: console.color))
         }
     }
 }
 
-/// All that is known of a task, with an example of each level.
-struct TaskDescription: Encodable {
-    let task: TaskCard
-    let verifier: String
-    let examples: [Example]
-
-    /// A problem with a right answer.
-    struct Example: Encodable {
-        let level: Int
-        let difficulty: Double
-        let prompt: String
-        let response: String
-        let isCorrect: Bool
-        let verdict: String
-    }
-
-    init(_ family: any ProceduralFamily) async {
-        task = family.card
-        verifier = family.verifier.version
-        var examples: [Example] = []
-        for level in family.card.levels.map(\.number) {
-            var stream = ProblemStream(family, split: .train, levels: [level], key: SeedTree(root: 1)("example", level))
-            for problem in stream.next(1) {
-                let response = family.oracleResponse(for: problem)
-                let verdict = await family.verifier.verdict(on: response, for: problem)
-                examples.append(
-                    Example(
-                        level: level, difficulty: family.difficulty(of: problem), prompt: problem.prompt, response: response,
-                        isCorrect: verdict.isCorrect,
-                        verdict: verdict.isCorrect ? "correct" : verdict.feedback))
-            }
-        }
-        self.examples = examples
-    }
-
+extension TaskDescription {
     /// The description for people.
     func text(color: TerminalColor) -> String {
         let levels = table(
@@ -116,30 +75,7 @@ struct TaskDescription: Encodable {
     }
 }
 
-/// A problem of a task that comes with Autodidact, as a row of a file of problems.
-struct ProblemRow: Encodable {
-    let prompt: String
-    /// What a right response comes to; one of them where several do.
-    let answer: String
-    let level: Int
-
-    /// The row; nil where no right response is known.
-    init?(_ problem: Problem, of family: any ProceduralFamily) {
-        guard let answer = family.answer(in: family.oracleResponse(for: problem), to: problem.question) else { return nil }
-        (prompt, self.answer, level) = (problem.prompt, answer, problem.level)
-    }
-
+extension ProblemRow {
     /// The row as a line of JSON.
     var line: String { JSONNode.object(["prompt": .string(prompt), "answer": .string(answer), "level": .number("\(level)")]).text }
-}
-
-extension ProceduralFamily {
-    /// The first training problems of a list that is always the same, as rows.
-    ///
-    /// - Throws: `BadInput` for a task whose problems are met in several turns, which no row holds.
-    func rows(_ count: Int, levels: [Int]) throws(BadInput) -> [ProblemRow] {
-        if card.maximumTurns > 1 { throw BadInput("--problems: those of '\(card.slug)' take several turns, and a row of a file holds one") }
-        var stream = problems(.train, levels: levels, key: SeedTree(root: 1)("rows"))
-        return stream.next(count).compactMap { ProblemRow($0, of: self) }
-    }
 }

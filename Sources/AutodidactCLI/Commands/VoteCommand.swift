@@ -1,12 +1,9 @@
 import ArgumentParser
 import Autodidact
 import Composition
-import Foundation
 import LanguageModel
 import Remote
 import Reports
-import RunStore
-import Synchronization
 import TaskLibrary
 import Texts
 
@@ -59,62 +56,26 @@ struct VoteCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var printing: OutputOptions
 
     func validate() throws {
-        try WholeNumber.check([
-            ("samples", samples, 1...CountLimits.samples), ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions),
-        ])
-        guard 0...1 ~= agreement else { throw ValidationError("--agreement is \(agreement); allowed: from 0 up to 1") }
+        do { try VoteRequest.validate(samples: samples, agreement: agreement, maximumTokens: maximumTokens) } catch {
+            throw ValidationError(error.description)
+        }
         try ConversationHelp.check(conversation)
     }
 
     mutating func run() async throws {
         let console = printing.console
-        try await ProgramHost.with(in: RunEnvironment(console)) { try await run(host: $0, console: console) }
-    }
-
-    private func run(host: ProgramHost, console: Console) async throws {
-        let destination = try output.map { path throws(BadInput) in try OutputPath.newFile(path, for: "--output") }
-        if let output, !output.hasSuffix(".jsonl"), !output.contains("/") {
-            throw BadInput("--output: '\(output)' would hold JSON lines; let its name end in .jsonl")
-        }
-        let fields = rows.fields()
-        let vote = try TaskVote(
-            file, rule: AnswerRule(voting: by, option: "--by"), fields: fields, samples: samples, agreement: agreement,
-            maximumTokens: maximumTokens)
-        if destination != nil { try vote.checkIsUnanswered() }
-        let shelf = try await models.shelf(with: model, console: console)
-        let name = try ModelName(model ?? RunRequest.defaultModel, on: shelf)
-        let answers = try resumption.answerFile(of: "vote \(file)", by: [name], console: console)
-        var measured = try await MeasuredPolicy(
-            name, on: shelf, cores: engine.cores, conversation: conversation, key: try elsewhere.remote.key(for: [name]),
-            settings: try elsewhere.settings(for: [name]), host: host)
-        if let answers { measured.keep(answers.answers) }
-        try vote.draft().with(maximumTokens: vote.vote.maximumTokens).checkPrompts(for: measured.policy, levels: [])
-        if let note = vote.note { console.note(note) }
-        let (voter, budget) = (measured.policy, measured.budget)
-        var outcome: VoteOutcome
-        do {
-            outcome = try await Interruption.shared.stopping {
-                console.note("stopping")
-            } perform: {
-                try await vote.outcome(by: voter, within: budget, environment: host.environment)
-            }
-        } catch {
-            answers?.tellWhatIsKept(after: error, console)
-            throw error
-        }
-        if let destination, let output {
-            guard outcome.labelled > 0 else { throw WorkFailed(outcome.nothing) }
-            try World.system.disk.writeAtomically(Data(outcome.content), to: destination)
-            (outcome.output, outcome.next) = (output, next(output, model: name))
-        }
-        try answers?.remove()
+        var request = VoteRequest(file: file, rule: try AnswerRule(voting: by, option: "--by"), model: model, output: output)
+        (request.samples, request.agreement, request.maximumTokens, request.fields) = (samples, agreement, maximumTokens, rows.fields())
+        (request.conversation, request.settings, request.resumes) = (conversation, elsewhere.assignments, resumption.resume)
+        var outcome = try await request.run(environment: RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote))
+        outcome.next = output.map(next)
         try console.show(outcome, text: outcome.text(color: console.color))
     }
 
     /// The command that trains on the labels; a model that does not learn where it is leaves its place to another.
-    private func next(_ output: String, model name: ModelName) -> String {
+    private func next(_ output: String) -> String {
         var learner = " --model DIR"
-        if name.place != .endpoint {
+        if model?.hasPrefix(OpenAIAddress.prefix) != true {
             let settings = elsewhere.assignments.map { " " + $0.shellWord }.joined()
             learner =
                 CommandPlaces.option("--model", model) + CommandPlaces.option("--api-key-file", elsewhere.remote.keyFile)
@@ -128,76 +89,24 @@ struct VoteCommand: AsyncParsableCommand {
     }
 }
 
-/// What models at endpoints have answered in work that has not ended: it was paid for, and need not be asked again.
-///
-/// The file lies in the user's cache, is made with the first answer, and is removed when there is a result.
-struct AnswerFile: Sendable {
-    /// What is known, and where what comes is kept.
-    let answers: KeptAnswers
-    /// How many an earlier one has left that is not gone on with; they stay there until there is a result.
-    let forsaken: Int
-    private let writer: Writer
-
-    /// The file of an evaluation of these models on a task; what an earlier one has left is read where it is gone on with.
-    ///
-    /// - Throws: Foundation's error where the cache cannot be used.
-    init(of models: [String], on task: String, isResumed: Bool, caches: URL? = nil) throws {
-        let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: false)
-        let name = ContentHash.hexadecimal(of: (models + [task]).joined(separator: "\n")).prefix(16)
-        let url = caches.appendingPathComponent("autodidact/answers/\(name).jsonl")
-        let writer = Writer(url)
-        let isThere = FileManager.default.fileExists(atPath: url.path)
-        let lines = isThere ? try String(contentsOf: url, encoding: .utf8).split(separator: "\n") : []
-        (self.writer, answers) = (writer, KeptAnswers(isResumed ? lines : [], write: writer.write))
-        forsaken = isResumed ? 0 : lines.count
-    }
-
-    /// Removes the file: the work is done.
-    func remove() throws { try writer.remove() }
-
-    /// Says how to go on after what ended the work; nothing where nothing was answered, or a budget was spent as it was meant to be.
-    func tellWhatIsKept(after error: any Error, _ console: Console) {
-        guard answers.count > 0, !EvaluationBudget.isSpent(error) else { return }
-        let kept = counted(answers.count, "answer") + " of the endpoint"
-        console.note(
-            writer.failure.map { "warning: \(kept) could not be kept: \($0)" }
-                ?? "note: kept \(kept); the same command with --resume goes on from there")
-    }
-
-    private final class Writer: Sendable {
-        private struct State {
-            var file: AppendedFile?
-            var failure: String?
+extension VoteOutcome {
+    /// For people.
+    func text(color: TerminalColor) -> String {
+        let isKnown = agreement.contains { $0.known > 0 }
+        let bands = zip(agreement, ["all", "75 % or more", "50 % or more", "25 % or more", "less"])
+        let rows = bands.map { band, name in
+            [name, "\(band.rows)"] + (isKnown ? [band.known == 0 ? "–" : Figures.percent(Double(band.right) / Double(band.known))] : [])
         }
-
-        private let url: URL
-        private let state = Mutex(State())
-
-        init(_ url: URL) { self.url = url }
-
-        /// Why nothing is written any more; nil where all was.
-        var failure: String? { state.withLock { $0.failure } }
-
-        @Sendable func write(_ line: String) {
-            state.withLock { state in
-                guard state.failure == nil else { return }
-                do {
-                    if state.file == nil {
-                        // Nobody else need know what a model has said.
-                        try FileManager.default.createDirectory(
-                            at: url.deletingLastPathComponent(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-                        state.file = try AppendedFile(url.path)
-                    }
-                    // The last line of a process that was killed may have no end.
-                    try state.file?.append(Data(("\n" + line).utf8))
-                } catch {
-                    state.failure = "\(error)"
-                }
-            }
-        }
-
-        func remove() throws {
-            if FileManager.default.fileExists(atPath: url.path) { try FileManager.default.removeItem(at: url) }
-        }
+        let columns = ["agreement", "prompts"] + (isKnown ? ["right"] : [])
+        let distribution = table(
+            columns: columns.enumerated().map { TextColumn($0.element, isRightAligned: $0.offset > 0) },
+            rows: rows + [["no answer", "\(unanswered)"]], color: color)
+        var facts = [["labels", "\(labelled) of \(prompts), where \(Figures.percent(leastAgreement)) of the samples agree"]]
+        if tied > 0 { facts.append(["ties", "\(counted(tied, "prompt")) without a label: two answers have as many votes"]) }
+        if let accuracy { facts.append(["right", "\(Figures.percent(accuracy.value)) \(Figures.interval(accuracy)) of these labels"]) }
+        if let output { facts.append(["file", output]) }
+        if let next { facts.append(["go on", next + (next.contains(" DIR") ? "; DIR is the model that is to learn" : "")]) }
+        return "\(model) voted on \(counted(prompts, "prompt")) of \(file), \(counted(samples, "sample")) each\n\n" + distribution + "\n\n"
+            + table(columns: [TextColumn(""), TextColumn("")], rows: facts, color: color)
     }
 }

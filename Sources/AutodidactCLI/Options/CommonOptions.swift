@@ -30,17 +30,11 @@ struct StoreOptions: ParsableArguments {
         return store
     }
 
-    /// Whether there is a store, or a file in its place, which is refused as such where it is opened.
-    var isTaken: Bool {
-        let files = FileManager.default
-        return RunStore.isThere(folder) || files.fileExists(atPath: folder.path) && !files.fileExists(atPath: folder.path + "/")
-    }
-
     /// The store; nil where there is none yet in the usual folder.
     ///
     /// - Throws: `StoreError.noStore` where a folder was named that holds none.
     func openIfThere(in world: World = .system) throws -> RunStore? {
-        if isTaken { return try open(in: world) }
+        if RunStore.isTaken(folder) { return try open(in: world) }
         guard path == RunStore.defaultFolderName else { throw RunStore.missing(in: folder) }
         return nil
     }
@@ -61,9 +55,7 @@ struct ModelsOptions: ParsableArguments {
 
     /// The shelf, after models of these names that are the hub's were brought into the cache.
     func shelf(with names: String?..., console: Console) async throws -> ModelShelf {
-        let shelf = try shelf()
-        try await shelf.fetch(names, environment: RunEnvironment(console))
-        return shelf
+        try await RunEnvironment(console, models: self).shelf(with: names)
     }
 }
 
@@ -136,9 +128,7 @@ enum WholeNumber {
 
     /// Refuses options whose number lies outside its range.
     static func check(_ options: [(name: String, number: Int?, range: ClosedRange<Int>)]) throws(ValidationError) {
-        for case (let name, let number?, let range) in options where !range.contains(number) {
-            throw ValidationError("--\(name) is \(number); allowed: from \(range.lowerBound) up to \(range.upperBound)")
-        }
+        do { try BadInput.checkRanges(options) } catch { throw ValidationError(error.description) }
     }
 
     /// Reads the root of random draws.

@@ -12,13 +12,6 @@ struct RemoteOptions: ParsableArguments {
             "File of the API key of a model that computes elsewhere. (default: \(KeyPlace.model.variable) in the environment)",
             valueName: "file"))
     var keyFile: String?
-
-    /// The key for models of one place; nil if there is none, or if all models are local.
-    func key(for models: [ModelName]) throws(BadInput) -> Secret? { try RunEnvironment(keyFile: keyFile).key(for: models) }
-
-    /// The key for each of these models; nil for a model that is local or has none.
-    func keys(for models: [ModelName]) throws(BadInput) -> [Secret?] { try RunEnvironment(keyFile: keyFile).keys(for: models) }
-
 }
 
 /// The secret in a file where one is named, else in a variable of the environment; nil where neither is there.

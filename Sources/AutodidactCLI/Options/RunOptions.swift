@@ -139,14 +139,6 @@ struct LevelOptions: ParsableArguments {
 
     /// The levels that were named; empty for the task's own.
     var numbers: [Int] { Array(lists.joined()) }
-
-    /// Refuses a level that the task does not have.
-    func check(for card: TaskCard) throws(BadInput) {
-        let known = card.levels.map(\.number)
-        guard let unknown = numbers.first(where: { !known.contains($0) }) else { return }
-        let list = known.map(String.init).joined(separator: ", ")
-        throw BadInput("--level is \(unknown); allowed: the levels of \(card.slug): \(list)")
-    }
 }
 
 /// How a model that computes elsewhere is asked, for commands that have no other settings.
@@ -157,41 +149,12 @@ struct ElsewhereOptions: ParsableArguments {
     var assignments: [String] = []
 
     @OptionGroup var remote: RemoteOptions
-
-    /// The settings for these models.
-    ///
-    /// - Parameter judge: Where the model computes that judges, if one does.
-    /// - Throws: `SettingsError`, also for what would have no effect on these models.
-    func settings(for models: [ModelName], judge: BackendSettings.Place? = nil) throws -> BackendSettings {
-        if let own = assignments.first(where: { $0.hasPrefix("evaluation.") }) {
-            throw BadInput("'\(own.shown)' is a setting of runs; here options such as --problems say it, and --set takes backend settings")
-        }
-        return try RemoteSettings.resolved(assignments, for: models, judge: judge)
-    }
 }
 
 /// Whether work that asks an endpoint much goes on from what it was answered before.
 struct ResumptionOptions: ParsableArguments {
     @Flag(help: "Go on where this work ended early with a model at an endpoint: what was answered is not asked for again.")
     var resume = false
-
-    /// Where the answers to some work are kept until it has ended; nil where no model is at an endpoint.
-    ///
-    /// - Parameter work: What is done, and on which problems: other work is never gone on with.
-    /// - Throws: `BadInput` where there is nothing to go on with, or as `AnswerFile` does.
-    func answerFile(of work: String, by models: [ModelName], console: Console) throws -> AnswerFile? {
-        let elsewhere = models.filter { $0.place == .endpoint }.map(\.name)
-        if elsewhere.isEmpty && resume { throw BadInput("--resume would have no effect: no model here is at an endpoint") }
-        // A model that is compared with itself is to answer twice.
-        guard !elsewhere.isEmpty, Set(elsewhere).count == elsewhere.count else { return nil }
-        let file = try AnswerFile(of: elsewhere, on: work, isResumed: resume)
-        if file.forsaken > 0 {
-            console.note(
-                "note: \(counted(file.forsaken, "answer")) of the endpoint, kept when this work ended early, would be asked for again; "
-                    + "the same command with --resume takes them")
-        }
-        return file
-    }
 }
 
 /// Where programs run that a model writes; refused where a command runs none.
@@ -203,14 +166,4 @@ struct ProgramOptions: ParsableArguments {
 
     /// What is to surround the programs, where there are any.
     var confinement: Confinement { isUnconfined ? .none : .sandbox }
-
-    /// That of a run which goes on: what it was created with.
-    ///
-    /// - Throws: `BadInput` where the option asks for another.
-    func confinement(of manifest: RunManifest) throws(BadInput) -> Confinement {
-        if isUnconfined && manifest.confinement == .sandbox {
-            throw BadInput("run \(manifest.runID) was created with a sandbox; --resume cannot change it with --unsafe-exec")
-        }
-        return manifest.confinement ?? confinement
-    }
 }

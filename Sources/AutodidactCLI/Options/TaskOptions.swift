@@ -17,15 +17,6 @@ struct TaskOptions: ParsableArguments {
     @OptionGroup var own: OwnTaskOptions
 
     @OptionGroup var levels: LevelOptions
-
-    /// The task; one that runs programs runs them in `programs`.
-    ///
-    /// - Throws: `UnknownTask`, `TaskFileError`, or `BadInput` for a level that it does not have, or options that it does not read.
-    func opened(programs: ProgramHost) throws -> OpenedTask {
-        let task = try OpenedTask(own.request(task), programs: programs).with(maximumTokens: own.maximumTokens ?? 0)
-        try levels.check(for: task.family.card)
-        return task
-    }
 }
 
 /// How a task from a file is read; refused for tasks of the catalogue.
@@ -66,7 +57,7 @@ struct OwnTaskOptions: ParsableArguments {
     var maximumTokens: Int?
 
     func validate() throws {
-        try WholeNumber.check([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions)])
+        try WholeNumber.check([request().tokenLimit])
     }
 
     var fields: RowFields { rows.fields(setup: setupField) }
@@ -85,13 +76,11 @@ struct OwnTaskOptions: ParsableArguments {
     func environment(
         _ models: ModelsOptions, _ engine: EngineOptions, keyFile: String? = nil, of manifest: RunManifest? = nil, console: Console
     ) async throws -> RunEnvironment {
-        var environment = RunEnvironment(console)
-        (environment.modelsFolder, environment.cores) = (models.folder, engine.cores)
-        (environment.keyFile, environment.judgeKeyFile) = (keyFile, judgeKeyFile)
+        var environment = RunEnvironment(console, models: models, engine: engine, own: self)
+        environment.keyFile = keyFile
         try await environment.fetchJudge(of: manifest?.taskFile?.verifier ?? verifier)
         return environment
     }
-
 }
 
 /// Which fields of a file's rows hold what.

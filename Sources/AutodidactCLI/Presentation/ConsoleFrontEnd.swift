@@ -1,10 +1,16 @@
 import Autodidact
 import Composition
+import Tensors
 
 extension RunEnvironment {
-    /// The default environment of a command that prints to this console.
-    init(_ console: Console) {
-        self.init(notify: console.note)
+    /// The environment that a command's options describe; it prints to this console.
+    init(
+        _ console: Console, models: ModelsOptions? = nil, engine: EngineOptions? = nil, remote: RemoteOptions? = nil,
+        own: OwnTaskOptions? = nil
+    ) {
+        self.init(
+            modelsFolder: models?.folder, cores: engine?.cores ?? .all, keyFile: remote?.keyFile, judgeKeyFile: own?.judgeKeyFile,
+            notify: console.note)
         frontEnd = console
     }
 }

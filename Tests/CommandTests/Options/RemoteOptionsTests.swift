@@ -1,3 +1,4 @@
+import ArgumentParser
 import Autodidact
 import Foundation
 import Remote
@@ -17,9 +18,8 @@ struct RemoteOptionsTests {
             let file = place.folder.appendingPathComponent("key")
             try Data((Self.planted + "\n").utf8).write(to: file)
             try FileManager.default.setAttributes([.posixPermissions: permissions], ofItemAtPath: file.path)
-            var options = RemoteOptions()
-            options.keyFile = file.path
-            return try options.key(for: models)
+            let options = try RemoteOptions.parse(["--api-key-file", file.path])
+            return try RunEnvironment(Console(isJSON: false), remote: options).key(for: models)
         }
     }
 

@@ -1,0 +1,47 @@
+import ArgumentParser
+import Autodidact
+import Composition
+import Improvement
+
+struct ApplyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "apply", abstract: "Answer the rows of a file with the model that a run or an improvement made.",
+        discussion: """
+            Each row is written as it was, with 'response' and 'confidence', the chance that the response is right. If it is interrupted, \
+            the same command continues.
+            """)
+
+    @Argument(help: ArgumentHelp("The id of a run or an improvement, the beginning of one, or 'last'.", valueName: "run"))
+    var name: String
+    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
+    var file: String
+    @Option(name: .customLong("output"), help: ArgumentHelp("A new file that ends in .jsonl, .csv or .tsv.", valueName: "file"))
+    var path: String
+    @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
+    var promptField: String?
+    @OptionGroup var remote: RemoteOptions
+    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "This machine") var engine: EngineOptions
+    @OptionGroup(title: "Output") var output: OutputOptions
+
+    mutating func run() async throws {
+        let (console, store) = (output.console, try store.openExisting())
+        let request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
+        do {
+            let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
+                try await request.run(in: store, environment: environment)
+            }
+            let unanswered =
+                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
+            try console.show(
+                summary, text: "\(counted(summary.rows, "row")) written to \(summary.output), answered by run \(summary.runID)\(unanswered)"
+            )
+        } catch is CancellationError {
+            tellOfEnd()
+            throw ExitCode(Ending.interrupted)
+        }
+    }
+}

@@ -1,0 +1,241 @@
+import Autodidact
+import Composition
+import Reports
+import TaskLibrary
+import Texts
+
+/// The most causes of faults that are listed.
+private let shownFaults = 20
+/// The most lines of refused answers that are listed.
+private let shownRefusals = 5
+
+extension TaskExamination {
+    private var judge: RowVerifierCard.Judge? { VerifierName(verifier)?.kind.card.judge }
+
+    /// What was tried of the verifier, for people.
+    private var trial: String {
+        if judge == .program, checkedAnswers > 0 {
+            return "asked about blank responses, and accepts \(acceptedAnswers) of \(counted(checkedAnswers, "answer"))" + refusals
+        }
+        if checkedAnswers == problems { return "accepts \(acceptedAnswers) of \(counted(problems, "answer"))" + refusals }
+        if checkedAnswers == 0 { return madeUpTrial }
+        if judge == .model {
+            return "accepts \(acceptedAnswers) of \(counted(checkedAnswers, "answer")) that it was asked about" + refusals
+        }
+        return "accepts \(acceptedAnswers) of \(counted(checkedAnswers, "solution")), and no blank response to the rows that state none"
+    }
+
+    /// What was tried of it where no row states a response that is right, for people.
+    private var madeUpTrial: String {
+        let field = (VerifierName(verifier)?.kind ?? CommandRowVerifier.self).card.solution
+        let remedy = "write a right one into field '\(field)' of a row to have it tried"
+        guard let acceptedExample else { return "asked about blank responses only, and not seen to accept any other: \(remedy)" }
+        let rows = acceptedExamples == problems ? "every row" : "\(acceptedExamples) of \(counted(problems, "row"))"
+        return "can accept a response to \(rows), such as '\(String(acceptedExample.prefix(60)).shown)'; \(remedy)"
+    }
+
+    /// The first lines whose answers are refused, for people.
+    private var refusals: String {
+        if refusedAnswers.isEmpty { return "" }
+        let first = refusedAnswers.prefix(shownRefusals).map(String.init).joined(separator: ", ")
+        return ", not \(refusedAnswers.count == 1 ? "that of \(unit)" : "those of \(unit)s") \(first)"
+            + (refusedAnswers.count > shownRefusals ? " …" : "")
+    }
+
+    /// What the errors of a judge mean for a run that would take it; nil where it made none.
+    private var judgeNote: String? {
+        guard refusal == nil, !refusedAnswers.isEmpty, judge == .model else { return nil }
+        let share = Figures.percent(Double(acceptedAnswers) / Double(checkedAnswers))
+        return "the judge accepts \(share) of the answers that it was asked about; read the rows of the others, and say in a "
+            + "rubric what it misses"
+    }
+
+    /// What few held-out problems mean for the gate; nil where there are enough.
+    private var heldOutNote: String? {
+        guard refusal == nil, let smallestGain, smallestGain >= 0.105 else { return nil }
+        let points = Int((smallestGain * 20).rounded()) * 5
+        return "the gate decides on \(counted(splits[Split.heldOut.rawValue] ?? 0, "held-out problem")), which mostly show only gains of "
+            + "\(points) points or more; with 700 rows it is 10 points"
+    }
+
+    /// How many rows have a fault, for people; where a run would refuse the file for another reason, that is not called none.
+    private var faultCount: String {
+        if !faults.isEmpty { return "\(faults.count)" }
+        if refusal == nil { return "none" }
+        // A run begins with any judge that answers.
+        return "every row can be read, but "
+            + (judge == .model ? "see the error" : "a run would refuse the file: see the error")
+    }
+
+    /// How problems that ask the same lie, for people.
+    private func likenessText(_ first: Likeness) -> String {
+        let leaks = likenesses.count { $0.isLeak }
+        let pair = "\(unit) \(first.line) and \(unit) \(first.earlier)"
+        guard leaks > 0 else { return "\(likenesses.count) ask what another asks (\(pair)), all in the same split" }
+        return "\(likenesses.count) ask what another asks, \(leaks) across splits (\(pair), \(first.split.rawValue) and "
+            + "\(first.earlierSplit.rawValue)): leave one of each out"
+    }
+
+    private func share(_ estimate: Estimate) -> String {
+        "\(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
+    }
+
+    /// The findings for people.
+    func text(color: TerminalColor) -> String {
+        let shares = Split.allCases.map { "\(splits[$0.rawValue] ?? 0) \($0.rawValue)" }.joined(separator: ", ")
+        let again = repetitions.first.map { "\(repetitions.count) left out (\(unit) \($0.line) repeats \(unit) \($0.earlier))" } ?? "none"
+        var rows = [
+            ["file", file], ["SHA-256", contentHash], ["problems", "\(problems): \(shares)"],
+            ["levels", levels.map { "\($0.number) (\($0.summary))" }.joined(separator: ", ")],
+            ["verifier", "\(verifier), \(trial)"], ["repetitions", again],
+        ]
+        if let firstProblem { rows.append(["first problem", firstProblem.text]) }
+        if let ranking { rows.append(ranking.row) }
+        if let guessedEncoding, let guessedText {
+            rows.append(["encoding", "taken for \(guessedEncoding), as in '\(guessedText.shown)'; if that is wrong, save it as UTF-8"])
+        }
+        if let first = omissions.first {
+            rows.append(["left out", "\(omissions.count) that cannot be used (\(unit) \(first.line): \(first.message))"])
+        }
+        if let votedBy { rows.append(["votes", VotedAnswers.sentence(by: votedBy)]) }
+        if let answers {
+            rows.append(["different answers", answers.map { "\($0.answer.shown) \($0.rows)" }.joined(separator: ", ")])
+        }
+        if let lines = answersComparedAsText, let first = lines.first {
+            rows.append(["answers", "\(lines.count) cannot be read as mathematics and count as text alone (the first in \(unit) \(first))"])
+        }
+        if let first = likenesses.first(where: \.isLeak) ?? likenesses.first {
+            rows.append(["likenesses", likenessText(first)])
+        }
+        if let promptLengths { rows.append(["prompts", promptLengths.text]) }
+        if let solutionLengths { rows.append(["\(checkedAnswers == problems ? "answers" : "solutions")", solutionLengths.text]) }
+        if let first = solutionsBeyondRoom.first {
+            rows.append([
+                "too long", "\(solutionsBeyondRoom.count) of these for \(counted(responseTokens, "token")) (the first in \(unit) \(first))",
+            ])
+        }
+        if let longest = longestPrompt {
+            let tokens = longest.tokens.map { ", \(counted($0, "token")) for \(model ?? "")" } ?? ""
+            rows.append(["longest prompt", "row \(longest.row): \(longest.bytes) bytes" + tokens])
+        }
+        if let responseTokensLeft {
+            let isEnough = responseTokensLeft > responseTokens
+            rows.append([
+                "responses",
+                "up to \(counted(responseTokens, "token"))"
+                    + (isEnough ? "" : "; the longest prompt leaves \(responseTokensLeft) of a context of \(contextLength ?? 0)"),
+            ])
+        }
+        if let accuracy {
+            rows.append([
+                "accuracy",
+                "\(share(accuracy.meanAtK)) of samples, \(accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : "")on "
+                    + counted(accuracy.n, "held-out problem"),
+            ])
+        }
+        rows.append(["faults", faultCount])
+        let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) })
+        let lines = causes.prefix(shownFaults).map { $0.text(file: file, unit: unit) }
+        let rest = causes.count > lines.count ? ["… and \(causes.count - lines.count) more causes; --json lists every \(unit)"] : []
+        let facts = table(columns: [TextColumn(""), TextColumn("")], rows: rows, color: color)
+        let numberNote = ReadNumber.note(on: readNumbers ?? [], of: problems, unit: unit)
+        let hiddenNote =
+            hidesChoices
+            ? "no prompt shows the choices that answers are letters of; put them into the prompts, or into a field 'choices'" : nil
+        let notes = (remarks + [heldOutNote, numberNote, placesNote, hiddenNote, judgeNote, note, advice].compactMap(\.self)).map {
+            "note: " + $0
+        }
+        return ([facts] + lines + rest + notes).joined(separator: "\n")
+    }
+}
+
+extension TaskExamination.FirstProblem {
+    /// Both in a line, their middle left out where they are long.
+    var text: String {
+        func short(_ text: String, _ room: Int) -> String {
+            let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            return (words.count <= room ? words : "\(words.prefix(room / 2)) … \(words.suffix(room / 2))").shown
+        }
+        let answers = alternatives?.prefix(4).map { "'\(short($0, 40))'" }.joined(separator: " or ") ?? "'\(short(answer, 40))'"
+        return "'\(short(prompt, 120))', answer \(answers)" + (roles.map { " (messages: \($0.joined(separator: ", ")))" } ?? "")
+    }
+}
+
+extension LengthDistribution {
+    /// For people.
+    var text: String { "\(least) to \(most) \(unit), half up to \(median), nine of ten up to \(ninetieth)" }
+}
+
+extension JudgeRanking {
+    /// The row of a table for people.
+    var row: [String] {
+        let text =
+            "right above wrong in \(Figures.percent(rightFirst.value)) \(Figures.interval(rightFirst)) of \(pairs) pairs, where 50 % is "
+            + "chance; accepts \(Figures.percent(acceptedRight)) of right and \(Figures.percent(acceptedWrong)) of wrong answers"
+        return ["ranking", text + (rightFirst.low > 0.5 ? "" : "; not shown to know one from the other, so do not train on it")]
+    }
+}
+
+extension PreferenceFindings {
+    /// All of it for people.
+    func text(color: TerminalColor) -> String {
+        let facts = rows + [["SHA-256", contentHash], ["faults", faults.isEmpty ? "none" : "\(faults.count)"]]
+        let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) }).map { $0.text(file: path, unit: unit) }
+        return ([table(columns: [TextColumn(""), TextColumn("")], rows: facts, color: color)] + causes).joined(separator: "\n")
+    }
+
+    /// What a plan says of the file.
+    var rows: [[String]] {
+        let splits = Split.allCases.map { "\(preferences[$0.rawValue] ?? 0) \($0.rawValue)" }
+        let singles = preferences.values.reduce(0, +) - pairs
+        return [
+            ["preferences", path],
+            ["", "\(splits.joined(separator: ", ")); \(counted(pairs, "pair")), \(counted(singles, "single response"))"],
+        ]
+    }
+}
+
+/// Faults of a file that have one cause: what their messages say is the same but for numbers and what is quoted.
+struct FaultCause {
+    /// The lines, in order.
+    private(set) var lines: [Int]
+    /// The message of the first.
+    let message: String
+
+    private static let shownLines = 5
+
+    /// The causes in the order of their first lines.
+    static func all(of faults: [(line: Int, message: String)]) -> [FaultCause] {
+        var causes: [FaultCause] = []
+        var places: [String: Int] = [:]
+        for fault in faults {
+            let form = form(of: fault.message)
+            if let place = places[form] {
+                causes[place].lines.append(fault.line)
+            } else {
+                places[form] = causes.count
+                causes.append(FaultCause(lines: [fault.line], message: fault.message))
+            }
+        }
+        return causes
+    }
+
+    /// The first line with its message, then how many more there are and where the next ones stand.
+    func text(file: String, unit: RowUnit = .line) -> String {
+        let others = lines.dropFirst()
+        guard let first = lines.first else { return "" }
+        let shown = others.prefix(Self.shownLines).map(String.init).joined(separator: ", ")
+        let more = others.count > Self.shownLines ? ", …" : ""
+        return "\(unit.place(first, in: file)): \(message)"
+            + (others.isEmpty ? "" : " (and \(counted(others.count, unit.rawValue)) like it: \(shown)\(more))")
+    }
+
+    /// A message without its numbers and without what stands between single quotes.
+    private static func form(of message: String) -> String {
+        let parts = message.split(separator: "'", omittingEmptySubsequences: false)
+        // Quotes come in pairs; an odd one is an apostrophe, and the text stays whole.
+        let isPaired = parts.count % 2 == 1
+        let kept = isPaired ? parts.enumerated().filter { $0.offset % 2 == 0 }.map(\.element).joined(separator: "'") : message
+        return kept.filter { !$0.isNumber }
+    }
+}

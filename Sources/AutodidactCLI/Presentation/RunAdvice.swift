@@ -1,0 +1,170 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import Systems
+import TaskLibrary
+import Texts
+
+extension Advice {
+
+    /// Said after a run whose model solved none of the sealed problems; its recipe and task may be of another version's catalogue.
+    static func nothingSolved(_ manifest: RunManifest) -> String {
+        let level = "take easier problems (--level 1), another task or another model"
+        let eval = "; 'autodidact eval' says what a model solves"
+        let recipe = RecipeCatalogue.all.first { $0.card.slug == manifest.recipe }
+        let asksTwice = recipe.map { Self.asksTwice($0) } ?? false
+        if let file = manifest.taskFile {
+            return nothingAccepted(file) + (asksTwice ? "; \(twice(manifest.recipe)), and the second answer counts" : "")
+        }
+        guard asksTwice else { return level + eval }
+        guard manifest.model == RunRequest.defaultModel, !revisedTasks.contains(manifest.task) else {
+            return "\(twice(manifest.recipe)), and the second answer counts: take a model that knows such requests, or "
+                + "a recipe of one answer, such as \(RunRequest.defaultRecipe); or \(level)"
+        }
+        return "\(twice(manifest.recipe)), and '\(manifest.model)' has learned second answers only at "
+            + "\(revisedTasks.joined(separator: ", ")): \(remedy)"
+    }
+
+    private static func asksTwice(_ recipe: any Recipe.Type) -> Bool {
+        func made<R: Recipe>(_ type: R.Type) -> any Recipe { R(settings: R.Settings()) }
+        return TaskCatalogue.families.contains { recipe.card.misfits(with: $0.card).isEmpty && asksTwice(made(recipe), at: $0) }
+    }
+}
+
+extension Advice {
+    /// Said after a run that promoted nothing: the first cause that its record bears out, and what may be done about it.
+    static func nothingLearned(_ summary: RunSummary, _ records: [GenerationRecord], _ manifest: RunManifest) -> String {
+        let course = TrainingCourse(records)
+        if 2 * course.cutOff >= course.responses, course.cutOff > 0, let room = room(of: manifest) {
+            if let advice = cutByContext(summary.before) { return advice }
+            return cutOff("\(course.cutOff) of \(counted(course.responses, "training response"))", at: room)
+        }
+        // Given answers can teach a candidate what the base never solved.
+        let hasGained = records.contains { $0.decision.comparison.meanAtK.value > 0 }
+        if summary.solvedNothing && course.right == 0 && !hasGained { return nothingSolved(manifest) }
+        let right = summary.before.meanAtK().value
+        return right >= leastRight ? nothingWrong(right, manifest) : nothingPromoted(records, manifest)
+    }
+
+    /// A pointer to `improve` for a run on a task file that is expected to take an hour or more; nil for other runs.
+    static func timeLimit(for manifest: RunManifest, seconds: Double) -> String? {
+        guard seconds >= 3600, let file = manifest.taskFile else { return nil }
+        return
+            "; for a result within a time limit: 'autodidact improve \(file.path.shellWord) --model \(manifest.model.shellWord) --time 20m'"
+    }
+
+    /// A base that is right so often leaves next to nothing to learn, and less to prove.
+    private static let leastRight = 0.98
+
+    /// Said of a base of which no response was judged right; nil where it is not for a want of tokens.
+    static func cutOff(_ baseline: EvaluationResult, _ manifest: RunManifest) -> String? {
+        room(of: manifest).flatMap { cutOff(baseline, at: $0, takesLimit: true) }
+    }
+
+    private static func cutOff(_ responses: String, at room: Int) -> String {
+        "\(responses) were cut off at the limit of \(counted(room, "token")), before their end; allow more with --maximum-tokens"
+    }
+
+    /// The most tokens of a response to a task from a file; nil for a task that comes with Autodidact, which states its own.
+    private static func room(of manifest: RunManifest) -> Int? {
+        guard manifest.taskFile != nil else { return nil }
+        let stated = StatedSettings(manifest)?.maximumTokens ?? 0
+        return stated > 0 ? stated : JSONLTask.defaultMaximumTokens
+    }
+
+    /// How a run gets more held-out problems than it was evaluated on: a file may have no more.
+    private static func moreHeldOut(than count: Int, _ manifest: RunManifest) -> String {
+        let isUsedUp = manifest.taskFile != nil && count < StatedSettings(manifest)?.evaluation?.problems ?? 0
+        return isUsedUp ? "more rows in the file, of which a tenth are held out" : "--set evaluation.problems=N"
+    }
+
+    /// Where the base was right always, there is nothing to learn; a verifier that accepts everything looks the same from here.
+    private static func nothingWrong(_ right: Double, _ manifest: RunManifest) -> String {
+        let finding =
+            "the base is right already (\(Figures.percent(right)) on the \(manifest.resultSplit.rawValue) problems), so there is "
+            + "\(right < 1 ? "little" : "nothing") to learn"
+        guard let file = manifest.taskFile else { return finding + "; take harder problems (--level), another task or a smaller model" }
+        return finding
+            + "; take harder problems, or see whether verifier \(file.verifier.shown) refuses what is wrong: \(file.checkCommand())"
+    }
+
+    /// Where no candidate was kept, so that only the base could be exported.
+    private static func nothingPromoted(_ records: [GenerationRecord], _ manifest: RunManifest) -> String {
+        let only = "there is only the base, and nothing to export; "
+        let refused = records.compactMap { record in record.decision.checks.first { !$0.isPassed } }
+        if !records.isEmpty, records.allSatisfy({ $0.candidateHash == $0.incumbentHash }) {
+            return only + "no generation changed the weights: the responses to a problem were right or wrong alike, or none was chosen to "
+                + "learn from. Take problems of which the model solves some and not others, or another recipe ('autodidact recipes')"
+        }
+        if !refused.isEmpty, refused.count == records.count, refused.allSatisfy({ $0.stage != .target }) {
+            let names = refused.reduce(into: [String]()) { if !$0.contains($1.name) { $0.append($1.name) } }
+            return only
+                + "each candidate was refused for its safety or what it forgot (\(names.joined(separator: ", ").shown)), whatever it "
+                + "gained; the report says why"
+        }
+        let hasLevels = TaskCatalogue.cards.contains { $0.slug == manifest.task && $0.levels.count > 1 }
+        let others = "\(hasLevels ? "other problems (--level), " : "")another recipe ('autodidact recipes')"
+        let best = records.map { $0.decision.comparison }.max { $0.meanAtK.value < $1.meanAtK.value }
+        if let best, best.meanAtK.value <= 0 {
+            return only + "no candidate was better than the base on the held-out problems. Try more generations (--generations), \(others)"
+        }
+        if let best, best.meanAtK.low > 0, best.lost > best.won {
+            return only
+                + "the best candidate gained \(Figures.signed(best.meanAtK.value)) points in samples, but lost greedy answers "
+                + "(\(best.won) won, \(best.lost) lost). If you sample answers, --set gate.greedyLevel=0 keeps such candidates; if not, "
+                + "try \(others)"
+        }
+        let gain = best.map {
+            "the best candidate's \(Figures.signed($0.meanAtK.value)) points on \(counted($0.n, "problem")) prove no gain. "
+        }
+        return only + (gain ?? "the report says why each candidate was refused. ")
+            + "Try more generations (--generations), \(others), or more held-out problems, on which smaller gains show "
+            + "(\(moreHeldOut(than: best?.n ?? .max, manifest)))"
+    }
+}
+
+/// What a manifest's settings say; those of an earlier version may lack some, and then it was the default.
+private struct StatedSettings: Decodable {
+    let maximumTokens: Int?
+    let evaluation: Evaluation?
+
+    struct Evaluation: Decodable { let problems: Int? }
+
+    /// Nil where the settings cannot be read: whatever goes on with the run says so.
+    init?(_ manifest: RunManifest) {
+        guard let stated = try? JSONDecoder().decode(Self.self, from: Data(manifest.settings.utf8)) else { return nil }
+        self = stated
+    }
+}
+
+/// What the training responses of a run were, all generations together.
+private struct TrainingCourse {
+    var responses = 0
+    /// How many were judged right.
+    var right = 0
+    /// How many had not ended at their limit of tokens.
+    var cutOff = 0
+
+    init(_ records: [GenerationRecord]) {
+        for record in records {
+            responses += record.episodes
+            right += record.correct
+            cutOff += Int((Double(record.episodes) * (record.metrics["completions/clipped_ratio"] ?? 0)).rounded())
+        }
+    }
+}
+
+extension Advice {
+
+    /// Said after a run on a file of which no response was judged right: two causes that look alike from here.
+    ///
+    /// What tells them apart depends on the verifier: a model or a program may judge rows that state no answer to try it with.
+    static func nothingAccepted(_ file: TaskFile) -> String {
+        let card = (VerifierName(file.verifier)?.kind ?? CommandRowVerifier.self).card
+        let verdicts = card.judge == .rules ? "" : "; the run's report shows what it says of some responses"
+        return "either the problems are too hard for the model, or verifier \(file.verifier.shown) accepts nothing: "
+            + "\(file.checkCommand()) \(card.check)\(verdicts). If it is the model, take easier problems or another; "
+            + "'autodidact eval' says what a model solves"
+    }
+}

@@ -1,0 +1,172 @@
+import Autodidact
+import Foundation
+import Reports
+import RunStore
+
+/// A run in the list of runs.
+struct RunEntry: Encodable {
+    let runID: String
+    let state: RunState
+    let recipe: String
+    let task: String
+    let model: String
+    /// The files that it was, where they are from a hub; absent elsewhere.
+    let modelSource: ModelSource?
+    /// The run whose incumbent was this run's base; absent if it began with the model itself.
+    let parentRun: String?
+    /// `held-out` if the run reads no sealed problems; else absent.
+    let split: Split?
+    let seed: UInt64
+    let generations: Int
+    let promotions: Int
+    /// The generation that a rollback by hand went back to, where the incumbent stands by it.
+    let rolledBackTo: Int?
+    /// The base's mean@k: on the sealed problems where the run is finished with its present incumbent, else on the held-out ones.
+    let before: Double?
+    /// The incumbent's, on the same problems.
+    let after: Double?
+    /// All time that was spent, on what is not committed too.
+    let seconds: Double
+    /// How much of it was spent since the last commit; nil for a finished run.
+    let uncommittedSeconds: Double?
+    let weightsHash: String
+    /// Whether a gate decides what is kept.
+    let gated: Bool
+    /// What surrounds the programs of the policy; absent where it writes none.
+    let confinement: Confinement?
+    /// The model whose majority vote the answers are; absent where they are not known to be votes.
+    let votedBy: String?
+    /// Facts that weaken its result; absent if none is known.
+    let caveats: [String]?
+
+    init(_ run: RunOverview) {
+        (runID, state, recipe, task) = (run.id, run.state, run.manifest.recipe, run.manifest.task)
+        (model, seed, generations, promotions) = (run.manifest.model, run.manifest.seed, run.generations, run.figures.promotions)
+        (modelSource, parentRun) = (run.manifest.modelSource, run.manifest.parentRun)
+        split = run.manifest.resultSplit == .heldOut ? .heldOut : nil
+        rolledBackTo = run.figures.rolledBackTo
+        // After a rollback the sealed result is that of other weights.
+        let isSealed = rolledBackTo == nil
+        before = (isSealed ? run.figures.before ?? run.figures.baseline : run.figures.baseline).meanAtK
+        after = (isSealed ? run.figures.after ?? run.figures.incumbent : run.figures.incumbent).meanAtK
+        uncommittedSeconds = run.uncommittedSeconds
+        (seconds, weightsHash, gated) = (run.spent.wall + (run.uncommittedSeconds ?? 0), run.weightsHash, run.manifest.isGated)
+        (confinement, votedBy) = (run.manifest.confinement, run.manifest.votedBy)
+        caveats = run.caveats.isEmpty ? nil : run.caveats
+    }
+
+    /// Where the run stands, for people.
+    var standing: String {
+        state.rawValue + (rolledBackTo.map { ", back at \($0)" } ?? "") + (gated ? "" : ", ungated")
+            + (confinement == Confinement.none ? ", unconfined" : "")
+            + (votedBy == nil ? "" : ", voted answers") + (split != nil && state == .finished ? ", held-out result" : "")
+            + (caveats.map { ", " + counted($0.count, "caveat") } ?? "")
+    }
+
+    /// The time for people, with that of the generation that is under way or was interrupted.
+    var time: String {
+        let part = uncommittedSeconds ?? 0
+        guard part >= 0.05 else { return Figures.seconds(seconds) }
+        return "\(Figures.seconds(seconds)), of which \(Figures.seconds(part)) since the last commit"
+            + (state == .interrupted ? ", on what was interrupted" : "")
+    }
+
+    /// The headline for people.
+    var course: String {
+        func percent(_ share: Double?) -> String { share.map(Figures.percent) ?? "–" }
+        return "\(percent(before)) → \(percent(after))"
+    }
+}
+
+/// The list of runs.
+func runTable(_ runs: [RunOverview], width: Int?, color: TerminalColor) -> String {
+    let columns = [
+        TextColumn("run"), TextColumn("state"), TextColumn("generations", isRightAligned: true), TextColumn("mean@k", isRightAligned: true),
+        TextColumn("time", isRightAligned: true), TextColumn("model"),
+    ]
+    let rows = runs.map(RunEntry.init).map {
+        [$0.runID, $0.standing, "\($0.generations)", $0.course, Figures.seconds($0.seconds), $0.model]
+    }
+    return table(columns: columns, rows: rows, width: width, color: color)
+}
+
+/// How far a run has come that is not finished; `places` are what a command needs to find it and its model.
+func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: CommandPlaces, width: Int?, color: TerminalColor) -> String {
+    let entry = RunEntry(run)
+    let facts = table(
+        columns: [TextColumn(""), TextColumn("")],
+        rows: [
+            ["run", entry.runID], ["state", entry.standing],
+            ["what", "\(entry.recipe) on \(entry.task), \(entry.model), seed \(entry.seed)"], ["model", entry.modelSource?.inWords ?? ""],
+            ["parent run", entry.parentRun ?? ""], ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
+            ["caveats", run.caveats.joined(separator: ". ")],
+            [
+                "go on",
+                "autodidact run --resume \(entry.runID)\(places.store)\(places.models)"
+                    + (places.models.hasSuffix(" DIR") ? "; DIR is the folder that holds '\(entry.model)'" : ""),
+            ],
+        ].filter { $0[1] != "" }, width: width, color: color)
+    let decisions = table(
+        columns: [TextColumn("generation", isRightAligned: true), TextColumn("decision"), TextColumn("why")],
+        rows: records.map { ["\($0.number)", $0.decision.outcome.rawValue, $0.decision.explanation] }, width: width, color: color)
+    let alarms = records.flatMap { record in record.alarms.map { "alarm in generation \(record.number): \($0.sentence)" } }
+    return ([facts] + (records.isEmpty ? [] : [decisions]) + (alarms.isEmpty ? [] : [alarms.joined(separator: "\n")]))
+        .joined(separator: "\n\n")
+}
+
+/// What led from one incumbent to the next, for people; nil where the base is the only one there ever was.
+func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: TerminalColor) -> String? {
+    guard !lineage.steps.isEmpty || !lineage.rollbacks.isEmpty else { return nil }
+    let steps = table(
+        columns: [
+            TextColumn("incumbent", isRightAligned: true), TextColumn("from", isRightAligned: true), TextColumn("weights"),
+            TextColumn("learned from"), TextColumn("difference"), TextColumn(""),
+        ],
+        rows: lineage.steps.map { step in
+            let sources = step.data.map { "\($0.episodes) episodes \($0.sha256.map { String($0.prefix(12)) } ?? "(no digest)")" }
+            let difference = step.comparison.meanAtK
+            let standing = [
+                step.generation == lineage.incumbent ? "incumbent" : step.isAncestor ? "" : "taken back",
+                step.isKept ? "" : "weights not kept",
+            ]
+            return [
+                "\(step.generation)", "\(step.parent)", String(step.weightsHash.prefix(12)), sources.joined(separator: ", "),
+                "\(Figures.signed(difference.value)) points \(Figures.interval(difference)), n = \(step.comparison.n)",
+                standing.filter { !$0.isEmpty }.joined(separator: ", "),
+            ]
+        }, width: width, color: color)
+    let rollbacks = lineage.rollbacks.map { rollback in
+        let time = Date(timeIntervalSince1970: rollback.at).formatted(.iso8601)
+        return "rolled back by hand to \(rollback.to) after generation \(rollback.after), \(time)"
+            + (rollback.reason.isEmpty ? "" : ": \(rollback.reason)")
+    }
+    let sealed =
+        lineage.isSealed == false ? ["the \(split.rawValue) result is not that of the present incumbent, which was rolled back to"] : []
+    let origin =
+        "verifier \(lineage.verifier ?? "unknown"), settings \(lineage.settingsHash.prefix(12)), base \(lineage.baseHash.prefix(12))"
+    return ([steps, origin] + rollbacks + sealed).joined(separator: "\n")
+}
+
+/// A result with the lineage of its run beside its own fields, and what stands now, which after a rollback is not what the result is of.
+struct WithLineage<Result: Encodable>: Encodable {
+    private let result: Result
+    private let lineage: RunHistory
+    private let rolledBackTo: Int?
+
+    /// - Parameter rolledBackTo: The generation that a rollback by hand went back to, where the incumbent stands by it.
+    init(_ result: Result, _ lineage: RunHistory, rolledBackTo: Int?) {
+        (self.result, self.lineage, self.rolledBackTo) = (result, lineage, rolledBackTo)
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case lineage, incumbentHash, rolledBackTo
+    }
+
+    func encode(to encoder: any Encoder) throws {
+        try result.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(lineage, forKey: .lineage)
+        try container.encode(lineage.incumbentHash, forKey: .incumbentHash)
+        try container.encodeIfPresent(rolledBackTo, forKey: .rolledBackTo)
+    }
+}

@@ -1,0 +1,192 @@
+import ArgumentParser
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+import RunStore
+import Sandbox
+import Systems
+import TaskLibrary
+import Texts
+
+/// How the program ends after an error: with which text, where, and with which exit code.
+struct Ending {
+    private let code: Int32
+    private let text: String
+
+    /// The ending that an error asks for; `arguments` are those of the command line.
+    init(of error: any Error, arguments: [String] = []) {
+        if let exit = error as? ExitCode {
+            (code, text) = (exit.rawValue, "")
+        } else if error is CancellationError {
+            (code, text) = (Self.interrupted, Self.interruption)
+        } else if let own = Self.code(of: error) {
+            let remedy = ConversationHelp.remedy(for: error, words: arguments).map { " " + $0 } ?? ""
+            (code, text) = (own, "error: " + Self.inSameStore(Self.sentence(of: error), arguments: arguments) + remedy)
+        } else if AutodidactCommand.exitCode(for: error) == .success {
+            (code, text) = (0, AutodidactCommand.fullMessage(for: error))
+        } else if AutodidactCommand.exitCode(for: error) == .validationFailure {
+            (code, text) = (Self.badInput, "error: " + Self.usageSentence(of: error, arguments: arguments))
+        } else {
+            (code, text) = (Self.workFailed, "error: " + Self.sentence(of: error))
+        }
+    }
+
+    static let workFailed: Int32 = 1
+    static let badInput: Int32 = 2
+    static let interrupted: Int32 = 130
+    /// What is said where nothing else is to be said of an interruption.
+    static let interruption = "error: interrupted"
+
+    /// Whether somebody stopped the work, so that nothing has failed.
+    static func isInterruption(_ error: any Error) -> Bool {
+        error is CancellationError || (error as? ExitCode)?.rawValue == interrupted
+    }
+
+    /// Prints the text and ends the program.
+    func leave() -> Never {
+        StatusLine.shared.clear()
+        if !text.isEmpty {
+            let stream = code == 0 ? FileHandle.standardOutput : FileHandle.standardError
+            // The program is ending: there is nowhere left to report that its last words were lost.
+            try? stream.write(contentsOf: Data((text + "\n").utf8))
+        }
+        exit(code)
+    }
+
+    /// The code of errors that are known here; nil for those of the argument parser and of the system.
+    private static func code(of error: any Error) -> Int32? {
+        switch error {
+        case is BadInput, is SettingsError, is UnknownRecipe, is UnknownTask, is UnknownStudy, is TaskFileError, is RecipeMismatch,
+            is LoopError, is FinishedRun, is RunLedgerError, is ComparisonError, is CommandVerifierError, is JobError:
+            badInput
+        case let error as ModelDirectoryError: error.isOfWriting ? workFailed : badInput
+        case let error as AdapterError: error.isOfWriting ? workFailed : badInput
+        case is ConversationError, GGUFWritingError.unsupported: badInput
+        case is GGUFWritingError: workFailed
+        case let error as HubError: error.isOfInput ? badInput : workFailed
+        case let error as TinkerError: error.isOfInput ? badInput : workFailed
+        case let error as OpenAIError: error.isOfInput ? badInput : workFailed
+        case let error as RolloutError: error.isOfInput ? badInput : workFailed
+        case let error as StoreError: error.isBadInput ? badInput : workFailed
+        case is WorkFailed, is StudyError, is WorkshopError, is VerifierError, is SearchError, is EmbeddedPolicyError, is DiskError,
+            is SafetensorsError, is SandboxError:
+            workFailed
+        default: nil
+        }
+    }
+
+    /// What the user is told of an error, on one line.
+    static func sentence(of error: any Error) -> String {
+        oneLine(error is CocoaError || error is POSIXError ? ParserMessage.lowercased(error.localizedDescription) : "\(error)")
+    }
+
+    /// A text whose advice to list runs, or to make one, names the store that the command line named.
+    private static func inSameStore(_ text: String, arguments: [String]) -> String {
+        let option = "--store"
+        let joined = arguments.last { $0.hasPrefix(option + "=") }.map { String($0.dropFirst(option.count + 1)) }
+        let place = arguments.lastIndex(of: option).map(arguments.index(after:))
+        guard let store = joined ?? place.flatMap({ arguments.indices.contains($0) ? arguments[$0] : nil }) else { return text }
+        return ["run", "runs"].reduce(text) { text, command in
+            text.replacing("'autodidact \(command)'", with: "'autodidact \(command)\(CommandPlaces.option(option, store))'")
+        }
+    }
+
+    /// What the argument parser says, with the help of the very command.
+    private static func usageSentence(of error: any Error, arguments: [String]) -> String {
+        let words = CommandLineWords(arguments)
+        let command = words.commands.map { " " + $0 }.joined()
+        var message = ParserMessage.explained(
+            ParserMessage.text(oneLine(AutodidactCommand.message(for: error))), by: AutodidactCommand.fullMessage(for: error))
+        // Some commands take their task as it is, others by an option.
+        if let word = message.wholeMatch(of: /unexpected argument '([^']+)'/).map({ String($0.1) }), words.takes("--task"),
+            TaskName.isFile(word) || TaskName.refusal(of: word) == nil
+        {
+            message += "; did you mean '--task \(word.shellWord)'?"
+        }
+        return message + (message.hasSuffix("?") || message.hasSuffix(".") ? " See" : "; see") + " 'autodidact\(command) --help'"
+    }
+
+    private static func oneLine(_ text: String) -> String {
+        text.split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.joined(separator: " ")
+    }
+}
+
+extension ModelDirectoryError {
+    /// Whether a model could not be written, which is no fault of the input.
+    fileprivate var isOfWriting: Bool {
+        switch self {
+        case .configuration(.unwritable), .tokenizer(.unwritable), .weights(.unwritable), .conversation(.unwritable): true
+        default: false
+        }
+    }
+}
+
+extension AdapterError {
+    /// Whether an adapter could not be written, which is no fault of the input.
+    fileprivate var isOfWriting: Bool {
+        switch self {
+        case .unwritable, .weights(.unwritable): true
+        default: false
+        }
+    }
+}
+
+extension TinkerError {
+    /// Whether another command line or setting would have been needed.
+    fileprivate var isOfInput: Bool {
+        switch self {
+        case .unsupported, .keyInClear, .request: true
+        default: false
+        }
+    }
+}
+
+extension StoreError {
+    /// Whether another command line, or another store, would have been needed.
+    fileprivate var isBadInput: Bool {
+        switch self {
+        case .disk, .cannotOpen, .diskFull, .database, .runInUse, .outOfOrder, .contradiction, .archiveDiffers: false
+        default: true
+        }
+    }
+}
+
+/// What the argument parser and the system say, told as this program tells its own errors.
+enum ParserMessage {
+    private static let unknownOption = "Unknown option '"
+    private static let suggestion = "'. Did you mean '"
+
+    /// A message of the argument parser; a suggestion stands only where it is near, which the parser does not ask of short options.
+    static func text(_ message: String) -> String {
+        let parts = message.components(separatedBy: suggestion)
+        guard parts.count == 2, parts[0].hasPrefix(unknownOption), parts[1].hasSuffix("'?") else { return lowercased(message) }
+        let option = parts[0].dropFirst(unknownOption.count), known = parts[1].dropLast(2)
+        let isNear = nearestName(to: bare(option), among: [bare(known)]) != nil
+        return lowercased(parts[0]) + (isNear ? "'; did you mean '\(known)'?" : "'")
+    }
+
+    /// A message about something that is missing, with what that is: the parser's whole text says so in a line of help.
+    static func explained(_ message: String, by whole: String) -> String {
+        let mark = "Help:  "
+        guard message.hasPrefix("missing "), let help = whole.split(separator: "\n").first(where: { $0.hasPrefix(mark) }),
+            let name = help.range(of: ">  ")
+        else { return message }
+        let meaning = help[name.upperBound...].trimmingCharacters(in: .whitespaces)
+        return meaning.isEmpty ? message : message + ", " + lowercased(meaning.hasSuffix(".") ? String(meaning.dropLast()) : meaning)
+    }
+
+    /// A sentence that begins with a word of prose, with a small first letter; for what never begins with a name or a path.
+    static func lowercased(_ sentence: String) -> String {
+        guard let first = sentence.first, let second = sentence.dropFirst().first, second.isLowercase || second == " " else {
+            return sentence
+        }
+        return first.lowercased() + sentence.dropFirst()
+    }
+
+    /// An option without its dashes, which all options share.
+    private static func bare(_ option: Substring) -> String { String(option.drop { $0 == "-" }) }
+}

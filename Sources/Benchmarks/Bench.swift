@@ -1,0 +1,288 @@
+import Autodidact
+import Backends
+import Composition
+import LanguageModel
+import Randomness
+import Sandbox
+import Tensors
+import Texts
+
+/// The measurements of one model, made one after the other.
+struct Bench {
+    let model: BenchModel
+    let cores: Cores
+    private let key = SeedTree(root: 0)("bench")
+
+    /// Tells the figures of one kind of work, each when it is there; training and GRPO also state the most memory that they held.
+    ///
+    /// - Throws: `CancellationError` soon after the task was cancelled.
+    func measure(_ work: BenchWork, tell: (BenchMeasurement) throws -> Void) async throws {
+        switch work {
+        case .train:
+            try tell(try await Cancellation.heeding { training(sequences: 64, length: 64) })
+            try tell(memory(batch: 64, length: 64))
+        case .sample:
+            for sequences in model.isLarge ? [1, 32, 128, 256] : [1, 32, 64, 512] {
+                try tell(try await Cancellation.heeding { sampling(sequences: sequences, prompt: 16, new: model.isLarge ? 32 : 64) })
+            }
+        case .adapter:
+            try tell(try await Cancellation.heeding { training(sequences: 32, length: 256, adapter: adapter()) })
+            try tell(memory(batch: 32, length: 256))
+            try tell(try await policyGradient(problems: 8, samplesPerProblem: 8, prompt: 24, new: 64, adapter: adapter()))
+            try tell(memory(batch: 64, length: 88))
+        case .grpo:
+            try tell(try await policyGradient(problems: 32, samplesPerProblem: 8, prompt: 24, new: 48))
+            try tell(memory(batch: 256, length: 72))
+        case .encode: try tell(encoding())
+        case .machine:
+            try tell(bandwidth())
+            try tell(products())
+        case .sandbox, .scaling: break
+        }
+    }
+
+    /// An adapter of the usual size, of all linear layers of the blocks.
+    private func adapter() -> LowRankAdapter {
+        let adapter = LowRankAdapter(model.directory.transformer.architecture, AdapterConfiguration(rank: 8, alpha: 16))
+        adapter.initialize(key("adapter"))
+        return adapter
+    }
+
+    /// Forward, backward and an AdamW step, of an adapter where one is given: the median of `steps`, after 2 to warm up; fewer where one
+    /// takes long.
+    func training(sequences: Int, length: Int, steps: Int = 7, adapter: LowRankAdapter? = nil) -> BenchMeasurement {
+        // Measured first, since it takes memory of its own.
+        let speeds = Roofline(model, rows: min(512, max(1, sequences * length / cores.count)), cores: cores)
+        ProcessMemory.forgetPeak()
+        let trainer = Trainer(model.directory.transformer, adapter: adapter, cores: cores)
+        let batch = model.sequences(sequences, length: length, key: key("train")).map {
+            ScoringSequence(context: [$0[0]], targets: Array($0.dropFirst()))
+        }
+        let scale = -1 / Float(sequences * (length - 1))
+        let times = Stopwatch.times(steps, after: 2) {
+            // How many rounds there will be depends on how long the first takes.
+            let round = LongWork("a round of training, batch \(sequences)", of: sequences, "sequences")
+            defer { round.end() }
+            _ = trainer.accumulateApart(batch) { _, logprobs in logprobs.map { $0.map { _ in scale } } }
+            _ = trainer.step(AdamW.Settings(learningRate: 1e-4))
+        }
+        // A backward pass takes two products for each of the forward pass, one where weights are frozen; five of attention for its two.
+        let products = adapter == nil ? 3.0 : 2
+        let work = products * model.sizes.productOperations + 3.5 * model.sizes.attentionOperations(positions: Double(length + 1) / 2)
+        return line(
+            adapter == nil ? "train_tokens_per_s" : "adapter_train_tokens_per_s", batch: sequences, length: length,
+            value: Double(sequences * length) / times.sorted()[times.count / 2], unit: "tokens/s", roofline: speeds.kernels / work,
+            blas: speeds.blas.map { $0 / work })
+    }
+
+    /// Prompts continued by as many tokens each: the best of 3; of fewer where one takes long.
+    func sampling(sequences: Int, prompt: Int, new: Int) -> BenchMeasurement {
+        let sampler = Sampler(model.directory.transformer, cores: cores)
+        let requests = model.sequences(sequences, length: prompt, key: key("prompts")).enumerated().map { index, tokens in
+            ContinuationRequest(prompt: tokens, keys: [key("sample", index).key])
+        }
+        let rule = DrawRule(temperature: 1, topK: 0, topP: 1)
+        let times = Stopwatch.times(3) {
+            let round = LongWork("a round of sampling, batch \(sequences)", of: sequences, "sequences")
+            defer { round.end() }
+            _ = sampler.sample(requests, rule: rule, maximumTokens: new, stopTokens: [])
+        }
+        let together = model.directory.transformer.rowsTogether(capacity: prompt + new, cores: cores)
+        let rows = min(together / cores.count, (sequences + cores.count - 1) / cores.count),
+            context = Double(prompt) + Double(new) / 2
+        let speeds = Roofline(model, rows: rows, cores: cores)
+        let operations = model.sizes.productOperations + model.sizes.attentionOperations(positions: context)
+        // A step reads all matrices once for its rows, those of all cores where they share a batch, and what each row remembers.
+        let steps = model.isLarge ? min(together, sequences) : rows
+        let held = model.matrixBytes + Double(steps) * model.cacheBytes * context
+        let read = Roofline.bandwidth(held / Double(model.isLarge ? cores.count : 1), cores: cores) / (held / Double(steps))
+        return line(
+            "sample_tokens_per_s", batch: sequences, length: prompt + new, value: Double(sequences * new) / (times.min() ?? 1),
+            unit: "tokens/s", roofline: min(speeds.kernels / operations, read), blas: speeds.blas.map { min($0 / operations, read) })
+    }
+
+    /// A whole GRPO step, of an adapter where one is given: sampling, rewards, group advantages, gradient, optimiser; the median of 3 after
+    /// 1 to warm up, or fewer where one takes long.
+    private func policyGradient(
+        problems: Int, samplesPerProblem: Int, prompt: Int, new: Int, adapter: LowRankAdapter? = nil
+    ) async throws -> BenchMeasurement {
+        let speeds = Roofline(model, rows: 128, cores: cores)
+        ProcessMemory.forgetPeak()
+        let policy = EmbeddedPolicy(model.directory, name: model.name, adapter: adapter, cores: cores)
+        let prompts = model.sequences(problems, length: prompt, key: key("problems"))
+        let times = try await Stopwatch.times(3, after: 1) { round in
+            let work = LongWork("a GRPO step", of: 2 * problems * samplesPerProblem)
+            defer { work.end() }
+            let requests = prompts.enumerated().map { index, tokens in
+                SamplingRequest(prompt: tokens, count: samplesPerProblem, key: key("step", round, index))
+            }
+            let completions = try await policy.sample(requests, options: SamplingOptions(maximumTokens: new))
+            let batch = zip(requests, completions).enumerated().flatMap { group, pair in
+                let (request, completion_G) = pair
+                // Nothing is to be learnt here; rewards only have to differ within a group.
+                let reward_G = completion_G.map { completion in Double(completion.tokens.count { $0 % 2 == 0 }) / Double(new) as Double? }
+                return zip(completion_G, groupNormalized(reward_G)).map { completion, advantage in
+                    TrainingSequence(
+                        context: request.prompt, targets: completion.tokens,
+                        advantages: Array(repeating: Float(advantage), count: completion.tokens.count), behavior: completion.logprobs,
+                        group: group)
+                }
+            }
+            _ = try await policy.accumulateGradients(TrainingBatch(batch), objective: GroupRelative())
+            _ = await policy.optimizerStep(OptimizerParameters(learningRate: 1e-4))
+        }
+        let (sequences, tokens) = (problems * samplesPerProblem, Double(prompt + new))
+        let sampled =
+            Double(new) * (model.sizes.productOperations + model.sizes.attentionOperations(positions: Double(prompt) + Double(new) / 2))
+        let trained =
+            tokens
+            * ((adapter == nil ? 3.0 : 2) * model.sizes.productOperations + 3.5 * model.sizes.attentionOperations(positions: tokens / 2))
+        let work: Double = Double(sequences) * (sampled + trained)
+        return line(
+            adapter == nil ? "grpo_step_s" : "adapter_grpo_step_s", batch: sequences, length: prompt + new,
+            value: times.sorted()[times.count / 2], unit: "s",
+            roofline: work / speeds.kernels, blas: speeds.blas.map { work / $0 })
+    }
+
+    /// One core's encoding of texts like prose and programs; nothing but itself to hold it against.
+    private func encoding() -> BenchMeasurement {
+        let speed = TokenizerBench(tokenizer: model.directory.tokenizer).encodeMegabytesPerSecond()
+        return line("encode_mb_per_s", batch: 1, length: 1, value: speed, unit: "MB/s", roofline: nil, blas: nil)
+    }
+
+    private func bandwidth() -> BenchMeasurement {
+        let cached = Roofline.bandwidth(0x1p19, cores: cores) / 1e9, memory = Roofline.bandwidth(0x1p28, cores: cores) / 1e9
+        return line("memory_gb_per_s", batch: 1, length: 1, value: memory, unit: "GB/s", roofline: cached, blas: cached)
+    }
+
+    private func products() -> BenchMeasurement {
+        let speeds = Roofline(model, rows: 512, cores: cores), blas = speeds.blas.map { $0 / 1e9 }
+        return line("sgemm_gflops", batch: 512, length: 1, value: speeds.kernels / 1e9, unit: "GFLOP/s", roofline: blas, blas: blas)
+    }
+
+    /// The peak of the process since it was last forgotten; of the whole process where the system cannot forget.
+    private func memory(batch: Int, length: Int) -> BenchMeasurement {
+        // Weights, gradient and two moments, 4 bytes each; or frozen weights.
+        let isFrozen = model.directory.transformer.parameters.frozen != nil
+        let least = (isFrozen ? model.matrixBytes : 16 * Double(model.parameters)) / 1e6
+        return line(
+            "peak_rss_mb", batch: batch, length: length, value: ProcessMemory.peakMegabytes, unit: "MB", roofline: least, blas: least)
+    }
+
+    private func line(
+        _ name: String, batch: Int, length: Int, value: Double, unit: String, roofline: Double?, blas: Double?
+    ) -> BenchMeasurement {
+        BenchMeasurement(
+            name: name, model: model.name, parameters: model.parameters, batch: batch, length: length, cores: cores.count, value: value,
+            unit: unit, roofline: roofline, rooflineOpenBLAS: blas)
+    }
+}
+
+/// How many short programs are judged in a second, each in a sandbox of its own.
+struct SandboxBench {
+    let cores: Cores
+
+    private static let together = 4
+    private static let blocks = 5
+
+    /// The median of blocks of 50 programs, after one to warm up; nothing but itself to hold it against.
+    ///
+    /// - Throws: `SandboxError` where no sandbox can be made.
+    func measurement() async throws -> BenchMeasurement {
+        let runner = try PythonRunner(try await .confined(), together: Self.together)
+        let speeds: [Double]
+        do {
+            speeds = try await runner.programsPerSecond(blocks: Self.blocks + 1, together: Self.together)
+        } catch {
+            await runner.close()
+            throw error
+        }
+        await runner.close()
+        return BenchMeasurement(
+            name: "sandbox_programs_per_s", model: "none", parameters: 0, batch: Self.together, length: 1, cores: cores.count,
+            value: speeds.dropFirst().sorted()[Self.blocks / 2], unit: "programs/s", roofline: nil, rooflineOpenBLAS: nil)
+    }
+}
+
+/// Speed against batch, sequence length, model size and cores, one thing varied at a time from a common middle.
+struct ScalingBench {
+    let cores: Cores
+    /// Told what comes next.
+    let note: (String) -> Void
+
+    /// Tells each figure when it is there.
+    func measure(tell: (BenchMeasurement) throws -> Void) async throws {
+        let middle = try BenchModel(BenchModel.sizes[1])
+        let bench = Bench(model: middle, cores: cores)
+        for batch in [1, 4, 16, 64, 256] {
+            note("training, batch \(batch)")
+            try tell(try await Cancellation.heeding { bench.training(sequences: batch, length: 64, steps: 5) })
+        }
+        for batch in [1, 8, 64, 512] {
+            note("sampling, batch \(batch)")
+            try tell(try await Cancellation.heeding { bench.sampling(sequences: batch, prompt: 16, new: 64) })
+        }
+        for length in [16, 256, 1024, 2048] {
+            note("length \(length)")
+            try tell(try await Cancellation.heeding { bench.training(sequences: 8192 / length, length: length, steps: 5) })
+            try tell(
+                try await Cancellation.heeding { bench.sampling(sequences: 16, prompt: 16, new: length - 16 + (length == 16 ? 16 : 0)) })
+        }
+        for size in BenchModel.scalingSizes where size.name != middle.name {
+            note("size \(size.name)")
+            let bench = Bench(model: try BenchModel(size), cores: cores)
+            try tell(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 3) })
+            try tell(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
+        }
+        for count in 1..<max(2, cores.count) {
+            note("cores: \(count)")
+            let bench = Bench(model: middle, cores: Cores(count))
+            try tell(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 5) })
+            try tell(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
+        }
+    }
+}
+
+/// How fast texts become tokens, on one core.
+struct TokenizerBench {
+    let tokenizer: BPETokenizer
+
+    private static let megabytes = 4.0
+    private static let words = [
+        "the", "of", "and", "to", "in", "is", "that", "for", "it", "as", "was", "with", "be", "by", "on", "not", "this", "are", "from",
+        "return",
+        "let", "func", "value", "index", "number", "result", "don't", "it's", "because", "between", "naïve", "café",
+    ]
+    private static let marks = [", ", ". ", "\n", "\n    ", " = ", "(", ") ", " + ", "[i]", ";\n"]
+
+    /// Millions of bytes of text a second: the best of 3, over pieces as long as a page.
+    func encodeMegabytesPerSecond() -> Double {
+        let pages = Self.pages()
+        let bytes = pages.reduce(0) { $0 + $1.utf8.count }
+        let times = (0..<3).map { _ in
+            Stopwatch.seconds { for page in pages { _ = tokenizer.encode(page) } }
+        }
+        return Double(bytes) / 1e6 / (times.min() ?? 1)
+    }
+
+    /// Words, numbers and marks as in prose and programs, and words that occur once.
+    static func pages() -> [String] {
+        var generator = SeedTree(root: 0)("bench")("text").generator
+        var pages: [String] = []
+        var bytes = 0
+        while Double(bytes) < megabytes * 1e6 {
+            var page = ""
+            while page.utf8.count < 2000 {
+                switch generator.index(below: 10) {
+                case 0: page += marks[generator.index(below: marks.count)]
+                case 1: page += "\(generator.index(below: 10_000)) "
+                case 2: page += String((0..<7).map { _ in Character(Unicode.Scalar(UInt8(97 + generator.index(below: 26)))) }) + " "
+                default: page += words[generator.index(below: words.count)] + " "
+                }
+            }
+            bytes += page.utf8.count
+            pages.append(page)
+        }
+        return pages
+    }
+}

@@ -1,0 +1,156 @@
+import Autodidact
+public import Composition
+import LanguageModel
+import Reports
+import Tensors
+
+/// A benchmark of the engine on this machine: the arguments of `autodidact bench`.
+///
+/// ```swift
+/// for figure in try await BenchRequest(work: .sample, model: "seedling").run() { print(figure.batch, figure.value, figure.unit) }
+/// ```
+public struct BenchRequest: Sendable, Hashable, Codable {
+    /// The work to measure; nil for everything except `adapter` and `scaling`.
+    public var work: BenchWork?
+    /// A local model or one of the hub; nil for synthetic models with random weights.
+    public var model: String?
+    /// The one synthetic model to measure, from `syntheticModels`; nil for all.
+    public var only: String?
+    /// Whether the weights of `model` are quantised to 8 bits, for work that does not train them.
+    public var uses8BitWeights = false
+
+    /// The names of the synthetic models.
+    public static let syntheticModels = BenchModel.sizes.map(\.name)
+
+    /// A request.
+    public init(work: BenchWork? = nil, model: String? = nil, only: String? = nil) {
+        (self.work, self.model, self.only) = (work, model, only)
+    }
+
+    /// Takes the measurements, the quick ones first; `receive` gets each as soon as it is known.
+    ///
+    /// - Throws: `BadInput` for properties that exclude each other or an unusable model; `SandboxError`; `CancellationError`.
+    public func run(
+        environment: RunEnvironment = RunEnvironment(), receive: (BenchMeasurement) throws -> Void = { _ in }
+    ) async throws -> [BenchMeasurement] {
+        try validate()
+        var measurements: [BenchMeasurement] = []
+        func report(_ measurement: BenchMeasurement) throws {
+            measurements.append(measurement)
+            try receive(measurement)
+        }
+        if work == .scaling {
+            try await ScalingBench(cores: environment.cores) { environment.notify("measuring \($0)") }.measure(tell: report)
+        } else {
+            // Sandboxed programs take seconds, a large model minutes.
+            if work == .sandbox || (work == nil && model == nil && only == nil) { try await measureSandbox(in: environment, tell: report) }
+            if work != .sandbox { try await measureModels(in: environment, tell: report) }
+        }
+        return measurements
+    }
+
+    /// Refuses an unknown synthetic model, and properties that exclude each other.
+    package func validate() throws(BadInput) {
+        if let only, !Self.syntheticModels.contains(only) {
+            throw BadInput("--only is '\(only)'; allowed: \(Self.syntheticModels.joined(separator: ", "))")
+        }
+        if model != nil && only != nil { throw BadInput("--model and --only exclude each other; name one") }
+        if uses8BitWeights && (model == nil || work?.changesWeights != false) {
+            throw BadInput("--weights is for --model with --work sample, adapter, encode or machine")
+        }
+        guard model != nil || only != nil else { return }
+        if work == .scaling { throw BadInput("--work scaling measures models of its own; leave --model and --only out") }
+        if work == .sandbox { throw BadInput("--work sandbox measures no model; leave --model and --only out") }
+    }
+
+    private func measureModels(in environment: RunEnvironment, tell: (BenchMeasurement) throws -> Void) async throws {
+        let shelf = try await environment.shelf(with: [model])
+        let own = try model.map { name throws(BadInput) in try shelf.place(name) }
+        let frozen: WeightUse = uses8BitWeights ? .frozenIn8Bits : .frozen
+        let asked = work.map { [$0] } ?? BenchWork.ofModels
+        // One's own model is read once for work that leaves its weights as they are, and once for the rest.
+        for asked in model == nil ? [asked] : [asked.filter { !$0.changesWeights }, asked.filter(\.changesWeights)] {
+            for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen)
+            {
+                environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))")
+                let bench = Bench(model: model, cores: environment.cores)
+                for kind in asked { try await bench.measure(kind, tell: tell) }
+            }
+        }
+    }
+
+    /// Tells the line of programs in sandboxes; only notes why where they were not asked for and cannot be made.
+    private func measureSandbox(in environment: RunEnvironment, tell: (BenchMeasurement) throws -> Void) async throws {
+        environment.notify("measuring programs in sandboxes")
+        let measurement: BenchMeasurement
+        do {
+            measurement = try await SandboxBench(cores: environment.cores).measurement()
+        } catch {
+            if work != nil || error is CancellationError { throw error }
+            return environment.notify("note: programs in sandboxes are not measured: \(error)")
+        }
+        try tell(measurement)
+    }
+
+    private func benched(_ own: ModelShelf.Place?, weights use: WeightUse) throws -> [BenchModel] {
+        if let own { return [try BenchModel(own.folder, named: shortName(own.name), weights: use)] }
+        return try BenchModel.sizes.filter { only == nil || only == $0.name }.map { try BenchModel($0) }
+    }
+}
+
+/// A kind of work that `autodidact bench` measures.
+public enum BenchWork: String, CaseIterable, Sendable, Codable {
+    /// Forward, backward and an optimiser step.
+    case train
+    /// Continuing prompts.
+    case sample
+    /// A whole GRPO step.
+    case grpo
+    /// Training an adapter of the model, whose weights are frozen: steps on examples, and whole GRPO steps; only where
+    /// asked for.
+    case adapter
+    /// Texts to tokens, by the model's tokenizer.
+    case encode
+    /// Matrix products and memory alone.
+    case machine
+    /// Short programs under their tests, each in a sandbox of its own; of no model.
+    case sandbox
+    /// Training and sampling against batch, length, model size and cores; takes minutes, so only where asked for.
+    case scaling
+
+    /// Whether the model's own weights are trained.
+    var changesWeights: Bool { self == .train || self == .grpo }
+
+    /// What is measured of each model, the quick before the slow.
+    static let ofModels: [BenchWork] = [.encode, .machine, .sample, .train, .grpo]
+}
+
+/// One figure of `autodidact bench`, with its roofline.
+public struct BenchMeasurement: Encodable, Sendable {
+    /// The figure's name, such as `train_tokens_per_s`.
+    public let name: String
+    /// The model's name.
+    public let model: String
+    /// Its number of parameters.
+    public let parameters: Int
+    /// Sequences in a batch; for matrix products, rows on each core.
+    public let batch: Int
+    /// Tokens of a sequence, including its prompt.
+    public let length: Int
+    /// The cores that were used.
+    public let cores: Int
+    /// The measured figure.
+    public let value: Double
+    /// Its unit.
+    public let unit: String
+    /// The value if only matrix products and attention took time, at the speed of our kernels on the model's shapes.
+    ///
+    /// For sampling, memory bandwidth may be the tighter bound. For matrix products it is the speed of OpenBLAS, for bandwidth that of a
+    /// core's own cache, and for peak memory the size of weights, gradients and optimiser state. It is nil for tokenizers and sandboxes.
+    public let roofline: Double?
+    /// The same with OpenBLAS's products.
+    public let rooflineOpenBLAS: Double?
+
+    /// The share of the roofline that is reached, from 0 to 1 if the roofline holds.
+    public var share: Double? { roofline.map { unit == "s" || unit == "MB" ? $0 / value : value / $0 } }
+}

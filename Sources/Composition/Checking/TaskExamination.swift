@@ -1,0 +1,273 @@
+public import Autodidact
+import LanguageModel
+public import Reports
+public import TaskLibrary
+import Texts
+
+/// The findings of `autodidact check` on a file of problems.
+public struct TaskExamination: Sendable, Encodable {
+    /// The path of the file.
+    public let file: String
+    /// The unit of all `line` numbers: lines, or rows in formats without lines.
+    public let unit: RowUnit
+    /// The SHA-256 of the file.
+    public let contentHash: String
+    /// The verifier's name.
+    public let verifier: String
+    /// The number of rows without a fault, counting each prompt once.
+    public let problems: Int
+    /// The number of problems in each split.
+    public let splits: [String: Int]
+    /// The smallest gain, as a share, that the held-out problems usually detect; nil if there are none.
+    public let smallestGain: Double?
+    /// The levels of the rows.
+    public let levels: [TaskLevel]
+    /// The number of known solutions that the verifier was tried on: answers, or solutions beside tests.
+    public let checkedAnswers: Int
+    /// The number that it accepts; the others are faults of their rows or of the verifier.
+    public let acceptedAnswers: Int
+    /// The lines of the solutions that it rejects.
+    public let refusedAnswers: [Int]
+    /// The number of rows without a solution that accept a response generated from their pattern or schema.
+    public let acceptedExamples: Int
+    /// The first such response.
+    public let acceptedExample: String?
+    /// Lines whose answers verifier `math` cannot parse and compares as text; nil for other verifiers.
+    public let answersComparedAsText: [Int]?
+    /// The distinct answers with their counts, if there are few.
+    public let answers: [AnswerCount]?
+    /// Answers that are not plain numbers, with the number that verifier `number` reads; nil for other verifiers.
+    public let readNumbers: [ReadNumber]?
+    /// A note on how numeric answers were mapped to choices, if that is ambiguous.
+    public let placesNote: String?
+    /// Whether answers are letters of choices that no prompt shows.
+    public let hidesChoices: Bool
+    /// The code page that was guessed; nil if the file is in Unicode.
+    public let guessedEncoding: String?
+    /// Some words as they were decoded with it.
+    public let guessedText: String?
+    /// Rows that are skipped as duplicates.
+    public let repetitions: [Repetition]
+    /// Unusable rows that are skipped because they are few.
+    public let omissions: [Fault]
+    /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
+    public let votedBy: String?
+    /// Near-duplicates of earlier problems.
+    public let likenesses: [Likeness]
+    /// Notes on how the rows were read, such as fields that the model does not get.
+    public let remarks: [String]
+    /// Rows for which a run would refuse the file.
+    public let faults: [Fault]
+    /// The longest prompt; nil if no row is usable.
+    public let longestPrompt: LongestPrompt?
+    /// The first problem as a model gets it; nil if no row is usable.
+    public let firstProblem: FirstProblem?
+    /// The lengths of the prompts.
+    public let promptLengths: LengthDistribution?
+    /// The lengths of the known solutions and answers; nil if there are none.
+    public let solutionLengths: LengthDistribution?
+    /// The lines of solutions that exceed `responseTokens`; empty without a model.
+    public let solutionsBeyondRoom: [Int]
+    /// The model whose tokenizer counted the tokens.
+    public let model: String?
+    /// Its context length.
+    public let contextLength: Int?
+    /// The most tokens of a response.
+    public let responseTokens: Int
+    /// The tokens that the longest prompt leaves for a response; nil without a model.
+    public let responseTokensLeft: Int?
+    /// All reasons for which a run would refuse the file; nil if it would accept it.
+    public let refusal: String?
+    /// A warning that the model was not pretrained on such problems.
+    public let note: String?
+    /// The model's accuracy on held-out problems; nil if it was not requested, or a run would refuse the file.
+    public private(set) var accuracy: EvalResultJSON?
+    /// A remedy if the model solved nothing.
+    public private(set) var advice: String?
+    /// The judge's ranking accuracy; nil if no model judges, a run would refuse the file, or the rows have no answers.
+    public private(set) var ranking: JudgeRanking?
+
+    /// So many different answers are shown with their rows: kinds of which a row may have a misspelt one.
+    private static let fewAnswers = 20
+
+    /// A duplicate row.
+    public struct Repetition: Sendable, Encodable {
+        /// Its line.
+        public let line: Int
+        /// The line that it repeats.
+        public let earlier: Int
+    }
+
+    /// An unusable row.
+    public struct Fault: Sendable, Encodable {
+        /// Its line.
+        public let line: Int
+        /// The reason.
+        public let message: String
+    }
+
+    /// A problem with its reference.
+    public struct FirstProblem: Sendable, Encodable {
+        /// Its line.
+        public let line: Int
+        /// Its prompt.
+        public let prompt: String
+        /// Its answer, or the tests, pattern or schema that the verifier uses.
+        public let answer: String
+        /// All accepted answers, if there are several.
+        public let alternatives: [String]?
+        /// The roles of its messages; nil for a single user message.
+        public let roles: [String]?
+    }
+
+    /// The place and size of a prompt.
+    public struct LongestPrompt: Sendable, Encodable {
+        /// Its line.
+        public let line: Int
+        /// Its position among all rows.
+        public let row: Int
+        /// Its length in UTF-8.
+        public let bytes: Int
+        /// Its length in the model's conversation format; nil without a model.
+        public let tokens: Int?
+    }
+
+    /// Reads and tries the task; `tell` gets a line where the verifier lets wait.
+    init(
+        _ task: JSONLTask, faults found: [TaskFileError], reader: PromptReader?, taught: [String],
+        tell: @escaping @Sendable (String) -> Void
+    ) async throws {
+        unit = task.unit
+        (file, contentHash, verifier, problems) = (task.file, task.contentHash, task.rowVerifier.name, task.problems.count)
+        splits = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0.rawValue, task.count($0)) })
+        smallestGain = Self.smallestGain(on: task.count(.heldOut))
+        levels = task.card.levels
+        (guessedEncoding, guessedText) = (task.encodingGuess?.name, task.encodingGuess?.words)
+        repetitions = task.repetitions.map { Repetition(line: $0.line, earlier: $0.earlier) }
+        omissions = task.omissions.map { Fault(line: $0.line, message: "\($0.fault)") }
+        var check = reader?.check()
+        let refused = try task.problems.compactMap { line, problem in
+            try check?.fault(of: problem.conversation).map { Fault(line: line, message: $0) }
+        }
+        faults = found.map { Fault(line: $0.line ?? 0, message: "\($0.fault)") } + refused
+        remarks = task.remarks
+        // It is asked once; of the other verifiers, many rows take their time.
+        let solutions =
+            task.rowVerifier.card.judge == .program
+            ? await FirstVerdict.awaited(tell: tell) { await KnownSolutions(of: task) } : await KnownSolutions(of: task)
+        (checkedAnswers, acceptedAnswers, refusedAnswers) = (solutions.tried, solutions.accepted, solutions.refusedLines)
+        (acceptedExamples, acceptedExample) = (solutions.examples, solutions.example?.response)
+        let rule = (task.rowVerifier as? AnswerVerifier)?.rule
+        let counts = task.answerCounts()
+        answers = 2...Self.fewAnswers ~= counts.count && counts.count < task.problems.count / 4 ? counts : nil
+        answersComparedAsText = rule == .math ? task.answersComparedAsText : nil
+        hidesChoices = task.hidesChoices
+        (readNumbers, placesNote) = (rule == .number ? task.readNumbers : nil, task.placesNote)
+        let sizes = try zip(task.problems, task.places).map { found, row in
+            let (line, problem) = found
+            return LongestPrompt(
+                line: line, row: row, bytes: problem.prompt.utf8.count, tokens: refused.isEmpty ? try reader?.tokens(problem.question) : nil
+            )
+        }
+        firstProblem = task.problems.first.map { line, problem in
+            let answers = RightAnswers.all(in: problem.reference)
+            return FirstProblem(
+                line: line, prompt: problem.prompt, answer: problem.reference, alternatives: answers.count > 1 ? answers : nil,
+                roles: problem.conversation?.turns.map(\.speaker.rawValue))
+        }
+        longestPrompt = sizes.max { ($0.tokens ?? $0.bytes) < ($1.tokens ?? $1.bytes) }
+        (model, contextLength) = (reader?.name, reader?.contextLength)
+        responseTokens = task.card.maximumResponseTokens
+        let unit = reader == nil ? "bytes" : "tokens"
+        promptLengths = LengthDistribution(sizes.map { $0.tokens ?? $0.bytes }, unit: refused.isEmpty ? unit : "bytes")
+        let known = try task.problems.compactMap { line, problem in
+            try task.solution(to: problem).map { (line: line, length: try reader?.encoded($0) ?? $0.utf8.count) }
+        }
+        solutionLengths = LengthDistribution(known.map(\.length), unit: unit)
+        let room = responseTokens
+        solutionsBeyondRoom = reader == nil ? [] : known.filter { $0.length > room }.map(\.line)
+        (likenesses, votedBy) = (task.likenesses, task.votedBy)
+        let (context, longestTokens) = (reader?.contextLength, longestPrompt?.tokens)
+        responseTokensLeft = context.flatMap { context in longestTokens.map { max(0, context - $0) } }
+        note = Advice.untaught(task: task, model: reader?.name ?? "", taught: taught)
+        refusal = Self.refusal(
+            task, faults: faults.count, solutions: solutions, longest: longestPrompt, contextLength: reader?.contextLength)
+        if refusal == nil { ranking = await JudgeRanking(of: task) }
+    }
+
+    /// Adds what a model was measured to solve.
+    mutating func add(_ accuracy: EvalResultJSON) {
+        self.accuracy = accuracy
+        advice = accuracy.meanAtK.value > 0 ? nil : Advice.nothingToLearnFrom(verifier: verifier, accepts: acceptedAnswers > 0)
+    }
+
+    private static func refusal(
+        _ task: JSONLTask, faults: Int, solutions: KnownSolutions, longest: LongestPrompt?, contextLength: Int?
+    ) -> String? {
+        var reasons = [faultCount(faults, of: task.file, task.unit), solutions.refusal(of: task)]
+        do {
+            try OpenedTask(family: task, file: nil).checkSplits(for: RunSettings())
+        } catch {
+            reasons.append(isEnough(error, with: faults) ? nil : "\(error)")
+        }
+        if let contextLength {
+            let tooLong = OpenedTask.tooLong(task.card.maximumResponseTokens, contextLength: contextLength)
+            reasons.append(tooLong.map { "\(task.file): \($0)" })
+            if let longest, let tokens = longest.tokens, tokens >= contextLength {
+                reasons.append(
+                    "\(task.place(of: longest.line)): the prompt has \(counted(tokens, "token")) and leaves no room for a response in "
+                        + "\(contextLength)")
+            }
+        }
+        return refusal(of: task.file, for: reasons)
+    }
+
+    /// Whether a file that is too small has rows enough once those with faults are mended, so that these alone are to be told.
+    private static func isEnough(_ error: TaskFileError, with faults: Int) -> Bool {
+        guard case .tooFew(_, _, _, let rows, let enough) = error.fault else { return false }
+        return faults > 0 && rows + faults >= enough
+    }
+
+    /// How many rows of a file have a fault, for people; nil where none has.
+    static func faultCount(_ faults: Int, of file: String, _ unit: RowUnit) -> String? {
+        faults == 0 ? nil : "\(file): \(counted(faults, unit.rawValue)) \(faults == 1 ? "has a fault" : "have faults")"
+    }
+
+    /// All reasons in one sentence, which names the file once; nil where there is none.
+    static func refusal(of file: String, for reasons: [String?]) -> String? {
+        let known = reasons.compactMap(\.self), start = file + ": "
+        guard let first = known.first else { return nil }
+        let others = known.dropFirst().map { $0.hasPrefix(start) ? String($0.dropFirst(start.count)) : $0 }
+        return ([first] + others).joined(separator: "; ")
+    }
+
+    /// The gain in mean@k, as a share, that so many held-out problems show in four of five first generations.
+    ///
+    /// The differences of single problems are taken to deviate by 0.3, as they often do.
+    private static func smallestGain(on heldOut: Int) -> Double? { heldOut == 0 ? nil : 2.72 * 0.3 / Double(heldOut).squareRoot() }
+}
+
+/// The quantiles of the lengths of a file's texts.
+public struct LengthDistribution: Sendable, Encodable, Equatable {
+    /// `tokens`, or `bytes` if no model counted tokens.
+    public let unit: String
+    /// The number of texts.
+    public let count: Int
+    /// The minimum.
+    public let least: Int
+    /// The median.
+    public let median: Int
+    /// The 90th percentile.
+    public let ninetieth: Int
+    /// The maximum.
+    public let most: Int
+
+    /// The distribution of these lengths, each quantile one that occurs; nil where there is none.
+    init?(_ lengths: [Int], unit: String) {
+        guard let least = lengths.min(), let most = lengths.max() else { return nil }
+        let sorted = lengths.sorted()
+        (self.unit, self.least, self.most, count) = (unit, least, most, lengths.count)
+        func quantile(_ tenths: Int) -> Int { sorted[max(0, (sorted.count * tenths + 9) / 10 - 1)] }
+        (median, ninetieth) = (quantile(5), quantile(9))
+    }
+}

@@ -1,0 +1,107 @@
+import Autodidact
+import Foundation
+import Remote
+import RunStore
+import Synchronization
+import Texts
+
+/// What models at endpoints have answered in work that has not ended: it was paid for, and need not be asked again.
+///
+/// The file lies in the user's cache, is made with the first answer, and is removed when there is a result.
+struct AnswerFile: Sendable {
+    /// What is known, and where what comes is kept.
+    let answers: KeptAnswers
+    /// How many an earlier one has left that is not gone on with; they stay there until there is a result.
+    let unused: Int
+    private let writer: Writer
+
+    /// The file of an evaluation of these models on a task; what an earlier one has left is read where it is gone on with.
+    ///
+    /// - Throws: Foundation's error where the cache cannot be used.
+    init(of models: [String], on task: String, isResumed: Bool, caches: URL? = nil) throws {
+        let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: false)
+        let name = ContentHash.hexadecimal(of: (models + [task]).joined(separator: "\n")).prefix(16)
+        let url = caches.appendingPathComponent("autodidact/answers/\(name).jsonl")
+        let writer = Writer(url)
+        let isThere = FileManager.default.fileExists(atPath: url.path)
+        let lines = isThere ? try String(contentsOf: url, encoding: .utf8).split(separator: "\n") : []
+        (self.writer, answers) = (writer, KeptAnswers(isResumed ? lines : [], write: writer.write))
+        unused = isResumed ? 0 : lines.count
+    }
+
+    /// The cache for the endpoints among these models; nil if there is none.
+    ///
+    /// - Parameter work: Names the work and its problems, so that only the same work resumes from the file.
+    /// - Throws: `BadInput` if `isResumed` would have no effect, or the errors of `init`.
+    static func open(for work: String, by models: [ModelName], isResumed: Bool, notify: (String) -> Void) throws -> AnswerFile? {
+        let endpoints = models.filter { $0.place == .endpoint }.map(\.name)
+        if endpoints.isEmpty && isResumed { throw BadInput("--resume would have no effect: no model here is at an endpoint") }
+        // A model that is compared with itself must answer twice.
+        guard !endpoints.isEmpty, Set(endpoints).count == endpoints.count else { return nil }
+        let file = try AnswerFile(of: endpoints, on: work, isResumed: isResumed)
+        if file.unused > 0 {
+            notify(
+                "note: \(counted(file.unused, "answer")) of the endpoint, kept when this work ended early, would be asked for again; "
+                    + "the same command with --resume takes them")
+        }
+        return file
+    }
+
+    /// Performs the work and deletes the file; if the work fails, keeps the file and reports how to resume.
+    static func keeping<Result>(_ file: AnswerFile?, notify: (String) -> Void, _ work: () async throws -> Result) async throws -> Result {
+        let result: Result
+        do {
+            result = try await work()
+        } catch {
+            if let note = file?.note(after: error) { notify(note) }
+            throw error
+        }
+        try file?.writer.remove()
+        return result
+    }
+
+    /// A note on how to resume after an error; nil if no answer was cached, or the token budget ran out as planned.
+    private func note(after error: any Error) -> String? {
+        guard answers.count > 0, !EvaluationBudget.isSpent(error) else { return nil }
+        let kept = counted(answers.count, "answer") + " of the endpoint"
+        return writer.failure.map { "warning: \(kept) could not be kept: \($0)" }
+            ?? "note: kept \(kept); the same command with --resume continues from there"
+    }
+
+    private final class Writer: Sendable {
+        private struct State {
+            var file: AppendedFile?
+            var failure: String?
+        }
+
+        private let url: URL
+        private let state = Mutex(State())
+
+        init(_ url: URL) { self.url = url }
+
+        /// Why nothing is written any more; nil where all was.
+        var failure: String? { state.withLock { $0.failure } }
+
+        @Sendable func write(_ line: String) {
+            state.withLock { state in
+                guard state.failure == nil else { return }
+                do {
+                    if state.file == nil {
+                        // Nobody else need know what a model has said.
+                        try FileManager.default.createDirectory(
+                            at: url.deletingLastPathComponent(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+                        state.file = try AppendedFile(url.path)
+                    }
+                    // The last line of a process that was killed may have no end.
+                    try state.file?.append(Data(("\n" + line).utf8))
+                } catch {
+                    state.failure = "\(error)"
+                }
+            }
+        }
+
+        func remove() throws {
+            if FileManager.default.fileExists(atPath: url.path) { try FileManager.default.removeItem(at: url) }
+        }
+    }
+}

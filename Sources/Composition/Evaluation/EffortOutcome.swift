@@ -1,0 +1,75 @@
+public import Autodidact
+public import Reports
+
+/// The accuracy of a test-time strategy, beside plain sampling of the same model with as many tokens.
+public struct EffortOutcome: Sendable, Encodable {
+    /// The model's name.
+    public let model: String
+    /// The task's slug.
+    public let task: String
+    /// The effort that was measured.
+    public let effort: Effort
+    /// The name of the effort's solver.
+    public let solver: String
+    /// The held-out problems on which the solver was judged.
+    public let n: Int
+    /// The share of them that it solved.
+    public let accuracy: Estimate
+    /// The mean number of tokens for a question.
+    public let tokens: Double
+    /// One plain response: the mean over all that were sampled.
+    public let sample: Rival
+    /// The majority vote of as many plain responses as fit into the same tokens.
+    public let vote: Rival
+    /// The greedy response; nil if the model cannot decode greedily.
+    public let greedy: Rival?
+    /// The calibration errors of the solver's confidence; nil if it states none.
+    public let calibration: Calibration.Errors?
+    /// The problems that were skipped because the token budget ran out or an endpoint failed; nil if there are none.
+    public let leftOut: Int?
+    /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
+    public let votedBy: String?
+    /// All problems that were to be measured.
+    let problems: Int
+
+    private enum CodingKeys: CodingKey {
+        case model, task, effort, solver, n, accuracy, tokens, sample, vote, greedy, calibration, leftOut, votedBy
+    }
+
+    /// A baseline on the same problems.
+    public struct Rival: Sendable, Encodable {
+        /// The baseline's name.
+        public let name: String
+        /// The problems on which it was judged.
+        public let n: Int
+        /// The share of them that it solved.
+        public let accuracy: Estimate
+        /// The mean number of tokens for a question.
+        public let tokens: Double
+        /// The solver's accuracy minus the baseline's, on the problems on which both were judged.
+        public let difference: RunResultJSON.Difference
+        /// The p-value of that difference.
+        public let pValue: Double
+
+        init(_ way: SolverMeasurement.Way, behind measurement: SolverMeasurement) throws(ComparisonError) {
+            let comparison = try measurement.comparison(with: way)
+            (name, accuracy, tokens) = (way.name, way.accuracy, way.tokens)
+            n = way.share_P.count { $0 != nil }
+            (difference, pValue) = (RunResultJSON.Difference(comparison), comparison.pValue)
+        }
+    }
+
+    init(
+        _ measurement: SolverMeasurement, of effort: Effort, model: String, task: String, problems: Int, votedBy: String?
+    ) throws(ComparisonError) {
+        let solver = measurement.solver
+        (self.model, self.task, self.effort, self.solver) = (model, task, effort, solver.name)
+        (n, accuracy, tokens) = (solver.share_P.count { $0 != nil }, solver.accuracy, solver.tokens)
+        sample = try Rival(measurement.sample, behind: measurement)
+        vote = try Rival(measurement.vote, behind: measurement)
+        greedy = try measurement.greedy.map { way throws(ComparisonError) in try Rival(way, behind: measurement) }
+        calibration = Calibration.errors(of: measurement.certainty)
+        let left = problems - measurement.solutions.count
+        (leftOut, self.problems, self.votedBy) = (left > 0 ? left : nil, problems, votedBy)
+    }
+}

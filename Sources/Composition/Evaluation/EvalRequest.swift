@@ -1,0 +1,230 @@
+public import Autodidact
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+import RunStore
+import Texts
+
+/// An evaluation of a model on a task's held-out problems: the arguments of `autodidact eval`.
+///
+/// ```swift
+/// let request = EvalRequest(model: "seedling", task: TaskRequest("arithmetic"), problems: 100)
+/// let outcome = try await request.run()
+/// print(outcome.summary.meanAtK.value, "on", outcome.summary.n, "problems")
+/// ```
+public struct EvalRequest: Sendable, Hashable, Codable {
+    /// The model, named as in `ModelRequest`.
+    public var model: String
+    /// The task.
+    public var task: TaskRequest
+    /// The number of held-out problems; nil for the default of `EvaluationSettings`.
+    public var problems: Int?
+    /// The samples of each problem, k; nil for the default of `EvaluationSettings`.
+    public var samplesPerProblem: Int?
+    /// The levels of the task, mixed evenly; empty for its default levels.
+    public var levels: [Int] = []
+    /// The folder of a LoRA adapter for `model`, in PEFT's format.
+    public var adapter: String?
+    /// A second model, which is evaluated on the same problems.
+    public var compare: String?
+    /// The path of a new file for the greedy responses of `model` and their verdicts, as JSON lines.
+    public var responses: String?
+    /// The conversation format; `auto` follows each model's chat template.
+    public var conversation = ConversationFormat.automatic
+    /// Whether the weights of local models are quantised to 8 bits.
+    public var uses8BitWeights = false
+    /// Backend settings of remote models and judges, such as `backend.connections=4`.
+    public var settings: [String] = []
+    /// Whether the endpoint answers that an interrupted evaluation has cached are reused.
+    public var resumes = false
+    /// Whether programs that the model writes run without a sandbox.
+    public var isUnconfined = false
+
+    /// A request; the other properties can be set afterwards.
+    public init(model: String, task: TaskRequest = TaskRequest(), problems: Int? = nil, samplesPerProblem: Int? = nil) {
+        (self.model, self.task, self.problems, self.samplesPerProblem) = (model, task, problems, samplesPerProblem)
+    }
+
+    /// Measures mean@k, pass@k and greedy accuracy.
+    ///
+    /// - Parameter receive: Gets the outcome before cached endpoint answers are deleted. If an endpoint fails midway, it gets the outcome
+    ///   of the finished problems before the error is thrown.
+    /// - Throws: `BadInput`, `SettingsError` or `TaskFileError` before any sampling; later `CancellationError` or the model's errors.
+    @discardableResult
+    public func run(
+        environment: RunEnvironment = RunEnvironment(), receive: (EvalOutcome) throws -> Void = { _ in }
+    ) async throws -> EvalOutcome {
+        try await prepared(effort: nil, in: environment) { work in
+            let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
+            if let listing = work.listing { try World.system.disk.writeAtomically(Data(measurements[0].listing.utf8), to: listing) }
+            let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy.name), on: work.task)
+            noteShortage(outcome.result.outcomes.count + (outcome.summary.leftOut ?? 0), of: work.task, in: environment)
+            try receive(outcome)
+            if let failure = measurements[0].failure { throw failure }
+            return outcome
+        }
+    }
+
+    /// Measures the solver of an effort, beside plain sampling with as many tokens.
+    ///
+    /// `samplesPerProblem`, `compare` and `responses` must be nil. `receive` and the errors are those of `run(environment:receive:)`.
+    @discardableResult
+    public func run(
+        effort: Effort, environment: RunEnvironment = RunEnvironment(), receive: (EffortOutcome) throws -> Void = { _ in }
+    ) async throws -> EffortOutcome {
+        try await prepared(effort: effort, in: environment) { work in
+            let (outcome, failure) = try await environment.interruptible(notice: "stopping") { try await work.outcome(of: effort) }
+            noteShortage(outcome.problems, of: work.task, in: environment)
+            try receive(outcome)
+            if let failure { throw failure }
+            return outcome
+        }
+    }
+
+    /// Refuses counts that are out of range, and properties that have no effect with an effort.
+    package func validate(effort: Effort?) throws(BadInput) {
+        try BadInput.checkRanges([
+            ("k", samplesPerProblem, 1...CountLimits.samples), ("problems", problems, 1...CountLimits.items), task.tokenLimit,
+        ])
+        guard effort != nil else { return }
+        if samplesPerProblem != nil {
+            throw BadInput("--k would have no effect with --effort: the number of samples follows from the effort's tokens")
+        }
+        if compare != nil { throw BadInput("--compare would have no effect with --effort; measure the models one by one") }
+        if responses != nil { throw BadInput("--responses would have no effect with --effort; run eval without --effort to get them") }
+    }
+
+    /// Opens the task and the models for `measure`, and deletes the cached endpoint answers if it succeeds.
+    private func prepared<Outcome>(
+        effort: Effort?, in environment: RunEnvironment, _ measure: (PreparedEvaluation) async throws -> Outcome
+    ) async throws -> Outcome {
+        try validate(effort: effort)
+        try await environment.fetchJudge(of: task.verifier)
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
+            let (asked, room) = endpointLimit
+            let listing = try responses.map { path throws(BadInput) in try OutputPath.newFile(path, for: "--responses") }
+            let opened = try OpenedTask(asked, programs: programs).with(maximumTokens: asked.maximumTokens ?? 0)
+            try opened.family.card.check(levels: levels)
+            try opened.checkHeldOut(levels: levels)
+            if effort != nil, opened.family.card.maximumTurns > 1 {
+                throw BadInput("--effort is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns")
+            }
+            let shelf = try await environment.shelf(with: [model, compare])
+            let names = try [model, compare].compactMap(\.self).map { name throws(BadInput) in try ModelName(name, on: shelf) }
+            let backend = try RemoteSettings.resolved(settings, for: names, judge: opened.judgePlace)
+            let file = try AnswerFile.open(for: taskName, by: names, isResumed: resumes, notify: environment.notify)
+            let policies = try await policies(names, on: shelf, backend: backend, keeping: file?.answers, host: programs)
+            for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels) }
+            try await programs.prepare(judging: opened, backend: backend)
+            if let note = opened.note { environment.notify(note) }
+            let usual = EvaluationSettings()
+            let work = PreparedEvaluation(
+                task: opened, levels: levels, policies: policies,
+                settings: EvaluationSettings(
+                    problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem),
+                maximumTokens: room, listing: listing, environment: environment)
+            return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work) }
+        }
+    }
+
+    private var taskName: String { task.name ?? RunRequest.defaultTask }
+
+    /// The task, and separately the token limit if that is meant for endpoints on a built-in task.
+    ///
+    /// A model at an endpoint may reason before it answers, and the limits of built-in tasks leave no room for that.
+    private var endpointLimit: (task: TaskRequest, room: Int?) {
+        let areEndpoints = [model, compare].compactMap(\.self).allSatisfy { $0.hasPrefix(OpenAIAddress.prefix) }
+        guard areEndpoints, !TaskName.isFile(taskName) else { return (task, nil) }
+        var unlimited = task
+        unlimited.maximumTokens = nil
+        return (unlimited, task.maximumTokens)
+    }
+
+    /// Opens the named models.
+    private func policies(
+        _ names: [ModelName], on shelf: ModelShelf, backend: BackendSettings, keeping answers: KeptAnswers?, host: ProgramHost
+    ) async throws -> [MeasuredPolicy] {
+        let keys = try host.environment.keys(for: names)
+        var measured: [MeasuredPolicy] = []
+        for (place, name) in names.enumerated() {
+            var policy = try await MeasuredPolicy(
+                name, on: shelf, cores: host.environment.cores, conversation: conversation, adapter: place == 0 ? adapter : nil,
+                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, key: keys[place], settings: backend, host: host)
+            if let answers { policy.keep(answers) }
+            measured.append(policy)
+        }
+        return measured
+    }
+
+    /// Reports that a task has fewer problems than were requested.
+    private func noteShortage(_ count: Int, of task: OpenedTask, in environment: RunEnvironment) {
+        guard let problems, count < problems else { return }
+        let place = levels.isEmpty ? "" : " on these levels"
+        environment.notify("note: '\(task.family.card.slug)' has only \(counted(count, "held-out problem"))\(place), not \(problems)")
+    }
+}
+
+/// An evaluation whose task and models are open.
+private struct PreparedEvaluation: Sendable {
+    let task: OpenedTask
+    let levels: [Int]
+    let policies: [MeasuredPolicy]
+    let settings: EvaluationSettings
+    /// The most tokens of a response; nil for the task's limit.
+    let maximumTokens: Int?
+    /// The file for the greedy responses.
+    let listing: URL?
+    let environment: RunEnvironment
+
+    /// Measures each policy in turn.
+    func measurements() async throws -> [AccuracyMeasurement] {
+        var (measurements, settings) = ([AccuracyMeasurement](), settings)
+        for policy in policies {
+            let measurement = try await measure(policy, settings: settings)
+            if let note = measurement.note { environment.notify(note) }
+            if let failure = measurement.failure, policies.count > 1 { throw failure }
+            measurements.append(measurement)
+            // Two models are compared on the same problems.
+            settings.problems = measurement.result.outcomes.count
+        }
+        return measurements
+    }
+
+    /// Measures an effort with the first policy.
+    ///
+    /// - Returns: The outcome, and the endpoint's error if one ended the measurement early.
+    func outcome(of effort: Effort) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
+        let (family, measured) = (task.family, policies[0]), view = display(of: measured)
+        defer { view.close() }
+        let evaluator = Evaluator(
+            family: family, levels: levels, settings: EvaluationSettings(problems: settings.problems),
+            maximumTokens: (maximumTokens ?? family.card.maximumResponseTokens) + 1, meter: PhaseMeter(clock: environment.world.clock),
+            events: { view.receive($0) })
+        let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
+        let measurement = try await evaluator.measure(
+            effort.solver, samples: effort.samples, by: measured.policy, on: problems, isGrowing: measured.budget == nil,
+            endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
+        let done = measurement.solutions.count
+        if done < problems.count {
+            let spent = end.failure == nil ? measured.budget?.note(measured: done, of: problems.count) : nil
+            environment.notify("note: " + (spent ?? "the result is that of the first \(done) of \(counted(problems.count, "problem"))"))
+        }
+        let outcome = try EffortOutcome(
+            measurement, of: effort, model: measured.policy.name, task: family.card.slug, problems: problems.count,
+            votedBy: task.file?.votedBy)
+        return (outcome, end.failure)
+    }
+
+    private func measure(_ measured: MeasuredPolicy, settings: EvaluationSettings) async throws -> AccuracyMeasurement {
+        let view = display(of: measured)
+        defer { view.close() }
+        return try await evaluation(
+            of: measured, on: task.family, levels: levels, settings: settings, maximumTokens: maximumTokens, clock: environment.world.clock
+        ) { view.receive($0) }
+    }
+
+    private func display(of measured: MeasuredPolicy) -> any ProgressDisplay {
+        environment.display(titled: "\(shortName(measured.policy.name)) on \(task.family.card.slug)")
+    }
+}

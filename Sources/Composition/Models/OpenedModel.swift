@@ -1,0 +1,105 @@
+package import Autodidact
+package import Backends
+import Foundation
+package import LanguageModel
+import Randomness
+package import Tensors
+
+/// A model that was read, with the name that a run records.
+package struct OpenedModel: Sendable {
+    package let place: ModelShelf.Place
+    package let directory: ModelDirectory
+    /// The tasks that its card says it was taught; none where nothing is known.
+    package let taughtTasks: [String]
+
+    /// Reads a model by its name or path, its weights for a use.
+    package init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
+        try self.init(try shelf.place(name), weights: use)
+    }
+
+    /// Reads a model that was found.
+    package init(_ place: ModelShelf.Place, weights use: WeightUse = .changing) throws {
+        try self.init(place, ModelDirectory(place.folder, weights: use))
+    }
+
+    /// Reads a model that was found so far as its speed is to be tried: a small one stands in for the weights of a large one.
+    package init(toTry place: ModelShelf.Place, weights use: WeightUse) throws {
+        try self.init(
+            place, ModelDirectory(place.folder, weights: use, orStandInBeyond: SpeedProbe.largestModel, ofAbout: SpeedProbe.sizeOfStandIn))
+    }
+
+    private init(_ place: ModelShelf.Place, _ directory: ModelDirectory) throws {
+        (self.place, self.directory) = (place, directory)
+        taughtTasks = try ModelCardFile.tasks(in: place.folder)
+    }
+
+    package var name: String { place.name }
+
+    /// Whether a small model stands in for the weights of a large one.
+    package var isStandIn: Bool { directory.transformer.architecture != Architecture(directory.configuration) }
+
+    package var parameters: Int { directory.transformer.parameters.count }
+
+    /// The conversation format called `name`; under `auto` the one that the model's chat template writes.
+    ///
+    /// - Parameter adapterFolder: The folder of an adapter; a template in it is the one that the adapter was trained with, and goes first.
+    package func conversation(_ name: String, adapterFolder: String? = nil) throws(ConversationError) -> ConversationEncoder {
+        let template = try adapterFolder.flatMap { path throws(ConversationError) in try ChatTemplate.load(from: URL(fileURLWithPath: path))
+        }
+        return try ConversationEncoder(
+            ConversationFormat(named: name, template: template ?? directory.chatTemplate), tokenizer: directory.tokenizer)
+    }
+
+    /// The model, with the adapter of a folder where one is named, as a policy that is asked in the format called `conversation`.
+    ///
+    /// - Throws: `ConversationError` or `AdapterError`.
+    package func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
+        let conversation = try conversation(name, adapterFolder: path)
+        guard let path else { return EmbeddedPolicy(directory, name: self.name, conversation: conversation, cores: cores) }
+        let folder = URL(fileURLWithPath: path).standardizedFileURL
+        let adapter = try LowRankAdapter(directory: folder, of: directory.transformer, named: place.folder.path)
+        return EmbeddedPolicy(
+            directory, name: "\(self.name) + \(folder.path)", conversation: conversation, adapter: adapter, cores: cores)
+    }
+
+    /// The policy that a run with these settings trains: the model, or a new adapter of it.
+    ///
+    /// - Throws: `ConversationError`, or `SettingsError` where an adapter's target is not a layer of its own in this model.
+    package func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
+        let conversation = try conversation(settings.conversation).instructed(settings.instruction)
+        guard let configuration = AdapterConfiguration(settings.adapter) else {
+            return EmbeddedPolicy(directory, name: name, conversation: conversation, cores: cores)
+        }
+        guard !configuration.targets.contains(.head) || !directory.configuration.tiesWordEmbeddings else {
+            throw SettingsError.outOfRange(
+                key: "adapter.targets", value: settings.adapter.targets.joined(separator: ","),
+                allowed: "layers other than lm_head, which is the embedding table of model '\(name)'")
+        }
+        let architecture = directory.transformer.architecture, layers = architecture.adapterTargets
+        guard configuration.fitted(to: architecture).targets.isSubset(of: layers) else {
+            throw SettingsError.outOfRange(
+                key: "adapter.targets", value: settings.adapter.targets.joined(separator: ","),
+                allowed: "\(AdapterSettings.allLinear), or the layers of model '\(name)': "
+                    + AdapterTarget.allCases.filter(layers.contains).map(\.rawValue).joined(separator: ","))
+        }
+        let adapter = LowRankAdapter(architecture, configuration)
+        adapter.initialize(SeedTree(root: settings.seed)("adapter"))
+        return EmbeddedPolicy(directory, name: name, conversation: conversation, adapter: adapter, cores: cores)
+    }
+}
+
+extension RunSettings {
+    /// What a run does to its model's weights: it trains them, or an adapter beside them.
+    package var weightUse: WeightUse { adapter.isUsed ? .frozen : .changing }
+}
+
+extension AdapterConfiguration {
+    /// What a run's settings ask for; nil where they train all weights.
+    package init?(_ settings: AdapterSettings) {
+        guard settings.isUsed else { return nil }
+        let targets =
+            settings.targets == [AdapterSettings.allLinear]
+            ? AdapterTarget.blockLayers : Set(settings.targets.compactMap(AdapterTarget.init))
+        self.init(rank: settings.rank, alpha: settings.alpha, targets: targets, stabilizesRank: settings.rsLoRA)
+    }
+}

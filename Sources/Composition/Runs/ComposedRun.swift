@@ -1,0 +1,132 @@
+package import Autodidact
+import LanguageModel
+package import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+/// A recipe, a task and settings that fit together: a run before it has a model and a store.
+package struct ComposedRun: Sendable {
+    package let recipe: any Recipe
+    package let task: OpenedTask
+    /// What a user prefers, where the recipe learns from that.
+    package let preferences: OpenedPreferences?
+    /// The run that a new run starts from; nil if it starts from the model itself, or is resumed.
+    package let parent: RunManifest?
+    /// The tasks that the run must not make its policy forget.
+    package let protected: [ProtectedSkill]
+    package private(set) var settings: RunSettings
+    /// How a model that is elsewhere is asked and trained.
+    package let backend: BackendSettings
+    /// The resolved tree as a manifest records it.
+    package private(set) var settingsJSON: String
+    /// Every key of the tree.
+    package private(set) var lines: [SettingLine]
+
+    package var card: RecipeCard { type(of: recipe).card }
+    package var family: any TaskFamily { task.family }
+    /// The file that the task is from; nil for a task of the catalogue.
+    package var taskFile: TaskFile? { task.file }
+
+    /// A run of a recipe on a task; what its tasks need to run programs is `programs`.
+    ///
+    /// - Parameter stored: The manifest of a run that goes on.
+    /// - Throws: Also `RecipeMismatch`, `TaskFileError` where a file has too few problems, and `BadInput` where the changes ask for other
+    ///   settings than the run was created with.
+    package init<R: Recipe>(
+        _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, parent: RunManifest? = nil,
+        changes: SettingsChanges,
+        programs: ProgramHost
+    ) throws {
+        let defaults = SettingsOfRun<R.Settings>()
+        var before = try stored.map { try SettingsTree(json: $0.settings, defaults: defaults) } ?? SettingsTree(defaults: defaults)
+        if let parent { before = try before.inheriting(from: parent) }
+        var tree = try changes.applied(to: before)
+        if let parent { try tree.checkAdapter(against: before, of: parent) }
+        if stored == nil, task.hasOneRightAnswer, try tree.resolved().run.safety.pauses {
+            // A model that learns such a task rightly becomes certain and brief, which these alarms would take for collapse.
+            var relaxed = changes
+            relaxed.defaults += ["safety.entropyShare=0", "safety.distinctShare=0", "safety.lengthFactor=1000"]
+            tree = try relaxed.applied(to: before)
+        }
+        self.parent = parent
+        if let stored, let changed = zip(before.keys, tree.keys).first(where: { $0.value != $1.value }) {
+            throw BadInput(
+                "run \(stored.runID) was created with \(changed.0.key)=\(changed.0.value); --resume cannot change it to \(changed.1.value)")
+        }
+        let resolved = try tree.resolved()
+        try RecipeCatalogue.check(R.card, on: task.family.card, among: TaskCatalogue.cards)
+        try resolved.validate(for: task.family.card)
+        self.task = try task.with(maximumTokens: resolved.run.maximumTokens)
+        (settings, backend, settingsJSON) = (resolved.run, resolved.backend, tree.json)
+        let family = self.task.family
+        try self.task.checkSplits(for: settings)
+        try settings.audit.validate(for: family)
+        protected = try settings.retention.tasks.map { try ProtectedSkill(named: $0, besides: family, programs: programs) }
+        (self.recipe, self.preferences) = (R(settings: resolved.recipe), preferences)
+        try Self.check(preferences, for: self.recipe)
+        try settings.store.check(self.recipe.pool, generations: settings.generations)
+        try ProtectedSkill.check(protected, besides: family, levels: settings.levels)
+        let help = SettingsOfRun<R.Settings>.help
+        lines = tree.keys.map { SettingLine(key: $0.key, value: $0.value, isDefault: $0.isDefault, help: help[$0.key] ?? "") }
+    }
+
+    /// Refuses preferences that the recipe as it is set would not read, and a recipe that is set to learn from some and got none.
+    private static func check(_ preferences: OpenedPreferences?, for recipe: any Recipe) throws(BadInput) {
+        let card = type(of: recipe).card
+        if type(of: recipe).preferences == .given && preferences == nil {
+            throw BadInput("recipe '\(card.slug)' learns from preferences of people; name a file with \(OpenedPreferences.option)")
+        }
+        if let preferences, let form = recipe.givenPreferences { return try preferences.check(form, for: card) }
+        guard case .ownOrGiven(let setting)? = type(of: recipe).preferences else { return }
+        switch (preferences, recipe.givenPreferences) {
+        case (nil, .some):
+            throw BadInput("recipe.\(setting) is given, and no preferences are; name a file with \(OpenedPreferences.option)")
+        case (.some, nil):
+            throw BadInput(
+                "\(OpenedPreferences.option) would have no effect: recipe.\(setting) is sampled; leave one of them out")
+        default: break
+        }
+    }
+
+    /// Refuses a model that cannot do what the recipe needs, wherever it is, and settings that would have no effect there.
+    package func check(_ model: ModelName) throws {
+        if case .endpoint = model {
+            // Whatever it may offer beside, it does not learn; that needs no connection to be known.
+            try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs])
+        }
+        try backend.validate(for: Set([model.place, task.judgePlace].compactMap(\.self)))
+        if backend.mismatch == .truncate, !type(of: recipe).weighsByRatio {
+            throw SettingsError.noEffect(
+                key: "backend.mismatch",
+                because: "\(card.slug) weighs nothing by importance ratios that could be truncated; take show or stop")
+        }
+        if model.place == .service, settings.adapter.isUsed {
+            throw SettingsError.noEffect(key: "adapter.rank", because: "the adapter at a training service is that of backend.rank")
+        }
+    }
+
+    /// Refuses a policy that has no room for a prompt of the task, or would not get a conversation whole.
+    package func check(_ policy: any Policy) throws {
+        try task.checkPrompts(for: policy, levels: settings.levels)
+        guard let file = preferences?.content else { return }
+        var check = ConversationCheck(policy)
+        for (line, preference) in zip(file.lines, file.preferences) {
+            guard let fault = try check.fault(of: preference.question.conversation) else { continue }
+            throw BadInput("\(file.unit.place(line, in: file.file)): \(fault)")
+        }
+    }
+
+    /// The same run with the conversation format that `auto` stands for; nobody chose it, so that it still counts as the default.
+    package func resolved(conversation: String) throws -> ComposedRun {
+        guard settings.conversation == ConversationFormat.automatic,
+            case .object(var recorded) = try JSONNode.read(settingsJSON, keepsNumbers: true)
+        else { return self }
+        let key = "conversation"
+        var run = self
+        recorded[key] = .string(conversation)
+        (run.settings.conversation, run.settingsJSON) = (conversation, JSONNode.object(recorded).text)
+        run.lines = lines.map { $0.key == key ? SettingLine(key: key, value: conversation, isDefault: true, help: $0.help) : $0 }
+        return run
+    }
+}

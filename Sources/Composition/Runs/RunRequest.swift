@@ -1,0 +1,113 @@
+public import Autodidact
+public import RunStore
+import TaskLibrary
+
+/// Everything that decides a run, by name: commands fill it in, and other programs write it.
+///
+/// ```swift
+/// let request = RunRequest(recipe: "grpo", model: "seedling", task: TaskRequest("countdown"), settings: ["generations=3"])
+/// let (manifest, summary) = try await request.run(in: store, environment: RunEnvironment(notify: { print($0) }))
+/// print(manifest.runID, summary.before.meanAtK().value, "→", summary.after.meanAtK().value)
+/// ```
+public struct RunRequest: Sendable, Hashable, Codable {
+    /// The recipe; nil for `grpo`.
+    public var recipe: String?
+    /// A model's name, directory, name at the hub or address at a training service; nil for the parent's model, else `seedling`.
+    public var model: String?
+    /// The task to practise.
+    public var task: TaskRequest
+    /// The path of a file of preferences.
+    public var preferences: String?
+    /// The run whose incumbent is the base of this run: its id, a prefix of the id, or `last`.
+    public var parentRun: String?
+    /// The path of a JSON file of settings, which is applied before `settings`.
+    public var settingsFile: String?
+    /// Assignments of the form `key=value`, each key at most once.
+    public var settings: [String]
+    /// Whether programs that the model writes run without a sandbox.
+    public var isUnconfined: Bool
+
+    package static let defaultRecipe = "grpo"
+    package static let defaultTask = "countdown"
+    package static let defaultModel = "seedling"
+
+    /// A request with the defaults of `autodidact run`.
+    public init(
+        recipe: String? = nil, model: String? = nil, task: TaskRequest = TaskRequest(), preferences: String? = nil,
+        parentRun: String? = nil, settingsFile: String? = nil, settings: [String] = [], isUnconfined: Bool = false
+    ) {
+        (self.recipe, self.model, self.task, self.preferences) = (recipe, model, task, preferences)
+        (self.parentRun, self.settingsFile, self.settings, self.isUnconfined) = (parentRun, settingsFile, settings, isUnconfined)
+    }
+
+    /// Performs the run and records it in the store.
+    ///
+    /// Cancelling the task stops the run. Committed generations stay, and `resume` continues from them.
+    ///
+    /// - Throws: `BadInput`, `SettingsError` or `TaskFileError` before any training; later the errors of `ImprovementLoop.run`.
+    public func run(
+        in store: RunStore, environment: RunEnvironment = RunEnvironment(), events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+    ) async throws -> (manifest: RunManifest, summary: RunSummary) {
+        try await environment.fetchJudge(of: task.verifier)
+        return try await ProgramHost.with(confinement, in: environment) { programs in
+            let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
+            for case let note? in [setup.composed.task.note, setup.composed.preferences?.note] { environment.notify(note) }
+            let summary = try await setup.run(events: environment.recording(setup.manifest.runID, then: events))
+            return (setup.manifest, summary)
+        }
+    }
+
+    /// Resumes an unfinished run from its last committed generation.
+    ///
+    /// ```swift
+    /// let (manifest, summary) = try await RunRequest.resume("last", in: store)
+    /// print(manifest.runID, summary.after.meanAtK().value)
+    /// ```
+    ///
+    /// - Parameters:
+    ///   - name: The run's id, a prefix of the id, or `last`.
+    ///   - request: May name the new place of a task file, a file of preferences or a training service; it cannot change the run.
+    /// - Throws: `BadInput` if the run is finished, or its files or settings have changed; later the errors of `ImprovementLoop.resume`.
+    public static func resume(
+        _ name: String, in store: RunStore, with request: RunRequest = RunRequest(), environment: RunEnvironment = RunEnvironment(),
+        events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+    ) async throws -> (manifest: RunManifest, summary: RunSummary) {
+        let run = try store.run(name), confinement = try request.confinement(resuming: run.manifest)
+        try await environment.fetchJudge(of: run.manifest.taskFile?.verifier)
+        return try await ProgramHost.with(confinement, in: environment) { programs in
+            let setup = try await RunSetup(resuming: run, in: store, request: request, environment: environment, programs: programs)
+            for case let note? in [setup.verifierNote, setup.versionsNote] { environment.notify(note) }
+            return (setup.manifest, try await setup.run(events: environment.recording(run.id, then: events)))
+        }
+    }
+
+    /// The words after `autodidact run` that ask for the same run.
+    public var arguments: [String] {
+        let options: [(name: String, value: String?)] = [
+            ("--from", parentRun), ("--model", model), ("--task", task.name), ("--verifier", task.verifier),
+            ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
+            ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
+            ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
+        ]
+        var words = recipe.map { [$0] } ?? []
+        for case (let name, let value?) in options {
+            // A separate word that starts with a dash would be read as an option.
+            words += value.hasPrefix("-") ? ["\(name)=\(value)"] : [name, value]
+        }
+        if isUnconfined { words.append("--unsafe-exec") }
+        return settings.isEmpty ? words : words + ["--set"] + settings
+    }
+
+    /// The confinement of the programs that the model writes.
+    package var confinement: Confinement { isUnconfined ? .none : .sandbox }
+
+    /// The confinement of a resumed run: the one that it was created with.
+    ///
+    /// - Throws: `BadInput` if the request asks for another.
+    package func confinement(resuming manifest: RunManifest) throws(BadInput) -> Confinement {
+        if isUnconfined && manifest.confinement == .sandbox {
+            throw BadInput("run \(manifest.runID) was created with a sandbox; --resume cannot change it with --unsafe-exec")
+        }
+        return manifest.confinement ?? confinement
+    }
+}

@@ -1,0 +1,207 @@
+package import Autodidact
+import Backends
+import Foundation
+import LanguageModel
+import Remote
+package import RunStore
+import Systems
+import TaskLibrary
+import Tensors
+import Texts
+
+/// A run with all its parts in place: composed, its model read, its ledger locked.
+package struct RunSetup: Sendable {
+    package let manifest: RunManifest
+    package let store: RunStore
+    package let isResumed: Bool
+    /// What a new run of a large model will take about; nil for others, whose first generation says it as soon.
+    package let expected: RunCost.Seconds?
+    package let composed: ComposedRun
+    package let trained: TrainedPolicy
+    private let ledger: StoredLedger
+    private let clock: any WorldClock
+
+    /// A new run; its programs run in `programs`, which is ready when this returns.
+    ///
+    /// - Parameters:
+    ///   - opened: A policy that is open already, in place of the request's model. Without a parent run, its present state is the base.
+    ///   - openedTask: A task that is open already, in place of the request's task.
+    ///   - preferences: Preferences that are read already, in place of the request's file.
+    ///   - openStore: Called once; without a parent run as late as possible, so that a refused request creates no store.
+    package init(
+        _ request: RunRequest, environment: RunEnvironment, programs: ProgramHost, policy opened: TrainedPolicy? = nil,
+        task openedTask: OpenedTask? = nil, preferences: OpenedPreferences? = nil, store openStore: () throws -> RunStore
+    ) async throws {
+        let (world, notify) = (environment.world, environment.notify)
+        let shelf = try environment.shelf()
+        let parent = try request.parentRun.map { try ParentRun($0, in: try openStore()) }
+        let model = try parent?.model(requested: opened?.model.name ?? request.model, on: shelf) ?? request.model
+        let vote = try request.vote()
+        let asked = try request.composed(
+            programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences, parent: parent?.manifest)
+        trained = try await TrainedPolicy.of(
+            asked, opened: opened, named: model ?? RunRequest.defaultModel, environment: environment, host: programs)
+        try asked.check(trained.policy)
+        try await programs.prepare(judging: asked.task, backend: asked.backend)
+        // Answers that are to be found by vote are not there yet.
+        if vote == nil { try await asked.task.trySolutions() }
+        store = try parent?.store ?? openStore()
+        if let parent { try await trained.restoreIncumbent(of: parent.manifest.runID, in: store) }
+        let voted = try await vote?.voted(by: trained.policy, in: store, environment: environment)
+        let answered =
+            try voted.map { try request.composed(programs: programs, task: $0.task, preferences: asked.preferences, parent: asked.parent) }
+            ?? asked
+        let (policy, conversation) = (trained.policy, trained.conversation)
+        composed = try await request.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs) {
+            try await policy.refusesHarm(askedAs: conversation, tell: notify)
+        }.resolved(conversation: conversation)
+        if let note = composed.protectionNote(besides: answered) { notify(note) }
+        if let note = composed.task.note(onInstruction: composed.settings.instruction) { notify(note) }
+        var (source, expected): (ModelSource?, RunCost.Seconds?)
+        if case .here(let place) = trained.model {
+            source = try parent?.manifest.modelSource ?? place.source()
+            let parameters = (trained.policy as? EmbeddedPolicy)?.model.transformer.parameters.count ?? 0
+            // A caller that brings its own policy plans its own time.
+            if parameters > SpeedProbe.largestModel, opened == nil {
+                expected = try await RunCost(ofLarge: place, in: composed, cores: environment.cores, clock: world.clock)?.seconds
+            }
+        }
+        let (now, settings) = (world.clock.secondsSince1970(), composed.settings)
+        let (recipe, task) = (composed.card.slug, composed.family.card.slug)
+        try voted?.keep(in: environment)
+        // Several tasks in turn are joined by a sign that names no file, and may be many.
+        let practised = String(task.replacing("+", with: "-").prefix(Self.longestTask))
+        ledger = try store.newLedger(named: "\(Self.text(ofTime: now))-\(practised)-\(recipe)-s\(settings.seed)", keeping: settings.store)
+        // A model of the hub is opened by its commit, and keeps the name that the parent recorded.
+        let name = parent.flatMap { $0.manifest.modelSource == nil ? nil : $0.manifest.model } ?? trained.model.name
+        var manifest = RunManifest(
+            runID: ledger.runID, recipe: recipe, task: task, taskFile: composed.taskFile, preferences: composed.preferences?.file,
+            model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
+            versions: Versions.all(for: composed.family, template: trained.template), createdAt: now, isGated: settings.gate.enabled,
+            confinement: programs.recorded)
+        manifest.parentRun = parent?.manifest.runID
+        let offersTools =
+            composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
+        manifest.rows = offersTools ? .messagesAndTools : .messages
+        self.manifest = manifest
+        (isResumed, self.expected, clock) = (false, expected, world.clock)
+    }
+
+    /// A run that goes on.
+    ///
+    /// - Throws: Also `BadInput` where options contradict what the run was created with, or the model's weights have changed.
+    package init(
+        resuming run: RunOverview, in store: RunStore, request: RunRequest = RunRequest(), environment: RunEnvironment,
+        programs: ProgramHost, policy opened: TrainedPolicy? = nil, task openedTask: OpenedTask? = nil
+    ) async throws {
+        let shelf = try environment.shelf()
+        (manifest, self.store, clock, isResumed, expected) = (run.manifest, store, environment.world.clock, true, nil)
+        if run.state == .finished { throw BadInput("run \(run.id) is already finished; start a new run") }
+        try manifest.checkGateRules()
+        composed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
+        let verifier = composed.family.verifier.version
+        if let recorded = manifest.versions["verifier"], !ImprovementLoop.areVersionsOfOneVerifier(recorded, verifier) {
+            // The verifier of a program of the user's is the program's file, which can be put back.
+            let remedy =
+                if recorded.hasPrefix("command/") {
+                    "put the old program back and resume, or start a new run"
+                } else if recorded.hasPrefix("judge/") {
+                    "bring the judge back as it was and resume, or start a new run"
+                } else {
+                    "start a new run"
+                }
+            throw BadInput("run \(manifest.runID) was judged by verifier \(recorded), this program has \(verifier); \(remedy)")
+        }
+        // The options' name can only be another of the same model.
+        let exact = manifest.modelSource == nil ? request.model ?? manifest.model : manifest.exactModel
+        trained = try await TrainedPolicy.of(composed, opened: opened, named: exact, environment: environment, host: programs)
+        if let recorded = manifest.versions[Versions.template], recorded != trained.template {
+            throw BadInput(
+                "run \(manifest.runID) asked model '\(trained.model.name)' by a chat template that has changed since; put the old template "
+                    + "back and resume, or start a new run")
+        }
+        try await programs.prepare(judging: composed.task, backend: composed.backend)
+        ledger = try store.ledger(manifest.runID, keeping: composed.settings.store)
+        guard manifest.parentRun == nil else {
+            // The run's own snapshots hold all trained weights and name the model under an adapter, so the parent may be deleted by now.
+            try await trained.restoreIncumbent(of: manifest.runID, in: store)
+            return
+        }
+        guard try await trained.policy.snapshot().weights == (try store.baseWeights(of: manifest.runID)) else {
+            throw BadInput("model '\(trained.model.name)' does not have the weights that run \(manifest.runID) began with")
+        }
+    }
+
+    /// As much of a task's name as a run's has room for.
+    private static let longestTask = 32
+
+    /// A time such as `20261121-153012`, universal.
+    package static func text(ofTime secondsSince1970: Double) -> String {
+        let style = Date.ISO8601FormatStyle(dateSeparator: .omitted, dateTimeSeparator: .space, timeSeparator: .omitted, timeZone: .gmt)
+        return Date(timeIntervalSince1970: secondsSince1970).formatted(
+            style.year().month().day().time(includingFractionalSeconds: false)
+        ).replacing(" ", with: "-")
+    }
+
+    /// A note that the run began under other versions of the program; nil if it did not.
+    package var versionsNote: String? {
+        let now = Versions.all(for: composed.family, template: trained.template)
+        let changed = manifest.versions.filter { $0.key != "verifier" && $0.value != now[$0.key] }.map {
+            "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))"
+        }.sorted()
+        return changed.isEmpty ? nil : "note: begun with \(changed.joined(separator: ", ")); the result may differ in the last bits"
+    }
+
+    /// How many generations the run is to have.
+    package var generations: Int { composed.settings.generations }
+
+    /// A note that the run began under another version of its verifier; nil if it did not.
+    package var verifierNote: String? {
+        guard let recorded = manifest.versions["verifier"], recorded != composed.family.verifier.version else { return nil }
+        return "note: begun with verifier \(recorded) (now \(composed.family.verifier.version)); the gate compares with base and "
+            + "incumbent as the new version judges them, and the record says so"
+    }
+
+    /// Whether anything of the run has been committed.
+    package var isCommitted: Bool {
+        // A store that cannot be read just now holds nothing that could be promised.
+        (try? store.baseline(of: manifest.runID)) != nil
+    }
+
+    /// The loop of this run.
+    package func loop(events: @escaping @Sendable (LoopEvent) -> Void) -> ImprovementLoop {
+        ImprovementLoop(
+            recipe: composed.recipe, family: composed.family, policy: trained.policy, settings: composed.settings,
+            protecting: composed.protected, preferences: composed.preferences?.content.preferences ?? [], ledger: ledger, clock: clock,
+            events: events)
+    }
+
+    /// Runs to the end.
+    package func run(events: @escaping @Sendable (LoopEvent) -> Void) async throws -> RunSummary {
+        let loop = self.loop(events: events)
+        return isResumed ? try await loop.resume() : try await loop.run(manifest)
+    }
+}
+
+extension RunStore {
+    /// The ledger of a run that keeps as much as its settings say.
+    fileprivate func ledger(_ runID: String, keeping kept: StoreSettings) throws(StoreError) -> StoredLedger {
+        try ledger(runID, retaining: kept.keepWeights, episodes: kept.keepEpisodes)
+    }
+
+    /// The ledger of a new run; names after the first that is taken carry a number.
+    fileprivate func newLedger(named name: String, keeping kept: StoreSettings) throws -> StoredLedger {
+        let taken = Set(try runs().map(\.id))
+        var (id, attempt) = (name, 1)
+        while true {
+            if !taken.contains(id) {
+                do { return try ledger(id, keeping: kept) } catch {
+                    // Another process has taken the name in the same second.
+                    guard case .runInUse = error else { throw error }
+                }
+            }
+            attempt += 1
+            id = "\(name)-\(attempt)"
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package import Autodidact
+import Foundation
+import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+/// What the command line changes in a run's settings: a file first, then single assignments.
+package struct SettingsChanges: Sendable {
+    /// Assignments that hold unless the file or the others say otherwise.
+    package var defaults: [String] = []
+    package var file: String?
+    /// Of the form key=value.
+    package var assignments: [String] = []
+
+    /// The most bytes of a settings file; the longest there can be has some thousands.
+    private static let mostBytes = 16 << 20
+
+    package init(file: String? = nil, assignments: [String] = []) { (self.file, self.assignments) = (file, assignments) }
+
+    /// The key of an assignment.
+    package static func key(of assignment: String) -> String {
+        String(assignment.prefix { $0 != "=" }).trimmingCharacters(in: .whitespaces)
+    }
+
+    /// The tree with the changes.
+    ///
+    /// - Throws: `SettingsError` for an unknown key, an unfit value, or an assignment that a later one would undo; `BadInput` where
+    ///   the file cannot be read.
+    package func applied<Value>(to tree: SettingsTree<Value>) throws -> SettingsTree<Value> {
+        var tree = tree
+        for assignment in defaults { try tree.apply(assignment) }
+        if let file {
+            let content = Data(try InputFile(file, kind: "settings file").text(most: Self.mostBytes).utf8)
+            try tree.apply(contentsOfJSON: content, fileName: file)
+        }
+        var assigned: Set<String> = []
+        for assignment in assignments {
+            let key = Self.key(of: assignment)
+            do {
+                try tree.apply(assignment)
+            } catch {
+                throw Self.remedied(error) ?? error
+            }
+            guard assigned.insert(key).inserted else { throw SettingsError.noEffect(key: key, because: "it is given twice") }
+        }
+        return tree
+    }
+
+    /// What to write instead, where a word of another kind came after --set; nil for other errors.
+    private static func remedied(_ error: SettingsError) -> BadInput? {
+        guard case .malformed(let word) = error else { return nil }
+        let isRecipe = RecipeCatalogue.all.contains { $0.card.slug == word }
+        return BadInput(
+            "\(error); --set takes all words up to the next option"
+                + (isRecipe ? ", so write the recipe '\(word)' before it" : ", so write what is no setting before it"))
+    }
+}

@@ -1,0 +1,66 @@
+package import Autodidact
+package import Foundation
+package import LanguageModel
+package import Remote
+package import RunStore
+import Texts
+
+/// The adapter of a run's incumbent as the service that trained it has handed it out.
+package struct FetchedWeights: IncumbentWeights {
+    /// A folder of PEFT's, there for as long as the weights are worked with.
+    private let adapter: URL
+    /// The base model, where it is needed.
+    package let base: OpenedModel?
+
+    /// Does some work with the adapter of a run, which is fetched for as long.
+    ///
+    /// - Parameter isMerged: Whether a model is to be written, for which the base model is read.
+    package static func with<Result>(
+        _ run: RunOverview, in store: RunStore, from source: TrainingSource, merged isMerged: Bool,
+        notify: @escaping @Sendable (String) -> Void,
+        _ work: (FetchedWeights) async throws -> Result
+    ) async throws -> Result {
+        let base = isMerged ? try base(of: source) : nil
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-adapter-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
+        // What is left in the system's folder for such things is no reason to fail.
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await TrainedAdapter.fetch(
+            try store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
+            pacing: source.settings.pacing(at: .service, tell: notify), keepsAdapters: source.settings.keepsAdapters)
+        return try await work(FetchedWeights(adapter: folder, base: base))
+    }
+
+    /// The base model, from the directory that has its tokenizer.
+    private static func base(of source: TrainingSource) throws(BadInput) -> OpenedModel {
+        let named = source.settings.tokenizer
+        let merging = "the adapter is merged into \(source.address.baseModel.shown), "
+        let remedy = "; name its directory with --set backend.tokenizer=DIR, or take the adapter alone: --adapter DIR"
+        guard let folder = named.isEmpty ? LocalText.folder(of: source.address) : URL(fileURLWithPath: named) else {
+            throw BadInput(merging + "which is not known to be on this machine" + remedy)
+        }
+        do { return try OpenedModel(ModelShelf.Place(name: folder.path, folder: folder)) } catch {
+            throw BadInput(merging + "which cannot be read: \(error)" + remedy)
+        }
+    }
+
+    package var isAdapter: Bool { true }
+
+    package func saveAdapter(to folder: URL) throws { try FileManager.default.copyItem(at: adapter, to: folder) }
+
+    package func readAdapter() throws -> LowRankAdapter? {
+        try base.map { try LowRankAdapter(directory: adapter, of: $0.directory.transformer) }
+    }
+}
+
+/// The service that trained a run, and how it is asked for what the run learned.
+package struct TrainingSource: Sendable {
+    package let address: ServiceAddress
+    package let key: Secret?
+    /// Among them where the base model lies, or its tokenizer.
+    package let settings: BackendSettings
+
+    package init(address: ServiceAddress, key: Secret?, settings: BackendSettings) {
+        (self.address, self.key, self.settings) = (address, key, settings)
+    }
+}

@@ -1,0 +1,82 @@
+import Autodidact
+import Backends
+package import Foundation
+package import LanguageModel
+package import Reports
+package import RunStore
+import Texts
+
+/// Weights that the run store has, in the model that they belong to.
+package struct StoredWeights: IncumbentWeights {
+    /// The model; it has the run's weights where the run trained all of them.
+    package let opened: OpenedModel
+    /// What the run trained beside the model; nil where it trained all weights.
+    package let adapter: LowRankAdapter?
+    private let baseModel: String
+
+    /// Reads the model, and the run's weights against it.
+    ///
+    /// - Parameter use: What the model is wanted for where the run trained an adapter; all weights of a run take its model's place.
+    package init(of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
+        baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
+        let weights = try SafetensorsFile(data: Data(try store.weights(of: run.id)), name: "the weights of run \(run.id)")
+        opened = try OpenedModel(run.manifest.exactModel, on: shelf, weights: LowRankAdapter.isWritten(in: weights) ? use : .changing)
+        let transformer = opened.directory.transformer
+        adapter = try SnapshotForm.adapter(in: weights, of: transformer)
+        if adapter == nil { try transformer.load(SafetensorsCollection(weights), name: weights.name) }
+    }
+
+    package var isAdapter: Bool { adapter != nil }
+
+    package var base: OpenedModel? { opened }
+
+    package func readAdapter() -> LowRankAdapter? { adapter }
+
+    package func saveAdapter(to folder: URL) throws { try adapter?.save(to: folder, baseModel: baseModel) }
+
+    /// Writes the model into a new folder, an adapter merged into it, with the base's own template and settings.
+    package func saveModel(to folder: URL) throws {
+        adapter?.merge(into: opened.directory.transformer)
+        try opened.directory.save(to: folder)
+    }
+}
+
+/// The weights of a run's incumbent, wherever they were kept.
+package protocol IncumbentWeights {
+    /// Whether they are those of an adapter.
+    var isAdapter: Bool { get }
+    /// Writes the adapter into a new folder, for PEFT.
+    func saveAdapter(to folder: URL) throws
+    /// The model that they belong to, which holds them unless they are an adapter; nil if it was not read.
+    var base: OpenedModel? { get }
+    /// The adapter, fitted to `base`; nil if they are none, or `base` was not read.
+    func readAdapter() throws -> LowRankAdapter?
+}
+
+/// What a run's records say of the weights of its incumbent.
+package struct WeightsRecord {
+    private let dossier: RunDossier
+    private let lineage: RunHistory
+
+    package init(of run: RunOverview, in store: RunStore) throws {
+        lineage = try store.lineage(of: run.id)
+        dossier = RunDossier(
+            manifest: run.manifest, baseline: try store.baseline(of: run.id), generations: try store.generations(of: run.id),
+            lineage: lineage, summary: run.state == .finished ? try store.summary(of: run.id) : nil, spent: run.spent)
+    }
+
+    /// Whether they are what the run began with.
+    package var isBase: Bool { lineage.incumbent == 0 }
+
+    /// Says in a folder with weights what they are and where they came from.
+    ///
+    /// - Parameter section: Markdown that follows the run's own card.
+    package func describe(_ kind: RunCard.Kind, in folder: URL, adding section: String? = nil) throws {
+        let card = RunCard(dossier, of: kind).text + (section.map { "\n\($0)\n" } ?? "")
+        let disk = SystemDisk()
+        try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
+        try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
+    }
+
+    private static let lineageFile = "autodidact-lineage.json"
+}

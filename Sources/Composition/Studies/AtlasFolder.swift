@@ -1,0 +1,124 @@
+public import Autodidact
+public import Foundation
+import Reports
+public import RunStore
+public import Systems
+import Texts
+
+/// A folder of study records, from which the Atlas page and its cards are written.
+public struct AtlasFolder: Sendable {
+    package static let defaultName = "Atlas"
+    package static let defaultPage = "docs/ATLAS.md"
+
+    /// The folder of the records and cards.
+    public let folder: URL
+    /// The Markdown page.
+    public let page: URL
+    private let disk: any Disk
+
+    /// The Atlas in the folder `output`, by default `Atlas`.
+    ///
+    /// - Parameter page: The path of the page; nil for `ATLAS.md` in `output`, or `docs/ATLAS.md` if both are nil.
+    public init(output: String? = nil, page: String? = nil, disk: any Disk = World.system.disk) {
+        self.disk = disk
+        folder = URL(fileURLWithPath: output ?? Self.defaultName).standardizedFileURL
+        let standard = output == nil ? URL(fileURLWithPath: Self.defaultPage) : folder.appendingPathComponent("ATLAS.md")
+        self.page = (page.map { URL(fileURLWithPath: $0) } ?? standard).standardizedFileURL
+    }
+
+    /// Where the finished parts of a study are kept until it is done.
+    func cells(of study: any Study) -> CellFolder {
+        CellFolder(folder.appendingPathComponent(".cells").appendingPathComponent(study.card.slug), disk: disk)
+    }
+
+    /// What an earlier run of a study tells of the next; nil where there was none.
+    ///
+    /// A record that cannot be read keeps nobody from making it anew.
+    public func earlier(_ study: any Study) -> StudyRecord? { try? found(StudyRecord.self, in: "\(study.card.slug).json") }
+
+    /// Keeps a record, and gives the parts up that it was made from.
+    func keep(_ record: StudyRecord, of study: any Study) throws {
+        try disk.createDirectory(folder)
+        try disk.writeAtomically(Data((try jsonText(record) + "\n").utf8), to: folder.appendingPathComponent("\(record.slug).json"))
+        try cells(of: study).clear()
+    }
+
+    /// Writes the page, its plots and a card beside each record.
+    ///
+    /// - Returns: The page's path.
+    public func writePage() throws -> String {
+        let records = try records()
+        let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
+        let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
+        let plots = page.deletingLastPathComponent().appendingPathComponent(AtlasPage.plotFolder)
+        try disk.createDirectory(plots)
+        if let plot = users.flatMap(AtlasPage.plot) {
+            try disk.writeAtomically(Data(plot.svg.utf8), to: plots.appendingPathComponent(plot.name))
+        }
+        for record in records {
+            let card = try AtlasCard.markdown(record, page: wayToPage, runs: runs)
+            try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(AtlasCard.name(record)))
+            for plot in AtlasPage.plots(record) {
+                try disk.writeAtomically(Data(plot.svg.utf8), to: plots.appendingPathComponent(plot.name))
+            }
+        }
+        try disk.writeAtomically(Data(AtlasPage.markdown(records, users: users, runs: runs).utf8), to: page)
+        return page.path
+    }
+
+    /// How the page is found from a card: `../docs/ATLAS.md`.
+    private var wayToPage: String {
+        let (from, to) = (folder.pathComponents, page.pathComponents)
+        let shared = zip(from, to).prefix { $0 == $1 }.count
+        return (from[shared...].map { _ in ".." } + to[shared...]).joined(separator: "/")
+    }
+
+    private func records() throws -> [StudyRecord] {
+        guard disk.exists(folder) else { throw BadInput("there is no folder '\(folder.path)' with records of studies") }
+        let names = try disk.contents(of: folder).filter { $0.hasSuffix(".json") }
+        guard !names.isEmpty else { throw BadInput("there is no record of a study in '\(folder.path)'") }
+        return try names.map { name in
+            let file = folder.appendingPathComponent(name)
+            let record = try decoded(StudyRecord.self, from: file)
+            // The slug names the files of plots: none but its own may be written.
+            guard name == record.slug + ".json" else {
+                throw BadInput("\(file.path) is no record of a study: slug: '\(record.slug.shown)' is not the name of the file")
+            }
+            do {
+                _ = try record.system()
+            } catch {
+                throw BadInput("\(file.path) is no record of a study: slug: \(error)")
+            }
+            return record
+        }
+    }
+
+    /// A record that is no study's; nil where there is none.
+    private func found<Record: Decodable>(_ type: Record.Type, in name: String) throws -> Record? {
+        let file = folder.appendingPathComponent(name)
+        return disk.exists(file) ? try decoded(type, from: file) : nil
+    }
+
+    private func decoded<Record: Decodable>(_ type: Record.Type, from file: URL) throws -> Record {
+        do {
+            return try JSONDecoder().decode(type, from: try disk.read(file))
+        } catch let error as DecodingError {
+            throw BadInput("\(file.path) is no record of a study: \(error.field.shown)")
+        }
+    }
+}
+
+extension DecodingError {
+    /// The field that is at fault, in one line.
+    fileprivate var field: String {
+        func text(_ context: Context, _ more: [any CodingKey] = []) -> String {
+            let path = (context.codingPath + more).map(\.stringValue).joined(separator: ".")
+            return path.isEmpty ? context.debugDescription : "\(path): \(context.debugDescription)"
+        }
+        return switch self {
+        case .keyNotFound(let key, let context): text(context, [key])
+        case .typeMismatch(_, let context), .valueNotFound(_, let context), .dataCorrupted(let context): text(context)
+        @unknown default: "\(self)"
+        }
+    }
+}

@@ -1,0 +1,316 @@
+package import Autodidact
+import Foundation
+package import Remote
+import Reports
+import RunStore
+import Sandbox
+package import TaskLibrary
+import Texts
+
+/// A task of the catalogue, or one that was read from a file.
+package struct OpenedTask: Sendable {
+    package let family: any TaskFamily
+    /// The file that it is from; nil for a task of the catalogue.
+    package let file: TaskFile?
+
+    package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
+}
+
+extension OpenedTask {
+    /// The task of that name, or in the file at that path.
+    ///
+    /// - Throws: `UnknownTask`, `TaskFileError`, or `BadInput` for a file that cannot be read or options that would have no effect.
+    package init(_ options: TaskRequest, programs: ProgramHost) throws {
+        let name = options.name ?? RunRequest.defaultTask
+        guard TaskName.isFile(name) else {
+            if let refusal = TaskName.refusal(of: name) { throw refusal }
+            let family = try programs.family(named: name)
+            if let option = options.firstGiven(judgeKeyFile: programs.environment.judgeKeyFile) {
+                throw BadInput("\(option) would have no effect: it is for tasks from a file, and '\(name)' comes with Autodidact")
+            }
+            self.init(family: family, file: nil)
+            return
+        }
+        let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name, asTask: options.fields)
+        if Job.isFile(bytes) {
+            try self.init(jobFile: bytes, path: name, programs: programs)
+            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
+                throw BadInput("\(name) is a job file, which states its verifier and its fields; leave those options out")
+            }
+            return
+        }
+        let rows = try RowFile(bytes, named: name, fields: options.fields)
+        let task = try JSONLTask(rows, fields: options.fields, verifier: verifier, runner: programs.needed)
+        try task.checkRubric()
+        self.init(task, path: name, fields: options.fields)
+    }
+
+    /// The task of a run that goes on; `path` is where its file has been moved to, if it has.
+    ///
+    /// - Throws: Also `BadInput` where the file is not what it was.
+    package init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
+        guard let file = manifest.taskFile else {
+            self.init(family: try programs.family(named: manifest.task), file: nil)
+            return
+        }
+        guard let verifier = VerifierName(file.verifier) else {
+            throw BadInput("run \(manifest.runID) was judged by verifier '\(file.verifier)', which this program does not have")
+        }
+        let practised = "run \(manifest.runID) practises '\(file.path.shown)'"
+        if let path, TaskCatalogue.families.contains(where: { $0.card.slug == path }), !FileManager.default.fileExists(atPath: path) {
+            throw BadInput("\(practised), not task '\(path)'; leave --task out, or start a new run")
+        }
+        let (moved, path) = (path != nil, path ?? file.path)
+        var fields = RowFields(
+            prompt: file.promptField, answer: file.answerField, setup: file.setupField, choices: file.choicesField, level: file.levelField)
+        if manifest.rows == nil { fields.isFlat = true }
+        let bytes = try Self.bytes(of: path)
+        try manifest.check(bytes, of: path, isMoved: moved, hash: file.contentHash, use: practised, option: "--task")
+        if Job.isFile(bytes) {
+            try self.init(jobFile: bytes, path: path, programs: programs)
+            return
+        }
+        let rows = try programs.verifier(verifier, rubric: file.rubric)
+        self.init(try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows), path: path, fields: fields)
+    }
+
+    /// A task that was read from a file at `path`, or is to lie there.
+    package init(_ task: JSONLTask, path: String, fields: RowFields) {
+        let file = TaskFile(
+            path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: task.contentHash, verifier: task.rowVerifier.name,
+            promptField: fields.prompt, answerField: fields.answer, setupField: fields.setup, choicesField: fields.choices,
+            levelField: fields.level, rubric: (task.rowVerifier as? JudgeRowVerifier)?.rubric, votedBy: task.votedBy)
+        self.init(family: task, file: file)
+    }
+
+    /// The content of a file of problems.
+    ///
+    /// - Parameter fields: The fields by which it will be read as a task, so that the limits on a task's rows apply before it is loaded.
+    package static func bytes(of path: String, asTask fields: RowFields? = nil) throws -> [UInt8] {
+        let file = try InputFile(path, kind: "task file")
+        // If the file cannot be opened, reading it says why.
+        if FileManager.default.isReadableFile(atPath: path) { try LimitCheck.run(path: path, asTask: fields) }
+        return Array(try file.read())
+    }
+
+    private var own: JSONLTask? { family as? JSONLTask }
+
+    /// Whether it is a task file whose verifier accepts one answer for each problem.
+    ///
+    /// A job's responses are held to its given answers, so it counts whatever its verifier.
+    package var hasOneRightAnswer: Bool {
+        family is JobTask || file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false
+    }
+
+    /// Where the model computes that judges; nil where none does.
+    package var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
+
+    /// How many problems a split of a file has on these levels (all where empty); nil where they are endless.
+    package func count(_ split: Split, levels: [Int]) -> Int? {
+        own?.count(split, levels: levels) ?? (family as? JobTask)?.job.answered(split).count
+    }
+
+    /// The same task with room for responses of that many tokens; 0 leaves it as it is.
+    ///
+    /// - Throws: `noEffect` for tasks that state their longest response.
+    package func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
+        if maximumTokens == 0 { return self }
+        if let job = family as? JobTask { return OpenedTask(family: job.with(maximumTokens: maximumTokens), file: file) }
+        guard let own else {
+            throw .noEffect(key: "maximumTokens", because: "task '\(family.card.slug)' states its longest response itself")
+        }
+        return OpenedTask(family: own.with(maximumTokens: maximumTokens), file: file)
+    }
+
+    /// Refuses a file with too few problems for a run: the gate needs some to be able to promote at all.
+    package func checkSplits(for settings: RunSettings) throws(TaskFileError) {
+        let held = settings.gate.enabled ? Gate(settings: settings.gate).fewestProblems(atLook: 1) : 1
+        let sealed: [(Split, Int)] = settings.evaluation.sealedProblems > 0 ? [(.sealed, 1)] : []
+        try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held)] + sealed)
+    }
+
+    /// Whether some of its problems offer or call tools.
+    package var hasTools: Bool { own?.hasTools ?? (family as? JobTask)?.job.hasTools ?? false }
+
+    /// A note that the rows' own system messages replace a run's instruction; nil if none does.
+    package func note(onInstruction instruction: String) -> String? {
+        guard let own, !instruction.isEmpty else { return nil }
+        let rows = own.problems.filter { $0.problem.conversation?.turns.contains { $0.speaker == .system } == true }
+        return rows.first.map {
+            "note: \(counted(rows.count, "row")) (first \(own.place(of: $0.line))) have a system message, which the model gets in place of "
+                + "the instruction"
+        }
+    }
+
+    /// Refuses a file without a held-out problem.
+    package func checkHeldOut(levels: [Int]) throws(TaskFileError) {
+        try own?.checkSplits(levels: levels, needed: [(.heldOut, 1)])
+    }
+
+    /// Refuses prompts that leave no room for a response, and conversations that the model would not get whole.
+    package func checkPrompts(for policy: any Policy, levels: [Int]) throws {
+        guard let own else { return }
+        if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
+            throw BadInput("\(reason) of model '\(policy.name)'")
+        }
+        let frame = try policy.prompt(for: "").count
+        var check = ConversationCheck(policy)
+        for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
+            if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
+            // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
+            if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
+            let tokens = try policy.prompt(asking: problem.question).count
+            guard tokens < policy.contextLength else {
+                throw BadInput(
+                    "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
+                        + "\(policy.contextLength) of model '\(policy.name)'; leave the row out, or take another model")
+            }
+        }
+    }
+
+    /// What is said of a number of tokens that no response can have in a context; nil for others.
+    package static func tooLong(_ tokens: Int, contextLength: Int) -> String? {
+        guard tokens >= contextLength else { return nil }
+        return "--maximum-tokens is \(tokens); allowed: from 1 up to \(contextLength - 1), since prompt and response share a context of "
+            + "\(contextLength) tokens"
+    }
+
+    /// What the reading of a file has left out, and what its answers are where they are votes, for people; nil where there is neither.
+    package var note: String? {
+        let votes = own?.votedBy.map { "note: \(VotedAnswers.sentence(by: $0))" }
+        let places = own.flatMap { own in own.placesNote.map { "note: \(own.file): \($0)" } }
+        let remarks = own.map { own in own.remarks.map { "note: \(own.file): \($0)" } } ?? []
+        let notes =
+            [guess, repetitions, omissions, numbers, places, votes].compactMap(\.self) + remarks + family.caveats.map { "note: " + $0 }
+        return notes.isEmpty ? nil : notes.joined(separator: "\n")
+    }
+
+    private var guess: String? {
+        own.flatMap { own in own.encodingGuess.map { "note: \(own.file) was read as \($0)" } }
+    }
+
+    private var numbers: String? {
+        own.flatMap { own in
+            ReadNumber.note(on: own.readNumbers, of: own.problems.count, unit: own.unit).map { "note: \(own.file): \($0)" }
+        }
+    }
+
+    private var omissions: String? {
+        guard let own, let first = own.omissions.first else { return nil }
+        return
+            "note: \(own.file): \(counted(own.omissions.count, "row")) left out that cannot be used "
+            + "(\(own.unit) \(first.line): \(first.fault))"
+    }
+
+    private var repetitions: String? {
+        guard let own, let first = own.repetitions.first else { return nil }
+        let count = own.repetitions.count
+        return "note: \(own.file): \(counted(count, "row")) left out, each repeating an earlier one with the same answer "
+            + "(\(own.unit) \(first.line) that of \(own.unit) \(first.earlier))"
+    }
+
+    /// Asks a user's own verifier about one blank response: one that only fails would else be found after hundreds of missing verdicts.
+    ///
+    /// - Throws: `BadInput` where it gives no verdict, whatever that would be; `CancellationError`.
+    package func tryVerifier(notify: @escaping @Sendable (String) -> Void) async throws {
+        guard let own, let (line, problem) = own.problems.first else { return }
+        let blank = own.blank(for: problem) ?? ""
+        let fault: String?
+        if let verifier = own.verifier as? CommandVerifier {
+            fault = await FirstVerdict.awaited(tell: notify) { await verifier.fault(on: blank, for: problem) }
+        } else if own.rowVerifier.card.judge == .model {
+            let verdict = await own.verifier.verdict(on: blank, for: problem)
+            fault = verdict.reward == nil ? verdict.feedback : nil
+        } else {
+            return
+        }
+        try Task.checkCancellation()
+        guard let fault else { return }
+        let check = file.map { $0.checkCommand(path: own.file) } ?? "autodidact check"
+        let remedy = own.rowVerifier.card.judge == .program ? "mend the verifier" : "choose judge and rubric anew"
+        throw BadInput("\(own.place(of: line)): no verdict on a blank response: \(fault); \(remedy) until '\(check)' passes")
+    }
+
+    /// Tries the responses that the rows of a file state to be right, and blank ones, as `check` does.
+    ///
+    /// - Throws: `BadInput` where the verifier refuses or accepts what it must not; `CancellationError`.
+    package func trySolutions() async throws {
+        guard let own else { return }
+        // It was asked the same by `tryVerifier`.
+        if own.rowVerifier.card.judge == .program { return }
+        let refusal = await KnownSolutions(of: own).refusal(of: own)
+        try Task.checkCancellation()
+        if let refusal { throw BadInput(refusal) }
+    }
+}
+
+extension JSONLTask {
+    /// What people should know of answers that name choices by numbers; nil where it is certain what they mean.
+    package var placesNote: String? {
+        doubtfulPlace.map {
+            "answers such as \($0) are positions that count from 0, and none is 0 or the number of the choices; if yours count "
+                + "from 1, write letters instead"
+        }
+    }
+}
+
+extension ReadNumber {
+    /// What people should know of answers in which a number was found beside other words; nil where there are none.
+    package static func note(on found: [ReadNumber], of answers: Int, unit: RowUnit) -> String? {
+        guard let first = found.first else { return nil }
+        return "\(found.count) of \(counted(answers, "answer")) \(found.count == 1 ? "is no plain number" : "are no plain numbers"); the "
+            + "first, '\(first.text.shown)' in \(unit) \(first.line), was read as \(first.number): if that is wrong, write the number alone"
+    }
+}
+
+extension TaskFile {
+    /// The command that examines the file as a run reads it; `path` is where it lies now, if elsewhere.
+    package func checkCommand(path: String? = nil) -> String {
+        "autodidact check \((path ?? self.path).shellWord)" + options
+    }
+
+    /// The options by which a command reads the file as a run does.
+    package var options: String {
+        CommandPlaces.option("--verifier", verifier) + fieldOptions.map { CommandPlaces.option($0.option, $0.field) }.joined()
+            + CommandPlaces.option("--rubric", rubric?.path)
+    }
+}
+
+extension RunManifest {
+    /// Refuses a file that the run goes on with where its content is not what it was.
+    ///
+    /// - Parameters:
+    ///   - isMoved: Whether the path is another than when the run was created.
+    ///   - use: What the run does with the file.
+    ///   - option: What names a copy.
+    package func check(_ bytes: [UInt8], of path: String, isMoved: Bool, hash: String, use: String, option: String) throws(BadInput) {
+        if ContentHash.hexadecimal(of: bytes) == hash { return }
+        throw BadInput(
+            isMoved
+                ? "\(use) (SHA-256 \(hash)), and '\(path)' has another content; name a copy of that file, or start a new run"
+                : "'\(path)' is not what it was when run \(runID) was created (SHA-256 \(hash)); restore it, name a copy with \(option), "
+                    + "or start a new run")
+    }
+}
+
+/// The first verdict of a user's own program, before any work.
+package enum FirstVerdict {
+    /// How long it is waited for in silence; a program may take much longer to start.
+    package static let patience = Duration.seconds(5)
+
+    /// Asks for it; where it does not come soon, `tell` gets a line that says what may be the matter, while the waiting goes on.
+    package static func awaited<Result: Sendable>(
+        patience: Duration = Self.patience, tell: @escaping @Sendable (String) -> Void, _ ask: () async -> Result
+    ) async -> Result {
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                // Sleep fails only where the answer came first.
+                guard (try? await Task.sleep(for: patience)) != nil else { return }
+                tell("waiting for the verifier's first verdict (does it flush its output after each line?)")
+            }
+            let result = await ask()
+            group.cancelAll()
+            return result
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package import Autodidact
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+package import RunStore
+package import TaskLibrary
+import Texts
+
+/// A file of prompts whose answers are to be found by a model's majority vote.
+package struct TaskVote: Sendable {
+    /// As it was named.
+    package let path: String
+    package let rule: AnswerRule
+    package let file: PromptFile
+    /// The least share of the samples that makes an answer a label.
+    package let leastAgreement: Double
+    package let vote: MajorityVote
+    private let fields: RowFields
+
+    package static let defaultSamples = 16
+    package static let defaultAgreement = 0.5
+
+    /// Reads the file at a path.
+    ///
+    /// - Throws: `TaskFileError`, or `BadInput` where it cannot be read.
+    package init(
+        _ path: String, rule: AnswerRule, fields: RowFields, samples: Int = defaultSamples, agreement: Double = defaultAgreement,
+        maximumTokens: Int?
+    ) throws {
+        (self.path, self.rule, self.fields, leastAgreement) = (path, rule, fields, agreement)
+        file = try PromptFile(try OpenedTask.bytes(of: path), file: path, fields: fields, rule: rule)
+        vote = MajorityVote(samples: samples, maximumTokens: maximumTokens ?? JSONLTask.defaultMaximumTokens)
+    }
+
+    /// Refuses rows that have an answer already, of which a vote would make another.
+    package func checkIsUnanswered() throws(BadInput) {
+        guard let row = file.rows.first(where: { $0.answer != nil }) else { return }
+        throw BadInput(
+            "\(file.unit.place(row.line, in: path)): the row has an answer already; use the file as it is with "
+                + "--verifier \(rule.rawValue), or see how often a majority is right: "
+                + "'autodidact vote \(path.shellWord) --by \(rule.rawValue)' without --output")
+    }
+
+    /// The task with answers that nobody gave: whatever else can be refused is, before the vote.
+    package func draft() throws(TaskFileError) -> OpenedTask {
+        // A row may state its own answer elsewhere.
+        try task(file.draft, at: path, answer: RowFields.defaultAnswer, unit: file.unit)
+    }
+
+    /// What the reading of the file has left out, for people; nil where nothing was.
+    package var note: String? {
+        file.repetitions.first.map {
+            "note: \(path): \(counted(file.repetitions.count, "row")) left out, each with an earlier one's prompt "
+                + "(\(file.unit) \($0.line) that of \(file.unit) \($0.earlier))"
+        }
+    }
+
+    /// Lets a model vote, and reports the progress to the environment.
+    ///
+    /// - Parameter budget: The tokens that it may take; where they are spent, the rows that were voted on count, and the others are told.
+    /// - Throws: `CancellationError`, or what the policy throws.
+    package func outcome(
+        by policy: any Policy, within budget: EvaluationBudget? = nil, environment: RunEnvironment
+    ) async throws -> VoteOutcome {
+        // A folder's name without those above it, since the file may go anywhere; an address is the name of what lies there.
+        let voter = ModelName.isRemote(policy.name) ? policy.name : shortName(policy.name)
+        let view = environment.display(titled: "\(voter) votes on \(path)")
+        defer { view.close() }
+        let total = file.rows.count * vote.samples
+        let isEnd = budget == nil ? nil : EvaluationBudget.isSpent
+        let counts = try await vote.counts(
+            of: file.rows, by: policy,
+            progress: { done, tokens in view.receive(.progress(phase: .sample, done: done, total: total, tokens: tokens)) },
+            endingWhere: isEnd)
+        if let budget, let next = file.rows.dropFirst(counts.count).first {
+            view.note(note(from: next, after: counts.count, budget: budget))
+        }
+        return VoteOutcome(self, counts, by: voter)
+    }
+
+    /// Says what a spent budget has left out, and how to vote on that alone.
+    private func note(from next: PromptRow, after voted: Int, budget: EvaluationBudget) -> String {
+        let (all, rest) = (file.rows.count, file.rows.count - voted)
+        let needed = budget.needed(for: rest, after: voted)
+        return
+            "note: the budget of \(budget.tokens) tokens was spent, and \(rest) of \(counted(all, "prompt")) are left out; they would take "
+            + "some \(needed) tokens. To vote on them too, "
+            + (file.isCutByLine
+                ? "put them into a file of their own: tail -n +\(next.line) \(path.shellWord) > rest.jsonl"
+                : "begin anew with --set backend.tokenBudget=\(budget.tokens + needed)")
+    }
+
+    /// The task with the answers of a run's own model.
+    ///
+    /// - Throws: Also `TaskFileError`, or `BadInput` where no row has an answer.
+    package func voted(by policy: any Policy, in store: RunStore, environment: RunEnvironment) async throws -> VotedTask {
+        if let note { environment.notify(note) }
+        let outcome = try await environment.interruptible(notice: "stopping") {
+            try await self.outcome(by: policy, environment: environment)
+        }
+        guard outcome.labelled > 0 else { throw BadInput(outcome.nothing) }
+        environment.notify("\(outcome.model) voted: \(outcome.labelled) of \(counted(outcome.prompts, "prompt")) have a label")
+        let folder = store.votes(of: ContentHash.hexadecimal(of: outcome.content))
+        let url = folder.appendingPathComponent(URL(fileURLWithPath: path).lastPathComponent)
+        return VotedTask(task: try task(outcome.content, at: url.path), content: outcome.content, url: url)
+    }
+
+    private func task(_ content: [UInt8], at path: String, answer: String? = nil, unit: RowUnit = .line) throws(TaskFileError) -> OpenedTask
+    {
+        var fields = fields
+        fields.answer = answer
+        let task = try JSONLTask(content, file: path, fields: fields, verifier: AnswerVerifier(rule)).numbered(by: unit)
+        return OpenedTask(task, path: path, fields: fields)
+    }
+}
+
+/// A task whose answers a run's own model has voted on, to be kept in the run's store where a resumed run finds it.
+package struct VotedTask: Sendable {
+    package let task: OpenedTask
+    fileprivate let content: [UInt8]
+    /// In the folder of its own digest.
+    fileprivate let url: URL
+
+    /// Writes the file: once nothing else can refuse the run, or it would belong to none.
+    package func keep(in environment: RunEnvironment) throws {
+        let disk = environment.world.disk
+        try disk.createDirectory(url.deletingLastPathComponent())
+        try disk.writeAtomically(Data(content), to: url)
+        environment.notify("the labels are in \(url.path)")
+    }
+}
