@@ -7,36 +7,36 @@ import Sandbox
 import Tensors
 import Texts
 
-/// The measurements of one model, made one after the other.
+/// The benchmarks of one model.
 struct Bench {
     let model: BenchModel
     let cores: Cores
     private let key = SeedTree(root: 0)("bench")
 
-    /// Tells the figures of one kind of work, each when it is there; training and GRPO also state the most memory that they held.
+    /// Reports each figure of one kind of work as soon as it is known; training and GRPO also report their peak memory.
     ///
     /// - Throws: `CancellationError` soon after the task was cancelled.
-    func measure(_ work: BenchWork, tell: (BenchMeasurement) throws -> Void) async throws {
+    func measure(_ work: BenchWork, report: (BenchMeasurement) throws -> Void) async throws {
         switch work {
         case .train:
-            try tell(try await Cancellation.heeding { training(sequences: 64, length: 64) })
-            try tell(memory(batch: 64, length: 64))
+            try report(try await Cancellation.heeding { training(sequences: 64, length: 64) })
+            try report(memory(batch: 64, length: 64))
         case .sample:
             for sequences in model.isLarge ? [1, 32, 128, 256] : [1, 32, 64, 512] {
-                try tell(try await Cancellation.heeding { sampling(sequences: sequences, prompt: 16, new: model.isLarge ? 32 : 64) })
+                try report(try await Cancellation.heeding { sampling(sequences: sequences, prompt: 16, new: model.isLarge ? 32 : 64) })
             }
         case .adapter:
-            try tell(try await Cancellation.heeding { training(sequences: 32, length: 256, adapter: adapter()) })
-            try tell(memory(batch: 32, length: 256))
-            try tell(try await policyGradient(problems: 8, samplesPerProblem: 8, prompt: 24, new: 64, adapter: adapter()))
-            try tell(memory(batch: 64, length: 88))
+            try report(try await Cancellation.heeding { training(sequences: 32, length: 256, adapter: adapter()) })
+            try report(memory(batch: 32, length: 256))
+            try report(try await policyGradient(problems: 8, samplesPerProblem: 8, prompt: 24, new: 64, adapter: adapter()))
+            try report(memory(batch: 64, length: 88))
         case .grpo:
-            try tell(try await policyGradient(problems: 32, samplesPerProblem: 8, prompt: 24, new: 48))
-            try tell(memory(batch: 256, length: 72))
-        case .encode: try tell(encoding())
+            try report(try await policyGradient(problems: 32, samplesPerProblem: 8, prompt: 24, new: 48))
+            try report(memory(batch: 256, length: 72))
+        case .encode: try report(encoding())
         case .machine:
-            try tell(bandwidth())
-            try tell(products())
+            try report(bandwidth())
+            try report(products())
         case .sandbox, .scaling: break
         }
     }
@@ -48,8 +48,7 @@ struct Bench {
         return adapter
     }
 
-    /// Forward, backward and an AdamW step, of an adapter where one is given: the median of `steps`, after 2 to warm up; fewer where one
-    /// takes long.
+    /// Times forward, backward and an AdamW step, of an adapter if one is given: the median of up to `steps` rounds after 2 to warm up.
     func training(sequences: Int, length: Int, steps: Int = 7, adapter: LowRankAdapter? = nil) -> BenchMeasurement {
         // Measured first, since it takes memory of its own.
         let speeds = Roofline(model, rows: min(512, max(1, sequences * length / cores.count)), cores: cores)
@@ -66,7 +65,7 @@ struct Bench {
             _ = trainer.accumulateApart(batch) { _, logprobs in logprobs.map { $0.map { _ in scale } } }
             _ = trainer.step(AdamW.Settings(learningRate: 1e-4))
         }
-        // A backward pass takes two products for each of the forward pass, one where weights are frozen; five of attention for its two.
+        // The backward pass takes two products for each forward one, or one with frozen weights; attention takes five for its two.
         let products = adapter == nil ? 3.0 : 2
         let work = products * model.sizes.productOperations + 3.5 * model.sizes.attentionOperations(positions: Double(length + 1) / 2)
         return line(
@@ -75,7 +74,7 @@ struct Bench {
             blas: speeds.blas.map { $0 / work })
     }
 
-    /// Prompts continued by as many tokens each: the best of 3; of fewer where one takes long.
+    /// Times sampling `new` tokens after each prompt: the best of 3 rounds, or of fewer if they are slow.
     func sampling(sequences: Int, prompt: Int, new: Int) -> BenchMeasurement {
         let sampler = Sampler(model.directory.transformer, cores: cores)
         let requests = model.sequences(sequences, length: prompt, key: key("prompts")).enumerated().map { index, tokens in
@@ -92,7 +91,7 @@ struct Bench {
             context = Double(prompt) + Double(new) / 2
         let speeds = Roofline(model, rows: rows, cores: cores)
         let operations = model.sizes.productOperations + model.sizes.attentionOperations(positions: context)
-        // A step reads all matrices once for its rows, those of all cores where they share a batch, and what each row remembers.
+        // A step reads all matrices once for its rows (those of all cores if they share a batch), and each row's KV cache.
         let steps = model.isLarge ? min(together, sequences) : rows
         let held = model.matrixBytes + Double(steps) * model.cacheBytes * context
         let read = Roofline.bandwidth(held / Double(model.isLarge ? cores.count : 1), cores: cores) / (held / Double(steps))
@@ -101,8 +100,9 @@ struct Bench {
             unit: "tokens/s", roofline: min(speeds.kernels / operations, read), blas: speeds.blas.map { min($0 / operations, read) })
     }
 
-    /// A whole GRPO step, of an adapter where one is given: sampling, rewards, group advantages, gradient, optimiser; the median of 3 after
-    /// 1 to warm up, or fewer where one takes long.
+    /// Times a whole GRPO step, of an adapter if one is given: sampling, rewards, group advantages, gradient and optimiser.
+    ///
+    /// The result is the median of 3 rounds after 1 to warm up, or of fewer if they are slow.
     private func policyGradient(
         problems: Int, samplesPerProblem: Int, prompt: Int, new: Int, adapter: LowRankAdapter? = nil
     ) async throws -> BenchMeasurement {
@@ -144,7 +144,7 @@ struct Bench {
             roofline: work / speeds.kernels, blas: speeds.blas.map { work / $0 })
     }
 
-    /// One core's encoding of texts like prose and programs; nothing but itself to hold it against.
+    /// One core's speed at tokenizing text like prose and programs; it has no roofline.
     private func encoding() -> BenchMeasurement {
         let speed = TokenizerBench(tokenizer: model.directory.tokenizer).encodeMegabytesPerSecond()
         return line("encode_mb_per_s", batch: 1, length: 1, value: speed, unit: "MB/s", roofline: nil, blas: nil)
@@ -160,7 +160,7 @@ struct Bench {
         return line("sgemm_gflops", batch: 512, length: 1, value: speeds.kernels / 1e9, unit: "GFLOP/s", roofline: blas, blas: blas)
     }
 
-    /// The peak of the process since it was last forgotten; of the whole process where the system cannot forget.
+    /// The peak memory since the last reset, or since the start of the process if the system cannot reset it.
     private func memory(batch: Int, length: Int) -> BenchMeasurement {
         // Weights, gradient and two moments, 4 bytes each; or frozen weights.
         let isFrozen = model.directory.transformer.parameters.frozen != nil
@@ -178,16 +178,16 @@ struct Bench {
     }
 }
 
-/// How many short programs are judged in a second, each in a sandbox of its own.
+/// The benchmark of short programs, each judged in a sandbox of its own.
 struct SandboxBench {
     let cores: Cores
 
     private static let together = 4
     private static let blocks = 5
 
-    /// The median of blocks of 50 programs, after one to warm up; nothing but itself to hold it against.
+    /// The median speed over blocks of 50 programs, after one block to warm up; it has no roofline.
     ///
-    /// - Throws: `SandboxError` where no sandbox can be made.
+    /// - Throws: `SandboxError` if no sandbox can be made.
     func measurement() async throws -> BenchMeasurement {
         let runner = try PythonRunner(try await .confined(), together: Self.together)
         let speeds: [Double]
@@ -207,43 +207,43 @@ struct SandboxBench {
 /// Speed against batch, sequence length, model size and cores, one thing varied at a time from a common middle.
 struct ScalingBench {
     let cores: Cores
-    /// Told what comes next.
+    /// Gets the name of the next measurement.
     let note: (String) -> Void
 
-    /// Tells each figure when it is there.
-    func measure(tell: (BenchMeasurement) throws -> Void) async throws {
+    /// Reports each figure as soon as it is known.
+    func measure(report: (BenchMeasurement) throws -> Void) async throws {
         let middle = try BenchModel(BenchModel.sizes[1])
         let bench = Bench(model: middle, cores: cores)
         for batch in [1, 4, 16, 64, 256] {
             note("training, batch \(batch)")
-            try tell(try await Cancellation.heeding { bench.training(sequences: batch, length: 64, steps: 5) })
+            try report(try await Cancellation.heeding { bench.training(sequences: batch, length: 64, steps: 5) })
         }
         for batch in [1, 8, 64, 512] {
             note("sampling, batch \(batch)")
-            try tell(try await Cancellation.heeding { bench.sampling(sequences: batch, prompt: 16, new: 64) })
+            try report(try await Cancellation.heeding { bench.sampling(sequences: batch, prompt: 16, new: 64) })
         }
         for length in [16, 256, 1024, 2048] {
             note("length \(length)")
-            try tell(try await Cancellation.heeding { bench.training(sequences: 8192 / length, length: length, steps: 5) })
-            try tell(
+            try report(try await Cancellation.heeding { bench.training(sequences: 8192 / length, length: length, steps: 5) })
+            try report(
                 try await Cancellation.heeding { bench.sampling(sequences: 16, prompt: 16, new: length - 16 + (length == 16 ? 16 : 0)) })
         }
         for size in BenchModel.scalingSizes where size.name != middle.name {
             note("size \(size.name)")
             let bench = Bench(model: try BenchModel(size), cores: cores)
-            try tell(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 3) })
-            try tell(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
+            try report(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 3) })
+            try report(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
         }
         for count in 1..<max(2, cores.count) {
             note("cores: \(count)")
             let bench = Bench(model: middle, cores: Cores(count))
-            try tell(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 5) })
-            try tell(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
+            try report(try await Cancellation.heeding { bench.training(sequences: 64, length: 64, steps: 5) })
+            try report(try await Cancellation.heeding { bench.sampling(sequences: 64, prompt: 16, new: 64) })
         }
     }
 }
 
-/// How fast texts become tokens, on one core.
+/// The benchmark of a tokenizer, on one core.
 struct TokenizerBench {
     let tokenizer: BPETokenizer
 

@@ -10,7 +10,7 @@ struct BenchModel: Sendable {
     let name: String
     let directory: ModelDirectory
 
-    /// The models that are measured where none is named: width, blocks and width of the feed-forward part.
+    /// The default models: width, blocks and feed-forward width.
     static let sizes: [(name: String, width: Int, layers: Int, feedForward: Int)] = [("0.83M", 128, 4, 384), ("4.8M", 256, 6, 768)]
     /// Those of the scaling table.
     static let scalingSizes: [(name: String, width: Int, layers: Int, feedForward: Int)] = [
@@ -35,7 +35,7 @@ struct BenchModel: Sendable {
             transformer: transformer)
     }
 
-    /// The model in a directory in Hugging Face layout, its weights for a use, without its end-of-text tokens.
+    /// The model in a directory in Hugging Face layout, without its end-of-text tokens.
     init(_ folder: URL, named name: String, weights use: WeightUse) throws {
         let model = try ModelDirectory(folder, weights: use)
         let sizes = model.transformer.architecture

@@ -40,11 +40,13 @@ public struct BenchRequest: Sendable, Hashable, Codable {
             try receive(measurement)
         }
         if work == .scaling {
-            try await ScalingBench(cores: environment.cores) { environment.notify("measuring \($0)") }.measure(tell: report)
+            try await ScalingBench(cores: environment.cores) { environment.notify("measuring \($0)") }.measure(report: report)
         } else {
             // Sandboxed programs take seconds, a large model minutes.
-            if work == .sandbox || (work == nil && model == nil && only == nil) { try await measureSandbox(in: environment, tell: report) }
-            if work != .sandbox { try await measureModels(in: environment, tell: report) }
+            if work == .sandbox || (work == nil && model == nil && only == nil) {
+                try await measureSandbox(in: environment, report: report)
+            }
+            if work != .sandbox { try await measureModels(in: environment, report: report) }
         }
         return measurements
     }
@@ -63,24 +65,23 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         if work == .sandbox { throw BadInput("--work sandbox measures no model; leave --model and --only out") }
     }
 
-    private func measureModels(in environment: RunEnvironment, tell: (BenchMeasurement) throws -> Void) async throws {
+    private func measureModels(in environment: RunEnvironment, report: (BenchMeasurement) throws -> Void) async throws {
         let shelf = try await environment.shelf(with: [model])
         let own = try model.map { name throws(BadInput) in try shelf.place(name) }
         let frozen: WeightUse = uses8BitWeights ? .frozenIn8Bits : .frozen
         let asked = work.map { [$0] } ?? BenchWork.ofModels
-        // One's own model is read once for work that leaves its weights as they are, and once for the rest.
+        // The user's model is loaded once for work on frozen weights, and once for the rest.
         for asked in model == nil ? [asked] : [asked.filter { !$0.changesWeights }, asked.filter(\.changesWeights)] {
-            for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen)
-            {
+            for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen) {
                 environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))")
                 let bench = Bench(model: model, cores: environment.cores)
-                for kind in asked { try await bench.measure(kind, tell: tell) }
+                for kind in asked { try await bench.measure(kind, report: report) }
             }
         }
     }
 
-    /// Tells the line of programs in sandboxes; only notes why where they were not asked for and cannot be made.
-    private func measureSandbox(in environment: RunEnvironment, tell: (BenchMeasurement) throws -> Void) async throws {
+    /// Measures sandboxed programs; without a sandbox it only notes the reason, unless this work was requested.
+    private func measureSandbox(in environment: RunEnvironment, report: (BenchMeasurement) throws -> Void) async throws {
         environment.notify("measuring programs in sandboxes")
         let measurement: BenchMeasurement
         do {
@@ -89,7 +90,7 @@ public struct BenchRequest: Sendable, Hashable, Codable {
             if work != nil || error is CancellationError { throw error }
             return environment.notify("note: programs in sandboxes are not measured: \(error)")
         }
-        try tell(measurement)
+        try report(measurement)
     }
 
     private func benched(_ own: ModelShelf.Place?, weights use: WeightUse) throws -> [BenchModel] {
@@ -106,8 +107,7 @@ public enum BenchWork: String, CaseIterable, Sendable, Codable {
     case sample
     /// A whole GRPO step.
     case grpo
-    /// Training an adapter of the model, whose weights are frozen: steps on examples, and whole GRPO steps; only where
-    /// asked for.
+    /// Supervised and GRPO steps on an adapter over frozen weights; measured only on request.
     case adapter
     /// Texts to tokens, by the model's tokenizer.
     case encode
@@ -115,13 +115,13 @@ public enum BenchWork: String, CaseIterable, Sendable, Codable {
     case machine
     /// Short programs under their tests, each in a sandbox of its own; of no model.
     case sandbox
-    /// Training and sampling against batch, length, model size and cores; takes minutes, so only where asked for.
+    /// Training and sampling against batch, length, model size and cores; takes minutes, and is measured only on request.
     case scaling
 
     /// Whether the model's own weights are trained.
     var changesWeights: Bool { self == .train || self == .grpo }
 
-    /// What is measured of each model, the quick before the slow.
+    /// The default work for each model, the quick before the slow.
     static let ofModels: [BenchWork] = [.encode, .machine, .sample, .train, .grpo]
 }
 

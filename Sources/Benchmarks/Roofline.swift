@@ -4,16 +4,16 @@ import Synchronization
 import Tensors
 import Texts
 
-/// How fast the matrix products of a model alone go on all cores at once: the bound that a measurement is held against.
+/// The speed of a model's matrix products alone on all cores: the upper bound for a measurement.
 struct Roofline: Sendable {
     /// Floating-point operations a second of our kernels.
     let kernels: Double
-    /// Of OpenBLAS (Accelerate on Apple platforms); nil where it is not installed.
+    /// Of OpenBLAS (Accelerate on Apple platforms); nil if it is not installed.
     let blas: Double?
 
     private static let operations = 1e9
     private static let trials = 3
-    /// Trials that take so long together are not repeated: chance has no part in them.
+    /// Trials that take this long in total are not repeated, since their noise is small.
     private static let enough = Duration.milliseconds(500)
 
     /// The mean over the model's matrices, weighed by their work, with so many rows at a time on each core.
@@ -22,7 +22,7 @@ struct Roofline: Sendable {
         blas = MatrixProduct.hasBLAS ? Self.speed(model, rows: rows, cores: cores, usingBLAS: true) : nil
     }
 
-    /// Bytes a second that all cores together read of memory, each from a stretch of its own of so many bytes.
+    /// The memory bandwidth of all cores together, in bytes a second; each reads its own buffer of so many bytes.
     static func bandwidth(_ bytes: Double, cores: Cores) -> Double {
         let count = max(1 << 14, Int(bytes) / 4), repetitions = max(1, 1 << 25 / count)
         return best(cores) { MemoryReading(count: count).bytesPerSecond(repetitions: repetitions) { work in Stopwatch.seconds(work) } }
@@ -67,23 +67,23 @@ struct Roofline: Sendable {
     }
 }
 
-/// Measured time.
+/// A timer of repeated work.
 enum Stopwatch {
     static func seconds(_ work: () throws -> Void) rethrows -> Double {
         try ContinuousClock().measure(work) / .seconds(1)
     }
 
-    /// What takes so long by itself needs neither warming up nor to be repeated.
+    /// Work that takes so many seconds needs neither warm-up nor repetition.
     private static let long = 20.0
 
-    /// The seconds of some rounds after others to warm up; of the first alone where that takes long, and of fewer where all together do.
+    /// The seconds of each of `count` rounds after the warm-up rounds; slow work gets fewer rounds, but at least one.
     static func times(_ count: Int, after warmUp: Int = 0, _ work: () throws -> Void) rethrows -> [Double] {
         var times: [Double] = []
         while !isEnough(times, count, warmUp) { times.append(try seconds(work)) }
         return Array(times.dropFirst(min(warmUp, times.count - 1)))
     }
 
-    /// The same of work that waits; it is told the number of the round.
+    /// The same for asynchronous work, which gets the number of the round.
     nonisolated(nonsending) static func times(
         _ count: Int, after warmUp: Int, _ work: nonisolated(nonsending) (Int) async throws -> Void
     ) async throws -> [Double] {

@@ -23,7 +23,7 @@ extension CommandLineTests {
             ("run --level 1,9", ["levels", "9", "1, 2, 3"]),
             ("plan --generations 1 --generations 2", ["--generations is given 2 times", "give it once"]),
             ("runs --store a --store b", ["--store is given 2 times"]),
-            ("plan --retain countdown", ["'retention.tasks' would have no effect", "'countdown' is what the run practises", "countdown:"]),
+            ("plan --retain countdown", ["'retention.tasks' would have no effect", "'countdown' is the run's own task", "countdown:"]),
             ("run gprpo", ["recipe 'gprpo'", "did you mean 'grpo'"]),
             ("recipes show expert-iterations", ["did you mean 'expert-iteration'"]),
             ("run --task countdwn", ["'countdwn'", "did you mean 'countdown'"]),
@@ -80,12 +80,12 @@ extension CommandLineTests {
             ("run --model tinker+http://host:1/base --set adapter.rank=4", ["adapter.rank", "backend.rank"]),
             (
                 "run expert-iteration --model tinker+http://host:1/base --set backend.mismatch=truncate",
-                ["backend.mismatch", "no effect", "expert-iteration", "take show or stop"]
+                ["backend.mismatch", "no effect", "expert-iteration", "choose show or stop"]
             ),
             ("run --model openai+http://host:1/v1#m", ["needs snapshots and training", "'autodidact eval'"]),
             ("plan --model openai+http://host:1/v1#m", ["needs snapshots and training"]),
             ("eval --model openai+http://host:1/v1", ["names no model", "openai+http://HOST:PORT/v1#MODEL"]),
-            ("eval --model openai+ftp://host/v1#m", ["has no address that is known"]),
+            ("eval --model openai+ftp://host/v1#m", ["has an unknown URL scheme"]),
             ("eval --model openai+http://127.0.0.1:1/v1#m --conversation chatml", ["conversation", "chatml", "plain"]),
             ("eval --model openai+http://127.0.0.1:1/v1#m --adapter nowhere", ["--adapter", "this machine"]),
             ("eval --model seedling --set backend.connections=2", ["backend.connections", "no effect", "endpoint"]),
@@ -94,7 +94,7 @@ extension CommandLineTests {
             ("run --set backend.rank=0", ["backend.rank", "from 1 up"]),
             ("eval --model seedling --api-key-file key", ["--api-key-file", "no effect"]),
             ("eval --model openai+http://127.0.0.1:1/v1#m --api-key-file absent", ["--api-key-file", "absent"]),
-            ("study nft --quick --model tinker+http://host:1/base", ["computes elsewhere"]),
+            ("study nft --quick --model tinker+http://host:1/base", ["is remote"]),
             ("run --models nowhere", ["nowhere"]),
             ("run --cores 0", ["--cores", "from 1 up"]),
             ("run --cores 100000", ["--cores is 100000", "from 1 up to \(ProcessInfo.processInfo.activeProcessorCount)"]),

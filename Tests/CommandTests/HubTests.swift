@@ -98,7 +98,7 @@ extension CommandLineTests {
                 program.send(SIGINT)
                 // Without a signal it would wait for the hub for half a minute, and then ask again.
                 let stopped = try await program.end()
-                #expect(stopped.code == 130 && stopped.errors.contains("goes on from there"), "\(stopped)")
+                #expect(stopped.code == 130 && stopped.errors.contains("resumes from there"), "\(stopped)")
                 hub.stall("model.safetensors", false)
                 #expect(try await place.run("models", "fetch", "tiny/seedling", through: online).code == 0)
                 #expect(try await place.run("models", "show", "tiny/seedling").code == 0)

@@ -24,7 +24,7 @@ extension CommandLineTests {
                 let (all, part) = (run["seconds"] as? Double ?? 0, run["uncommittedSeconds"] as? Double ?? 0)
                 #expect(run["generations"] as? Int == 0 && part > 0 && part < all, "\(run)")
                 let shown = try await place.run("runs", "show", "last")
-                #expect(shown.output.contains("since the last commit, on what was interrupted"), "\(shown)")
+                #expect(shown.output.contains("since the last commit, on the interrupted generation"), "\(shown)")
             }
         }
 

@@ -81,7 +81,7 @@ extension CommandLineTests {
                 #expect(try await server.end().code == 0)
 
                 let plan = try await Program.run(["plan", "--task", "sums.jsonl", "--verifier", remote] + Self.models, in: place.folder)
-                #expect(plan.code == 0 && plan.output.contains("the judge computes elsewhere"), "\(plan)")
+                #expect(plan.code == 0 && plan.output.contains("the judge is remote"), "\(plan)")
                 let gone = try await place.run("check", "sums.jsonl", "--verifier", remote, "--set", "backend.patienceSeconds=0")
                 #expect(gone.failed(1, naming: "--verifier \(remote)", "cannot be reached"), "\(gone)")
                 let waiting = place.start(["check", "sums.jsonl", "--verifier", remote])

@@ -118,7 +118,7 @@ struct PreferenceOptionTests {
             }
             try PairsFile.write(in: place, PairsFile.rows.dropLast())
             let changed = refusal(before)
-            #expect(changed.hasPrefix("error: ") && changed.contains("is not what it was when run r1 was created"), "\(changed)")
+            #expect(changed.hasPrefix("error: ") && changed.contains("has changed since run r1 was created"), "\(changed)")
             #expect(changed.contains("--preferences, or start a new run"))
             #expect(refusal(before, movedTo: file).contains("has another content"))
             try FileManager.default.removeItem(atPath: file)

@@ -69,7 +69,7 @@ extension CommandLineTests {
                 program.send(SIGINT)
                 let outcome = try await program.end()
                 #expect(outcome.code == 130)
-                let line = try #require(outcome.errors.split(separator: "\n").last { $0.contains("go on with: ") })
+                let line = try #require(outcome.errors.split(separator: "\n").last { $0.contains("resume with: ") })
                 #expect(line.contains("--resume ") && line.hasSuffix(" --store 'my runs' --models \(Self.models[1])"), "\(line)")
             }
         }

@@ -90,7 +90,7 @@ extension CommandLineTests {
                 #expect(await program.reaches { $0.contains("\(slug) 2/") })
                 program.send(SIGINT)
                 let outcome = try await program.end()
-                #expect(outcome.code == 130 && outcome.output.isEmpty && outcome.errors.contains("goes on after the parts"))
+                #expect(outcome.code == 130 && outcome.output.isEmpty && outcome.errors.contains("resumes after the finished parts"))
                 // Other studies share the baselines.
                 let cells = try FileManager.default.subpathsOfDirectory(atPath: place.folder.appendingPathComponent("out/.cells").path)
                 #expect(cells.filter { $0.hasSuffix(".json") }.count == 1)

@@ -38,7 +38,7 @@ extension CommandLineTests {
                 let voted = try text("voted.jsonl")
                 #expect(voted.split(separator: "\n").count == labelled && voted.contains(#""voted_by":"seedling","voters":16}"#))
                 let again = try await vote("prompts.jsonl", "--output", "again.jsonl", "--cores", "1", in: place)
-                #expect(again.code == 0 && again.output.contains("of 300, where 50.0 % of the samples agree"), "\(again)")
+                #expect(again.code == 0 && again.output.contains("of 300, on which 50.0 % of the samples agree"), "\(again)")
                 #expect(try text("again.jsonl") == voted)
 
                 let next = try #require(result["next"] as? String)

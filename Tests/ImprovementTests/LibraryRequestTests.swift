@@ -1,5 +1,6 @@
 import Autodidact
 import Backends
+import Benchmarks
 import Composition
 import Foundation
 import LanguageModel
@@ -54,7 +55,9 @@ struct LibraryRequestTests {
         let verdicts = try await TaskRequest(try await sums(40), verifier: "number").withFamily { family in
             var stream = family.problems(.train, levels: [], key: SeedTree(root: 1))
             let problem = try #require(stream.next(1).first)
-            return [await family.verifier.verdict(on: problem.reference, for: problem), await family.verifier.verdict(on: "?", for: problem)]
+            return [
+                await family.verifier.verdict(on: problem.reference, for: problem), await family.verifier.verdict(on: "?", for: problem),
+            ]
         }
         #expect(verdicts.map(\.isCorrect) == [true, false])
     }
@@ -127,13 +130,21 @@ struct LibraryRequestTests {
 
     @Test("a study writes its record and the page")
     func study() async throws {
-        let (atlas, cells) = (AtlasFolder(output: scratch.path("atlas")), Mutex(0))
+        let atlas = AtlasFolder(output: scratch.path("atlas")), cells = Mutex(0)
         let records = try await StudyRequest(["rlg"], scale: .quick).run(in: atlas, environment: environment) { _, event in
             if case .cellFinished = event { cells.withLock { $0 += 1 } }
         }
         #expect(records.map(\.slug) == ["rlg"] && cells.withLock { $0 } == 2 * records[0].arms.count)
         #expect(atlas.earlier(try StudyCatalogue.study(named: "rlg"))?.arms.count == records[0].arms.count)
         #expect(try scratch.text("atlas/ATLAS.md").contains("rlg"))
+    }
+
+    @Test("a benchmark passes on each figure that it returns")
+    func bench() async throws {
+        var received: [String] = []
+        let figures = try await BenchRequest(work: .machine, only: "0.83M").run { received.append($0.name) }
+        #expect(received == ["memory_gb_per_s", "sgemm_gflops"] && figures.map(\.name) == received && figures.allSatisfy { $0.value > 0 })
+        #expect(await refusal { _ = try await BenchRequest(only: "1B").run() }.contains("allowed: 0.83M, 4.8M"))
     }
 
     @Test("the doctor finds the base model, and names a file in the place of the store")

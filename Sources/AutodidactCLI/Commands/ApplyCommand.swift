@@ -11,7 +11,7 @@ struct ApplyCommand: AsyncParsableCommand {
             the same command continues.
             """)
 
-    @Argument(help: ArgumentHelp("The id of a run or an improvement, the beginning of one, or 'last'.", valueName: "run"))
+    @Argument(help: ArgumentHelp("The id of a run or an improvement, a prefix of one, or 'last'.", valueName: "run"))
     var name: String
     @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
     var file: String
@@ -20,8 +20,8 @@ struct ApplyCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
     var promptField: String?
     @OptionGroup var remote: RemoteOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 

@@ -5,10 +5,10 @@ import Reports
 
 struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bench", abstract: "Measure the speed of the engine on this machine, beside what its matrix products alone allow.",
+        commandName: "bench", abstract: "Measure the speed of the engine on this machine, beside the roofline of its matrix products.",
         discussion: """
             Leave the machine otherwise idle: times are wall times. Without --work it measures everything but scaling, which takes some \
-            minutes, and longer for a large model. Each figure is printed when it is there, the quick ones first.
+            minutes, and longer for a large model. Each figure is printed as soon as it is known, the quick ones first.
             """)
 
     @Option(help: ArgumentHelp("Measure only this model: \(BenchRequest.syntheticModels.joined(separator: " or ")).", valueName: "model"))
@@ -22,7 +22,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     @OptionGroup var precision: PrecisionOptions
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -47,7 +47,7 @@ struct BenchCommand: AsyncParsableCommand {
         if console.isJSON { try console.show(measurements, text: "") }
     }
 
-    /// A figure as a line of a table whose columns are known before its rows, under their titles where it is the first.
+    /// A figure as a table row with fixed column widths, under the column titles if it is the first.
     private static func text(_ measurement: BenchMeasurement, isFirst: Bool, color: TerminalColor) -> String {
         let columns = [
             ("name", 26), ("model", 12), ("batch", -5), ("length", -6), ("cores", -5), ("value", -8), ("unit", 10), ("roofline", -8),

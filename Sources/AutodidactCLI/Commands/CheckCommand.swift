@@ -9,15 +9,15 @@ struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Check a file of problems and its verifier, before a run.",
         discussion: """
-            Every row with a fault is listed, and what a run would take for training, held-out and sealed problems. Exit code 2 where a \
-            run would refuse the file.
+            It lists every faulty row, and the sizes of the training, held-out and sealed splits. The exit code is 2 if a run would refuse \
+            the file.
 
-            What --verifier may name, and when a response is right then: \(VerifierName.list).
+            The verifiers, and the responses that each accepts: \(VerifierName.list).
             """)
 
     @Argument(help: "A file of problems: JSON lines, JSON, CSV or Parquet, plain or gzipped.") var task: String?
 
-    /// The same as 'run' and 'eval' have it.
+    /// The file as an option, as `run` and `eval` take it.
     @Option(name: .customLong("task"), help: .hidden) var named: String?
 
     @Option(help: ArgumentHelp("Check a file of preferences instead, as 'run --preferences' reads it.", valueName: "file"))
@@ -29,14 +29,14 @@ struct CheckCommand: AsyncParsableCommand {
 
     @Option(
         help: """
-            Count the tokens of prompts as this model sees them: a name from 'autodidact models', a directory, OWNER/NAME, or tinker+…; to \
-            be measured also openai+…
+            Count tokens with this model's tokenizer: a name from 'autodidact models', a directory, OWNER/NAME, or tinker+…; with \
+            --problems also openai+…
             """)
     var model: String?
 
     @Option(
         help: ArgumentHelp(
-            "Measure the model too, on so many held-out problems with \(EvaluationSettings().samplesPerProblem) samples each.",
+            "Also evaluate the model, on this many held-out problems with \(EvaluationSettings().samplesPerProblem) samples each.",
             valueName: "n"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var problems: Int?
@@ -47,26 +47,26 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp(
-            "How a model or a judge elsewhere is asked: a backend setting of 'autodidact plan', such as backend.tokenizer=DIR.",
+            "A backend setting of a remote model or judge, as 'autodidact plan' lists them, such as backend.tokenizer=DIR.",
             valueName: "key=value"))
     var assignments: [String] = []
 
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var resumption: ResumptionOptions
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func validate() throws {
-        if let named, let task { throw ValidationError("'\(task)' and --task \(named) name a file each; check one after the other") }
+        if let named, let task { throw ValidationError("'\(task)' and --task \(named) each name a file; check one after the other") }
         task = task ?? named
         try WholeNumber.check([("problems", problems, 1...CountLimits.items)])
         guard (task == nil) != (preferences == nil) else {
             throw ValidationError(
                 task == nil
                     ? "missing <task>: name a file of problems, or one of preferences with --preferences"
-                    : "--preferences has a file checked instead of '\(task ?? "")'; check one after the other")
+                    : "'\(task ?? "")' and --preferences each name a file; check one after the other")
         }
         let unread = [("--model", model != nil), ("--unsafe-exec", programs.isUnconfined), (own.firstGiven ?? "", own.firstGiven != nil)]
         if preferences != nil, let (option, _) = unread.first(where: \.1) {

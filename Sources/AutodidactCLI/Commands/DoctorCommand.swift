@@ -4,10 +4,10 @@ import Reports
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "doctor", abstract: "Say what this machine has, and what it lacks for a run.")
+        commandName: "doctor", abstract: "Check that this machine meets the requirements of a run.")
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func run() async throws {

@@ -7,12 +7,12 @@ import Reports
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "eval", abstract: "Measure a model on held-out problems, or compare two.",
-        discussion: "The problems are the same for all models: those that the gate of a run reads.")
+        discussion: "The problems are the same for all models: those on which the gate of a run decides.")
 
     @Option(help: "\(ModelName.help), or openai+http://HOST:PORT/v1#MODEL.")
     var model: String
 
-    @Option(help: ArgumentHelp("Measure the model with this adapter, a directory of PEFT's.", valueName: "dir"))
+    @Option(help: ArgumentHelp("Measure the model with this adapter, a directory in PEFT's format.", valueName: "dir"))
     var adapter: String?
 
     @OptionGroup var task: TaskOptions
@@ -31,7 +31,7 @@ struct EvalCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Compare it with this model, on the same problems.", valueName: "model"))
     var compare: String?
 
-    @Option(help: "Measure a way of answering, beside plain responses that take as many tokens.")
+    @Option(help: "Measure a test-time strategy, beside plain sampling with as many tokens.")
     var effort: Effort?
 
     @Option(
@@ -46,7 +46,7 @@ struct EvalCommand: AsyncParsableCommand {
     @OptionGroup var elsewhere: ElsewhereOptions
     @OptionGroup var resumption: ResumptionOptions
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -87,7 +87,7 @@ extension EvalOutcome {
 }
 
 extension EffortOutcome {
-    /// For people.
+    /// The result as text.
     func text(color: TerminalColor) -> String {
         func cells(_ name: String, _ accuracy: Estimate, _ tokens: Double) -> [String] {
             [name, Figures.percent(accuracy.value), Figures.interval(accuracy), Figures.count(tokens.rounded())]

@@ -16,12 +16,12 @@ struct ExportCommand: AsyncParsableCommand {
             run was measured. Folders also hold README.md, a model card with the evidence, and autodidact-lineage.json. A GGUF file is \
             read back and compared with the run's weights on held-out problems. Weights that a service trained are fetched from there.
 
-            Episodes are JSON lines with the columns that TRL expects: conversations where the model was asked by its chat template, else \
-            plain text. What was not judged, held-out and sealed problems, and generations that failed safety or were taken back are \
+            Episodes are JSON lines with the columns that TRL expects: conversations if the model was prompted with its chat template, \
+            else plain text. Unjudged episodes, held-out and sealed problems, and generations that failed safety or were rolled back are \
             never among them.
             """)
 
-    @Argument(help: "The id of a run or an improvement, the beginning of one, or 'last'.")
+    @Argument(help: "The id of a run or an improvement, a prefix of one, or 'last'.")
     var name: String
 
     @Option(help: ArgumentHelp("Write the model into this new folder.", valueName: "dir"))
@@ -54,8 +54,8 @@ struct ExportCommand: AsyncParsableCommand {
     var tensorboard: String?
 
     @OptionGroup(title: "Runs that a service trained") var elsewhere: TrainingSourceOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -84,7 +84,7 @@ struct ExportCommand: AsyncParsableCommand {
         try console.show(summary, text: summary.text)
     }
 
-    /// Reads a case by its name in any letter case; other words are refused with all names.
+    /// Parses a case by its name in any letter case; the error lists all names.
     private static func choice<Choice: CaseIterable & RawRepresentable<String>>(_ name: String) throws -> Choice {
         guard let choice = Choice(rawValue: name.lowercased()) else {
             throw ValidationError("allowed: " + Choice.allCases.map(\.rawValue).joined(separator: ", "))
@@ -93,10 +93,10 @@ struct ExportCommand: AsyncParsableCommand {
     }
 }
 
-/// Where the service and the base model of a run are that was trained elsewhere.
+/// The options that locate the service and the base model of a remotely trained run.
 struct TrainingSourceOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The service that trained the run, where it has moved: tinker+http://HOST:PORT/BASE_MODEL.", valueName: "model"))
+        help: ArgumentHelp("The new address of the service that trained the run: tinker+http://HOST:PORT/BASE_MODEL.", valueName: "model"))
     var service: String?
 
     @OptionGroup var remote: RemoteOptions
@@ -104,7 +104,7 @@ struct TrainingSourceOptions: ParsableArguments {
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Where the base model lies now, or its tokenizer alone for episodes: backend.tokenizer=DIR; how the service is asked: "
+            "The present folder of the base model, or for episodes of its tokenizer: backend.tokenizer=DIR; the service's timeout: "
                 + "backend.patienceSeconds=900.",
             valueName: "key=value"))
     var assignments: [String] = []

@@ -24,28 +24,28 @@ struct ImproveCommand: AsyncParsableCommand {
     var test: String?
     @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
     var database: String?
-    @Option(help: ArgumentHelp("Says what the task is; it becomes the system message.", valueName: "text"))
+    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
     var instruction: String?
-    @Option(help: ArgumentHelp("The kind of job, if the rows were taken for another: \(kinds).", valueName: "kind"), transform: kind)
+    @Option(help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(kinds).", valueName: "kind"), transform: kind)
     var kind: JobKind?
     @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
     var promptField: String?
     @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
     var answerField: String?
-    @Option(help: "Root of all random draws. (default: 1)", transform: WholeNumber.seed)
+    @Option(help: "The random seed. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp("Replace a planned setting in each stage that has it.", valueName: "key=value"))
     var assignments: [String] = []
-    @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, the beginning of it, or 'last'.", valueName: "id"))
+    @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, a prefix of it, or 'last'.", valueName: "id"))
     var resume: String?
     @Option(help: ArgumentHelp("Write the figures of each stage into this folder, for TensorBoard.", valueName: "dir"))
     var tensorboard: String?
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var programs: ProgramOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -90,7 +90,7 @@ struct ImproveCommand: AsyncParsableCommand {
         environment.tensorBoardFolder = tensorboard
         let options = CommandPlaces.option("--api-key-file", remote.keyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
-            console.note(id.value.map { "stopped; go on with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
+            console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
         }
         do {
             let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in

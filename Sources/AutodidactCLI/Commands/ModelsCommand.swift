@@ -12,7 +12,7 @@ struct ModelsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List all named models, and those of the Hugging Face cache, one line each.")
 
-        @OptionGroup(title: "Where things are") var models: ModelsOptions
+        @OptionGroup(title: "Locations") var models: ModelsOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -29,7 +29,7 @@ struct ModelsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show one model: its sizes, its tokenizer, the digest of its weights; of one that computes elsewhere, what it offers."
+            abstract: "Show one model: its sizes, its tokenizer and the digest of its weights, or the capabilities of a remote model."
         )
 
         @Argument(help: "A name from 'autodidact models', a directory, OWNER/NAME, or an address as 'openai+http://HOST:PORT/v1#MODEL'.")
@@ -37,12 +37,12 @@ struct ModelsCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "How a model at an endpoint is asked: auto for a chat, plain for text that is continued.", valueName: "format"))
+                "How a model at an endpoint is prompted: auto for chat completions, plain for text completions.", valueName: "format"))
         var conversation = ConversationFormat.automatic
 
         @OptionGroup var elsewhere: ElsewhereOptions
 
-        @OptionGroup(title: "Where things are") var models: ModelsOptions
+        @OptionGroup(title: "Locations") var models: ModelsOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() async throws {
@@ -58,9 +58,9 @@ struct ModelsCommand: AsyncParsableCommand {
 
     struct Fetch: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Bring a model of the Hugging Face hub into its cache, in its newest state.",
+            abstract: "Download the newest revision of a model from the Hugging Face hub into the cache.",
             discussion: """
-                Other commands do so by themselves, and keep to what the cache has. Only the configuration, tokenizer files, chat \
+                Other commands download a missing model, but never update a cached one. Only the configuration, tokenizer files, chat \
                 templates and safetensors are downloaded. An interrupted download resumes at the next call.
                 """)
 
@@ -77,7 +77,7 @@ struct ModelsCommand: AsyncParsableCommand {
 }
 
 extension ModelDescription {
-    /// The description for people.
+    /// The description as text.
     func text(color: TerminalColor) -> String {
         let heads = "\(heads) query and \(keyHeads) key heads of \(headWidth)"
         let rows = [
@@ -93,7 +93,7 @@ extension ModelDescription {
 }
 
 extension RemoteDescription {
-    /// The description for people.
+    /// The description as text.
     func text(color: TerminalColor) -> String {
         var rows = [
             ["model", model], ["at", url],

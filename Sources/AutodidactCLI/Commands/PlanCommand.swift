@@ -7,15 +7,15 @@ import Texts
 
 struct PlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "plan", abstract: "Say what a run would do and cost, with all its settings.",
+        commandName: "plan", abstract: "Estimate the work, time and memory of a run, and list its settings.",
         discussion: """
             The time is estimated from a few seconds of work on this machine as it is now, whatever the size of the model. Nothing is \
             stored.
             """)
 
     @OptionGroup(title: "The run") var options: RunOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -30,7 +30,7 @@ struct PlanCommand: AsyncParsableCommand {
 }
 
 extension RunPlan {
-    /// What is in the task's file, for people.
+    /// The table rows on the task's file.
     private var fileRows: [[String]] {
         guard let file else { return [] }
         let splits = Split.allCases.map { "\(file.problems[$0.rawValue] ?? 0) \($0.rawValue)" }
@@ -42,7 +42,7 @@ extension RunPlan {
 
     private func samples(_ cost: RunCost) -> String {
         let number = Figures.count(cost.samples)
-        // Those of a file are asked again and again.
+        // A file's problems are drawn repeatedly.
         let own = file?.problems[Split.train.rawValue] ?? .max
         return (cost.searchedSamples > 0 ? "at most \(number), found by searches," : number)
             + " on \(Self.count(cost.problems, "training problem"))"
@@ -50,7 +50,7 @@ extension RunPlan {
             + (cost.turnsPerEpisode > 1 ? ", of at most \(cost.turnsPerEpisode) turns" : "")
     }
 
-    /// What is sampled outside rollouts.
+    /// The table rows on samples outside rollouts.
     private func continuationRows(_ cost: RunCost) -> [[String]] {
         var rows: [[String]] = []
         if cost.continuations > 0 {
@@ -60,7 +60,7 @@ extension RunPlan {
         return rows
     }
 
-    /// What references and judges read.
+    /// The table row on sequences that references and judges score.
     private func scoringRows(_ cost: RunCost) -> [[String]] {
         let parts = [("references", cost.referenceSequences), ("judges", cost.probeSequences)].filter { $0.1 > 0 }
         guard !parts.isEmpty else { return [] }
@@ -78,7 +78,7 @@ extension RunPlan {
             + (cost.tokensScored > 0 ? ", at most \(Figures.count(cost.tokensScored)) scored" : "")
     }
 
-    /// What the run takes of this machine, or of a service, whose time and memory nobody has tried.
+    /// The table rows on local time and memory, or on the traffic to a service.
     private static func placeRows(_ cost: RunCost) -> [[String]] {
         var rows: [[String]] = []
         if let service = cost.service {
@@ -88,8 +88,8 @@ extension RunPlan {
             let waits = Figures.seconds(Double(service.roundTrips) / 10)
             rows += [
                 ["requests", "about \(Figures.count(service.requests)) to the service, at most \(moved) with their answers"],
-                ["round trips", "\(bound) \(Figures.count(service.roundTrips)) one after the other: \(waits) where each takes 100 ms"],
-                ["memory, time", "those of the service; not estimated, and nothing was asked there"],
+                ["round trips", "\(bound) \(Figures.count(service.roundTrips)) one after the other: \(waits) at 100 ms each"],
+                ["memory, time", "those of the service; not estimated, and it was not contacted"],
             ]
         }
         if let megabytes = cost.megabytes { rows.append(["memory", "about \(Figures.megabytes(megabytes))"]) }
@@ -105,13 +105,13 @@ extension RunPlan {
             ])
             rows.append([
                 "",
-                "from \(Figures.seconds(seconds.least)), where responses are short or teach little, to \(Figures.seconds(seconds.most))",
+                "from \(Figures.seconds(seconds.least)), if responses are short or teach little, to \(Figures.seconds(seconds.most))",
             ])
         }
         return rows
     }
 
-    /// What the run does and costs.
+    /// The table rows on the run's work and cost.
     private func rows(_ cost: RunCost) -> [[String]] {
         var rows = [["generations", "\(cost.generations)"], ["samples", samples(cost)]] + continuationRows(cost)
         if let vote = cost.vote {
@@ -131,7 +131,7 @@ extension RunPlan {
         return rows + Self.placeRows(cost)
     }
 
-    /// The plan for people: what is changed from the defaults is marked.
+    /// The plan as text; settings that differ from their defaults are marked.
     func text(width: Int?, color: TerminalColor) -> String {
         let unknown = costUnknown.map { [["cost", $0]] } ?? []
         let facts = [["run", "\(recipe) on \(task) with \(model)"]] + fileRows + (preferences?.rows ?? []) + (cost.map(rows) ?? unknown)

@@ -29,7 +29,7 @@ struct RecipesCommand: ParsableCommand {
                 ]
             }
             try console.show(
-                // Programs run what this lists.
+                // Scripts run every entry of this list, so by default it holds only recipes.
                 systems.filter { all || $0.recipe != nil }.map(SystemLine.init),
                 text: table(
                     columns: ["system", "form", "study", "arXiv", "reward", "task", "what it does"].map { TextColumn($0) }, rows: rows,
@@ -61,7 +61,7 @@ struct RecipesCommand: ParsableCommand {
     }
 }
 
-/// A system in the list: what every system has, and what a recipe has besides.
+/// A system in the list: the fields of every system, and those of a recipe if it is one.
 private struct SystemLine: Encodable {
     let system: SystemEntry
 
@@ -91,7 +91,7 @@ struct RecipeEntry: Encodable {
     let feedback: FeedbackSource
     let interaction: Interaction
     let judges: [Judge]
-    /// Where its preferences come from: `own`, or `own or given` where it can learn from a user's; absent where it learns from none.
+    /// The source of its preferences: `own`, or `own or given` if it can learn from a user's; absent if it learns from none.
     let preferences: String?
     let summary: String
 
@@ -104,7 +104,7 @@ struct RecipeEntry: Encodable {
 }
 
 extension RecipeEntry {
-    /// What the recipe practises, for people.
+    /// The kinds of task that the recipe trains on, as text.
     var practice: String {
         switch interaction {
         case .singleTurn: "tasks of one turn"
@@ -113,14 +113,14 @@ extension RecipeEntry {
         }
     }
 
-    /// Whose preferences it learns from, for people; nil where it learns from none.
+    /// The source of its preferences, as text; nil if it learns from none.
     var preferred: String? {
         preferences.map {
             $0 == "own" ? "makes its own pairs" : "its own, or those of a file: run \(slug) \(OpenedPreferences.option) FILE"
         }
     }
 
-    /// Who judges beside the verifier or instead of it, for people.
+    /// The verifier and other judges, as text.
     var judgement: String {
         let others = judges.map { judge in
             switch judge {
@@ -134,7 +134,7 @@ extension RecipeEntry {
 }
 
 extension FeedbackSource {
-    /// Whose reward it is, for people.
+    /// The source of the reward, as text.
     var inWords: String {
         switch self {
         case .verifier: "the verifier's"
@@ -153,24 +153,24 @@ extension FeedbackSource {
     }
 }
 
-/// All that is known of a recipe.
+/// The description of a recipe.
 struct RecipeDescription: Encodable {
     let recipe: RecipeEntry
     let paper: String
     let settings: [SettingLine]
     /// Tasks of the catalogue that it can practise.
     let fits: [String]
-    /// Where its code departs from the paper.
+    /// The departures of its code from the paper.
     let notes: [ImplementationNote]
-    /// What its generations may record: its own figures, then those that it may share with other recipes.
+    /// The metrics that its generations may record: its own, then the shared ones.
     let metrics: [MetricCard]
     /// Its own figures.
     private let figures: [MetricCard]
-    /// Whether files of rows are for it too.
+    /// Whether it also trains on task files.
     private let takesFiles: Bool
     /// The file in the repository.
     let file: String
-    /// Its text, where the repository is at hand.
+    /// Its source text, if the repository is at hand.
     let source: String?
 
     private enum CodingKeys: CodingKey { case recipe, paper, settings, fits, notes, metrics, file, source }
@@ -185,7 +185,7 @@ struct RecipeDescription: Encodable {
         source = Self.text(of: file)
     }
 
-    /// The description for people: the card, the settings, then the source.
+    /// The description as text: the card, the settings, then the source.
     func text(color: TerminalColor) -> String {
         let card = table(
             columns: [TextColumn(""), TextColumn("")],
@@ -213,7 +213,7 @@ struct RecipeDescription: Encodable {
             URL(fileURLWithPath: FileManager.default.currentDirectoryPath),
             Bundle.main.executableURL?.resolvingSymlinksInPath().deletingLastPathComponent(),
         ]
-        // Where the program was installed without its repository there is nothing to show.
+        // An installation without the repository has no source to show.
         return starts.compactMap(\.self).flatMap(\.andAncestors).lazy
             .compactMap { try? String(contentsOf: $0.appendingPathComponent(path), encoding: .utf8) }.first
     }

@@ -8,7 +8,7 @@ struct ReportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "report", abstract: "Write the HTML report of a run: one file that needs no network.")
 
-    @Argument(help: "A run id, the beginning of one, or 'last'.")
+    @Argument(help: "A run id, a prefix of one, or 'last'.")
     var name: String
 
     @Option(
@@ -18,7 +18,7 @@ struct ReportCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Also write the plot of held-out accuracy as an SVG file.", valueName: "file"))
     var plot: String?
 
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func run() throws {

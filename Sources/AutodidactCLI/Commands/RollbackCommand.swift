@@ -8,14 +8,14 @@ struct RollbackCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback", abstract: "Make an earlier incumbent of a run its incumbent again.",
         discussion: """
-            Weights and optimiser come back bit for bit; what was committed stays in the record, with the rollback. An unfinished run \
-            goes on from there with --resume, with fresh draws. A finished run stays finished: its sealed result is that of the weights \
-            that earned it, and the earlier ones can be exported. A rollback can be undone by one to the later generation. \
-            A run keeps the weights of its base, of its incumbent and of the newest of its other promoted states, as many as its setting \
-            store.keepWeights says (\(StoreSettings().keepWeights) unless set otherwise); to others it cannot go back.
+            Weights and optimiser come back bit for bit; all generations stay in the record, with the rollback. An unfinished run \
+            continues from there with --resume, with fresh random draws. A finished run stays finished: its sealed result is that of the \
+            weights that earned it, and the earlier ones can be exported. A rollback can be undone by one to the later generation. A run \
+            keeps the weights of its base, of its incumbent and of the newest of its other promoted states, as many as its setting \
+            store.keepWeights says (\(StoreSettings().keepWeights) unless set otherwise); it cannot be rolled back to any other.
             """)
 
-    @Argument(help: "A run id or the beginning of one; not 'last'.")
+    @Argument(help: "A run id or a prefix of one; not 'last'.")
     var name: String
 
     @Option(
@@ -25,10 +25,10 @@ struct RollbackCommand: ParsableCommand {
         transform: WholeNumber.reader(0...CountLimits.generations))
     var to: Int?
 
-    @Option(help: ArgumentHelp("Why, for the record.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, which is recorded.", valueName: "text"))
     var reason: String?
 
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
     mutating func run() throws {
@@ -42,13 +42,13 @@ struct RollbackCommand: ParsableCommand {
     }
 }
 
-/// What a rollback did.
+/// The result of a rollback.
 private struct RolledBack: Encodable {
     let runID: String
     let state: RunState
     /// Generations committed; the next one carries the number after.
     let generations: Int
-    /// The generation whose end the run stands at.
+    /// The generation that the run was rolled back to.
     let to: Int
     /// The generation that made the incumbent; 0 is the base.
     let incumbent: Int
@@ -56,7 +56,7 @@ private struct RolledBack: Encodable {
     let weightsHash: String
     let reason: String
     let at: Double
-    /// Whether the sealed result is of the incumbent; nil where the run has none.
+    /// Whether the sealed result is of the incumbent; nil if the run has none.
     private let isSealed: Bool?
     private let split: Split
     let gated: Bool
@@ -71,15 +71,15 @@ private struct RolledBack: Encodable {
     }
 
     func text(_ places: CommandPlaces) -> String {
-        let made = incumbent == 0 ? "the base" : "what generation \(incumbent) made"
+        let made = incumbent == 0 ? "the base" : "that of generation \(incumbent)"
         let remark = isSealed == false ? "; the \(split.rawValue) result is that of other weights" : ""
         let next =
             state != .finished
-            ? "go on with generation \(generations + 1): autodidact run --resume \(runID)\(places.store)\(places.models)"
+            ? "resume at generation \(generations + 1): autodidact run --resume \(runID)\(places.store)\(places.models)"
             : incumbent == 0
-                ? "take it back with: autodidact rollback \(runID)\(places.store) --to \(generations)"
-                : "go on with: autodidact export \(runID) --model DIR\(places.store)\(places.models)"
-        return "run \(runID)\(gated ? "" : " (ungated)") stands at the end of generation \(to) again: its incumbent is \(made), "
+                ? "undo it with: autodidact rollback \(runID)\(places.store) --to \(generations)"
+                : "export it with: autodidact export \(runID) --model DIR\(places.store)\(places.models)"
+        return "run \(runID)\(gated ? "" : " (ungated)") is back at the end of generation \(to): its incumbent is \(made), "
             + "\(weightsHash)\(remark)\n\(next)"
     }
 }

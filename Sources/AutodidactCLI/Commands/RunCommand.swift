@@ -9,26 +9,26 @@ import Texts
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Let a model teach itself a task, and prove what it gained.",
-        discussion: "Ctrl-C ends it within two seconds; what was committed stays and goes on with --resume.")
+        discussion: "Ctrl-C stops it within two seconds; committed generations are kept, and --resume continues from them.")
 
     @OptionGroup(title: "The run") var options: RunOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
-    @OptionGroup(title: "For machines") var log: LogOptions
-    @OptionGroup(title: "For machines") var metrics: MetricsOptions
+    @OptionGroup(title: "Monitoring") var log: LogOptions
+    @OptionGroup(title: "Monitoring") var metrics: MetricsOptions
 
     @Option(help: ArgumentHelp("Write the figures of each generation into this folder, for TensorBoard.", valueName: "dir"))
     var tensorboard: String?
 
-    @Option(help: ArgumentHelp("Go on with an unfinished run: its id, the beginning of it, or 'last'.", valueName: "run"))
+    @Option(help: ArgumentHelp("Resume an unfinished run: its id, a prefix of it, or 'last'.", valueName: "run"))
     var resume: String?
 
     @Option(help: ArgumentHelp("Write the HTML report here. (default: reports/RUN.html in the store)", valueName: "file"))
     var report: String?
 
-    @Flag(help: "Print a line on stderr for each progress, for scripts, instead of the live display.")
+    @Flag(help: "Print a line on stderr for each progress event, for scripts, instead of the live display.")
     var progress = false
 
     mutating func run() async throws {
@@ -50,7 +50,7 @@ struct RunCommand: AsyncParsableCommand {
             let run = try store.run(resume)
             let file = URL(fileURLWithPath: report ?? store.reportFile(of: run.id))
             if run.state == .finished, !SystemDisk().exists(file) {
-                // The program was ended between the last commit and the report. Nobody else writes it while the run's lock is held.
+                // The program was killed between the last commit and the report. The run's lock keeps other processes from writing it.
                 return try withExtendedLifetime(try store.ledger(run.id)) {
                     let summary = try store.summary(of: run.id)
                     try removeTorn(file)
@@ -85,7 +85,7 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    /// Removes what was written of a report when the program was ended: files of its name with a dot before and a suffix.
+    /// Removes the temporary files of an interrupted write of the report, named `.NAME.SUFFIX`.
     private func removeTorn(_ file: URL) throws(DiskError) {
         let (disk, folder) = (SystemDisk(), file.deletingLastPathComponent())
         guard disk.exists(folder) else { return }
@@ -94,7 +94,7 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    /// Says what people should know before the work.
+    /// Prints the notes and warnings before the run.
     private func tell(of run: RunSetup) {
         let console = output.console
         for case let note? in [run.verifierNote, run.versionsNote] { console.note(note) }
@@ -102,7 +102,7 @@ struct RunCommand: AsyncParsableCommand {
         if let expected = run.expected {
             console.note(
                 "note: this run takes \(Figures.seconds(expected.least)) to \(Figures.seconds(expected.most)) on this machine; "
-                    + "'autodidact plan' with the same options says for what"
+                    + "'autodidact plan' with the same options shows the breakdown"
                     + (Advice.timeLimit(for: run.manifest, seconds: expected.total) ?? ""))
         }
     }
@@ -120,7 +120,7 @@ struct RunCommand: AsyncParsableCommand {
                 advice: Advice.nothingLearned(summary, records, manifest), lineage: lineage, color: console.color))
     }
 
-    /// Runs to the end, or to where a signal stops it.
+    /// Runs to the end, or until a signal stops it.
     private func perform(
         _ run: RunSetup, clock: any WorldClock, observe: (@Sendable (LoopEvent) -> Void)?
     ) async throws -> RunSummary {
@@ -134,12 +134,12 @@ struct RunCommand: AsyncParsableCommand {
             + CommandPlaces.option("--judge-key-file", options.own.judgeKeyFile)
         let resumption = "autodidact run --resume \(run.manifest.runID)\(moved)\(keys)\(store.repeated)\(models.repeated)"
         let tellOfEnd: @Sendable () -> Void = {
-            console.note(run.isCommitted ? "stopped; go on with: \(resumption)" : "stopped before anything was committed")
+            console.note(run.isCommitted ? "stopped; resume with: \(resumption)" : "stopped before anything was committed")
         }
         do {
             return try await Interruption.shared.stopping {
                 view.close()
-                console.note("stopping; what was committed stays")
+                console.note("stopping; committed generations are kept")
             } lastWords: {
                 tellOfEnd()
             } perform: {

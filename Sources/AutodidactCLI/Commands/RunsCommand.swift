@@ -14,7 +14,7 @@ struct RunsCommand: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List all runs, the newest first.")
 
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -31,7 +31,7 @@ struct RunsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Delete one run with its episodes, weights and report.")
 
         @Argument(help: "A whole run id.") var name: String
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -52,10 +52,10 @@ struct RunsCommand: ParsableCommand {
 extension RunsCommand {
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show one run: its result, or how far it has come, and what led from one incumbent to the next.")
+            abstract: "Show one run: its result or its progress, and the lineage of its incumbents.")
 
-        @Argument(help: "A run id, the beginning of one, or 'last'.") var name: String
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @Argument(help: "A run id, a prefix of one, or 'last'.") var name: String
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -89,15 +89,15 @@ extension RunsCommand {
 extension RunsCommand {
     struct Compare: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Compare the incumbents of two runs on the problems that both have met.",
+            abstract: "Compare the incumbents of two runs on the same problems.",
             discussion: """
-                On the sealed problems where both runs are finished, else on the held-out ones, problem by problem. Runs whose problems \
+                The test is paired, on the sealed problems if both runs are finished, else on the held-out ones. Runs whose problems \
                 differ, in task, levels or number, are refused.
                 """)
 
-        @Argument(help: "A run id, the beginning of one, or 'last'.") var first: String
+        @Argument(help: "A run id, a prefix of one, or 'last'.") var first: String
         @Argument(help: "The run that it is compared with.") var second: String
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -121,9 +121,9 @@ extension RunsCommand {
                 the store in a folder of the run's name. The run stays where it is.
                 """)
 
-        @Argument(help: "A run id, the beginning of one, or 'last'.") var name: String
+        @Argument(help: "A run id, a prefix of one, or 'last'.") var name: String
         @Argument(help: "A new folder, or a new file if the name ends in .tar.") var destination: String
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -142,7 +142,7 @@ extension RunsCommand {
     }
 }
 
-/// What an archive holds.
+/// The contents of an archive.
 private struct ArchivedRun: Encodable {
     let runID: String
     let gated: Bool
@@ -154,14 +154,14 @@ private struct ArchivedRun: Encodable {
 extension RunsCommand {
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Read all that is kept of runs and say what is not as it was written.",
+            abstract: "Check the stored runs for corruption.",
             discussion: """
-                Checks the database, every record, episode and artifact against its digest, and that one incumbent follows from the \
-                other. One line for each finding; exit code 1 if there is any.
+                Checks the database, every record, episode and artifact against its digest, and that each incumbent follows from the \
+                previous one. One line for each finding; exit code 1 if there is any.
                 """)
 
-        @Argument(help: "Run ids, the beginnings of some, or 'last'. (default: all)") var names: [String] = []
-        @OptionGroup(title: "Where things are") var store: StoreOptions
+        @Argument(help: "Run ids, prefixes of ids, or 'last'. (default: all)") var names: [String] = []
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
@@ -172,7 +172,7 @@ extension RunsCommand {
             let lines = result.findings.map { ($0.run.map { "\($0): " } ?? "") + $0.problem.replacingOccurrences(of: "\n", with: " ") }
             let end =
                 lines.isEmpty
-                ? "\(counted(result.runs.count, "run")), \(episodes), \(artifacts): all as written\(note)"
+                ? "\(counted(result.runs.count, "run")), \(episodes), \(artifacts): all intact\(note)"
                 : "\(counted(lines.count, "finding"))"
             try output.console.show(result, text: (lines + [end]).joined(separator: "\n"))
             if !lines.isEmpty { throw ExitCode(Ending.workFailed) }

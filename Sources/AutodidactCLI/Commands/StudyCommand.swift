@@ -11,8 +11,8 @@ struct StudyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "study", abstract: "Compare a published system with its baselines in miniature, by a criterion written before.",
         discussion: """
-            Without a name the studies are listed with their criteria. Finished parts are kept in DIR/.cells until a study is done, so \
-            one that was stopped goes on where it was. The exit code is 0 whatever the verdict.
+            Without a name the studies are listed with their criteria. Finished parts are kept in DIR/.cells until a study is done, so an \
+            interrupted one resumes. The exit code is 0 whatever the verdict.
             """)
 
     @Argument(help: "Studies, named as their recipes.") var names: [String] = []
@@ -23,24 +23,24 @@ struct StudyCommand: AsyncParsableCommand {
         help: "Seeds, from 1 up to this number. (default: the study's own, 3 or more; with --quick 2)",
         transform: WholeNumber.reader(StudyScale.full.fewestSeeds...CountLimits.samples)) var seeds: Int?
 
-    @Flag(help: "Only show that every part works, in seconds; nothing is written unless --output names a folder.") var quick = false
+    @Flag(help: "Run a smoke test of a few seconds; nothing is written unless --output names a folder.") var quick = false
 
-    @Option(help: ArgumentHelp("Where records go. (default: \(AtlasFolder.defaultName))", valueName: "dir")) var output: String?
+    @Option(help: ArgumentHelp("Folder of the records. (default: \(AtlasFolder.defaultName))", valueName: "dir")) var output: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where the page made from the records goes. (default: \(AtlasFolder.defaultPage), or ATLAS.md in the folder of --output)",
+            "The page that is written from the records. (default: \(AtlasFolder.defaultPage), or ATLAS.md in the folder of --output)",
             valueName: "file")) var page: String?
 
-    @Flag(help: "Write page and cards from the records that are there; with names, after their studies.") var atlas = false
+    @Flag(help: "Write the page and the cards from the existing records; with names, after their studies.") var atlas = false
 
     @Option(help: "The model that every arm begins with: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION].")
     var model = RunRequest.defaultModel
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var display: OutputOptions
-    @OptionGroup(title: "For machines") var log: LogOptions
+    @OptionGroup(title: "Monitoring") var log: LogOptions
 
     func validate() throws {
         if all && !names.isEmpty { throw ValidationError("--all with names; give one or the other") }
@@ -95,11 +95,11 @@ struct StudyCommand: AsyncParsableCommand {
         ].first { $0.1 }?.0
     }
 
-    /// Whether records are written: the Atlas is no place for what only shows that parts work.
+    /// Whether records are written; smoke tests do not belong in the Atlas.
     private var keeps: Bool { !quick || output != nil }
 
     private func perform(_ work: @escaping @Sendable () async throws -> [StudyRecord]) async throws -> [StudyRecord] {
-        let console = display.console, end = keeps ? "stopped; the same command goes on after the parts that are finished" : "stopped"
+        let console = display.console, end = keeps ? "stopped; the same command resumes after the finished parts" : "stopped"
         do {
             return try await Interruption.shared.stopping {
                 console.note("stopping")
@@ -134,9 +134,9 @@ private struct StudyEntry: Encodable {
     let arxiv: String
     let claim: String
     let criterion: String
-    /// What its arms are compared by.
+    /// The metric by which its arms are compared.
     let quantity: String
-    /// The smallest difference in it that the study can show; absent where neither its task nor an earlier run tells that.
+    /// The minimum detectable effect; absent if neither its task nor an earlier run gives one.
     let smallestEffect: Double?
 
     init(_ study: any Study, smallestEffect: Double?) throws {

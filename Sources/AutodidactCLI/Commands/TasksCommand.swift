@@ -34,7 +34,7 @@ struct TasksCommand: AsyncParsableCommand {
         @Argument(help: "One of 'autodidact tasks'.") var name: String
 
         @Option(
-            help: ArgumentHelp("Print so many training problems instead, as JSON lines with prompt, answer and level.", valueName: "n"),
+            help: ArgumentHelp("Print this many training problems instead, as JSON lines with prompt, answer and level.", valueName: "n"),
             transform: WholeNumber.reader(1...CountLimits.items))
         var problems: Int?
 
@@ -60,7 +60,7 @@ struct TasksCommand: AsyncParsableCommand {
 }
 
 extension TaskDescription {
-    /// The description for people.
+    /// The description as text.
     func text(color: TerminalColor) -> String {
         let levels = table(
             columns: [TextColumn("level", isRightAligned: true), TextColumn("")],

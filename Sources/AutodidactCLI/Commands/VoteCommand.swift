@@ -11,8 +11,8 @@ struct VoteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vote", abstract: "Label a file of prompts without answers by a model's majority vote.",
         discussion: """
-            Each prompt is answered several times; the answer that most responses give becomes the row's, where enough agree. The new file \
-            is a task for 'autodidact run'. Where rows have answers already, leave --output out: then it says how often the majority is \
+            Each prompt is answered several times; the answer that most responses give becomes the row's, if enough agree. The new file is \
+            a task for 'autodidact run'. If the rows have answers already, leave --output out: it then reports how often the majority is \
             right.
             """)
 
@@ -20,7 +20,7 @@ struct VoteCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How an answer is read in a response, and compared: \(AnswerRule.allCases.map(\.rawValue).joined(separator: ", ")).",
+            "How answers are extracted from responses and compared: \(AnswerRule.allCases.map(\.rawValue).joined(separator: ", ")).",
             valueName: "rule"))
     var by: String
 
@@ -51,7 +51,7 @@ struct VoteCommand: AsyncParsableCommand {
     @OptionGroup var elsewhere: ElsewhereOptions
     @OptionGroup var resumption: ResumptionOptions
 
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var printing: OutputOptions
 
@@ -72,7 +72,7 @@ struct VoteCommand: AsyncParsableCommand {
         try console.show(outcome, text: outcome.text(color: console.color))
     }
 
-    /// The command that trains on the labels; a model that does not learn where it is leaves its place to another.
+    /// The command that trains on the labels; a model at an endpoint cannot be trained, so `DIR` takes its place.
     private func next(_ output: String) -> String {
         var learner = " --model DIR"
         if model?.hasPrefix(OpenAIAddress.prefix) != true {
@@ -90,7 +90,7 @@ struct VoteCommand: AsyncParsableCommand {
 }
 
 extension VoteOutcome {
-    /// For people.
+    /// The result as text.
     func text(color: TerminalColor) -> String {
         let isKnown = agreement.contains { $0.known > 0 }
         let bands = zip(agreement, ["all", "75 % or more", "50 % or more", "25 % or more", "less"])
@@ -101,7 +101,7 @@ extension VoteOutcome {
         let distribution = table(
             columns: columns.enumerated().map { TextColumn($0.element, isRightAligned: $0.offset > 0) },
             rows: rows + [["no answer", "\(unanswered)"]], color: color)
-        var facts = [["labels", "\(labelled) of \(prompts), where \(Figures.percent(leastAgreement)) of the samples agree"]]
+        var facts = [["labels", "\(labelled) of \(prompts), on which \(Figures.percent(leastAgreement)) of the samples agree"]]
         if tied > 0 { facts.append(["ties", "\(counted(tied, "prompt")) without a label: two answers have as many votes"]) }
         if let accuracy { facts.append(["right", "\(Figures.percent(accuracy.value)) \(Figures.interval(accuracy)) of these labels"]) }
         if let output { facts.append(["file", output]) }

@@ -7,7 +7,7 @@ import Reports
 import RunStore
 import Tensors
 
-/// Where runs are kept.
+/// The option that locates the run store.
 struct StoreOptions: ParsableArguments {
     @Option(name: .customLong("store"), help: ArgumentHelp("Folder of the run store.", valueName: "dir"))
     var path = RunStore.defaultFolderName
@@ -16,23 +16,23 @@ struct StoreOptions: ParsableArguments {
 
     var folder: URL { URL(fileURLWithPath: path).standardizedFileURL }
 
-    /// The option as it has to be written again; empty where it was not given.
+    /// The option for commands that messages quote; empty if it was not given.
     var repeated: String { CommandPlaces.option("--store", path == RunStore.defaultFolderName ? nil : path) }
 
-    /// The store, made where there is none.
+    /// The store, which is created if necessary.
     func open(in world: World = .system) throws -> RunStore {
         try RunStore(folder: OutputPath.madeFolder(path, for: Self.name, on: world.disk), disk: world.disk)
     }
 
-    /// The store that must be there already; nothing is made.
+    /// The store, which must exist.
     func openExisting(in world: World = .system) throws -> RunStore {
         guard let store = try openIfThere(in: world) else { throw StoreError.noRuns(folder: folder.path) }
         return store
     }
 
-    /// The store; nil where there is none yet in the usual folder.
+    /// The store; nil if there is none yet in the usual folder.
     ///
-    /// - Throws: `StoreError.noStore` where a folder was named that holds none.
+    /// - Throws: `StoreError.noStore` if a folder was named that holds none.
     func openIfThere(in world: World = .system) throws -> RunStore? {
         if RunStore.isTaken(folder) { return try open(in: world) }
         guard path == RunStore.defaultFolderName else { throw RunStore.missing(in: folder) }
@@ -40,7 +40,7 @@ struct StoreOptions: ParsableArguments {
     }
 }
 
-/// Where models are looked for.
+/// The option that locates named models.
 struct ModelsOptions: ParsableArguments {
     @Option(
         name: .customLong("models"),
@@ -48,29 +48,29 @@ struct ModelsOptions: ParsableArguments {
             "Folder of named models. (default: Models in the working directory or above, else the program's own)", valueName: "dir"))
     var folder: String?
 
-    /// The option as it has to be written again; empty where it was not given.
+    /// The option for commands that messages quote; empty if it was not given.
     var repeated: String { CommandPlaces.option("--models", folder) }
 
     func shelf() throws -> ModelShelf { try ModelShelf(folder: folder) }
 
-    /// The shelf, after models of these names that are the hub's were brought into the cache.
+    /// The shelf, after downloading those of the named models that are on the hub.
     func shelf(with names: String?..., console: Console) async throws -> ModelShelf {
         try await RunEnvironment(console, models: self).shelf(with: names)
     }
 }
 
 extension CommandPlaces {
-    /// What commands that go on with a run of this model need, where only the store was named.
+    /// The options that later commands on a run of this model need, if only the store was named.
     ///
-    /// A run keeps the name of its model, not the folder: of a name that no usual folder has, the folder is left to be filled in.
+    /// A run records its model's name, not the folder; if no default folder has that name, the user must fill in the folder.
     init(store: StoreOptions, model: String) {
-        // A model that is no name is an absolute path; where no folder can be looked into none has the name.
+        // A model outside the model folders is recorded by its absolute path; a shelf that cannot be read has no named model.
         let isFound = model.contains("/") || (try? ModelShelf(folder: nil))?.models.contains { $0.name == model } ?? false
         self.init(store: store.repeated, models: isFound ? "" : " --models DIR")
     }
 }
 
-/// How the embedded engine uses this machine; never changes a result.
+/// The options of the embedded engine; they never change a result.
 struct EngineOptions: ParsableArguments {
     @Option(
         name: .customLong("cores"), help: "Cores to use; never changes a result. (default: all)",
@@ -82,16 +82,16 @@ struct EngineOptions: ParsableArguments {
     func validate() throws {
         let all = Cores.all.count
         guard let count, count < 1 || count > all else { return }
-        // More threads than cores wait for each other, and a measurement would state a speed that was not there.
+        // More threads than cores wait for each other, and would make measured speeds wrong.
         throw ValidationError("--cores is \(count); allowed: from 1 up to \(all), the cores of this machine")
     }
 }
 
-/// How exactly a model of this machine is held that only answers.
+/// The precision of a local model's weights for inference.
 struct PrecisionOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "How a model of this machine holds its weights: exact, or 8bit for a quarter of the memory of fp32 and slightly other answers.")
+            "The precision of a local model's weights: exact, or 8bit for a quarter of the memory of fp32 and slightly different answers.")
     )
     var weights = Precision.exact
 
@@ -103,22 +103,22 @@ struct PrecisionOptions: ParsableArguments {
     var use: WeightUse { weights == .exact ? .frozen : .frozenIn8Bits }
 }
 
-/// How a command prints.
+/// The options of a command's output format.
 struct OutputOptions: ParsableArguments {
-    @Flag(help: "Print the result as JSON on stdout; text for people then goes to stderr.")
+    @Flag(help: "Print the result as JSON on stdout; all other text goes to stderr.")
     var json = false
 
-    @Flag(name: .customLong("no-color"), help: "Print without colour; so does a NO_COLOR in the environment.")
+    @Flag(name: .customLong("no-color"), help: "Print without colour; NO_COLOR in the environment does the same.")
     var isPlain = false
 
     var console: Console { Console(isJSON: json, isPlain: isPlain) }
 }
 
-/// How options read whole numbers; what is none is refused with what is allowed.
+/// Parsers of integer options, whose errors state the allowed values.
 ///
-/// Ranges are said here and held where options are validated, since some depend on other options.
+/// Ranges are stated here but enforced in `validate`, since some depend on other options.
 enum WholeNumber {
-    /// Reads a number; whether it lies within the range is left to `check`, which can say so of the option.
+    /// Parses a number; `check` tests its range, since it can name the option.
     static func reader(_ range: ClosedRange<Int>) -> @Sendable (String) throws -> Int {
         { text in
             guard let number = Int(text) else { throw Refusal(allowed: "from \(range.lowerBound) up to \(range.upperBound)") }
@@ -131,7 +131,7 @@ enum WholeNumber {
         do { try BadInput.checkRanges(options) } catch { throw ValidationError(error.description) }
     }
 
-    /// Reads the root of random draws.
+    /// Parses a random seed.
     static func seed(_ text: String) throws -> UInt64 {
         guard let seed = UInt64(text) else { throw Refusal(allowed: "from 0 up to \(UInt64.max)") }
         return seed
@@ -145,7 +145,7 @@ enum WholeNumber {
         }
     }
 
-    /// A text that is no such number.
+    /// The error for a text that is not such a number.
     private struct Refusal: Error, CustomStringConvertible {
         let allowed: String
 

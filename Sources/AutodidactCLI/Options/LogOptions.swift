@@ -5,23 +5,23 @@ import Logging
 import Observability
 import RunStore
 
-/// A log for machines, beside what people are shown.
+/// The options of the structured log, which is written besides the terminal output.
 struct LogOptions: ParsableArguments {
     @Option(name: .customLong("log-file"), help: ArgumentHelp("Append a log of JSON lines to this file.", valueName: "file"))
     var file: String?
 
     @Option(
         name: .customLong("log-level"),
-        help: ArgumentHelp("The least level that is logged. (default: info)", valueName: "level"))
+        help: ArgumentHelp("The lowest level that is logged. (default: info)", valueName: "level"))
     var level: LogLevel?
 
     func validate() throws {
         if level != nil && file == nil { throw ValidationError("--log-level needs --log-file, the file that the log goes to") }
     }
 
-    /// The log; nil where none was asked for.
+    /// The log; nil if none was asked for.
     ///
-    /// - Throws: `BadInput` where the file cannot be written, before any work.
+    /// - Throws: `BadInput` if the file cannot be written, before any work.
     func opened(clock: any WorldClock, console: Console) throws(BadInput) -> OpenedLog? {
         guard let file else { return nil }
         do throws(DiskError) {
@@ -32,7 +32,7 @@ struct LogOptions: ParsableArguments {
     }
 }
 
-/// How much a log tells: from every progress to failures alone.
+/// The log's verbosity, from every progress event to failures alone.
 enum LogLevel: String, CaseIterable, ExpressibleByArgument {
     case trace, debug, info, notice, warning, error
 
@@ -42,7 +42,7 @@ enum LogLevel: String, CaseIterable, ExpressibleByArgument {
 
 /// A log file that can be written to.
 ///
-/// One that cannot be written any more is told once on stderr, and the work goes on.
+/// If a write fails, one warning goes to stderr, and the work continues.
 struct OpenedLog: Sendable {
     private let level: Logger.Level
     private let clock: any WorldClock
@@ -50,14 +50,14 @@ struct OpenedLog: Sendable {
 
     /// Opens the file at `path` and writes a first record, whatever the level.
     ///
-    /// - Throws: Where the file cannot be opened, or takes nothing.
+    /// - Throws: If the file cannot be opened, or takes nothing.
     init(_ path: String, level: Logger.Level, clock: any WorldClock, console: Console) throws(DiskError) {
         let file = try AppendedFile(path)
         (self.level, self.clock) = (level, clock)
         sink = LogSink {
             try file.append($0)
         } failed: {
-            console.note("the log cannot be written any more (\($0)); the work goes on without it")
+            console.note("the log cannot be written any more (\($0)); the work continues without it")
         }
         // A full disk shows only when something is written.
         let first = LogSink {

@@ -8,19 +8,19 @@ import Systems
 import TaskLibrary
 import Texts
 
-/// What is said of conversation formats where one can be chosen.
+/// Help and error texts on conversation formats.
 enum ConversationHelp {
     static let text = "How the model is prompted: \(names)"
 
     private static var names: String { ConversationFormat.names.joined(separator: ", ") }
 
-    /// What is allowed, for what is no name of a format; nil for one that is.
+    /// The allowed names if `name` is not a format; else nil.
     static func refusal(of name: String) -> String? { ConversationFormat.names.contains(name) ? nil : names }
 
     /// The commands that take a format.
     static let commands: Set = ["run", "plan", "eval", "check", "vote", "serve", "models show"]
 
-    /// How a format is named on the command line, to be said after an error that asks for one; nil for other errors and commands.
+    /// A hint at `--conversation` for an error that asks for a format; nil for other errors and commands.
     static func remedy(for error: any Error, words: [String]) -> String? {
         guard commands.contains(where: { words.starts(with: $0.split(separator: " ").map(String.init)) }) else { return nil }
         switch error as? ConversationError {
@@ -30,13 +30,13 @@ enum ConversationHelp {
         }
     }
 
-    /// Refuses what is no name of a format.
+    /// Refuses an unknown format.
     static func check(_ name: String) throws(ValidationError) {
         if let allowed = refusal(of: name) { throw ValidationError("--conversation is '\(name)'; allowed: \(allowed)") }
     }
 }
 
-/// What a run is made of: the same for `run` and `plan`.
+/// The options that define a run, for `run` and `plan`.
 struct RunOptions: ParsableArguments {
     @Argument(help: "The recipe, one of 'autodidact recipes'. (default: \(RunRequest.defaultRecipe))")
     var recipe: String?
@@ -62,10 +62,10 @@ struct RunOptions: ParsableArguments {
             valueName: "file"))
     var preferences: String?
 
-    @Option(help: "Turns of the loop; the same as --set generations=…", transform: WholeNumber.reader(1...CountLimits.generations))
+    @Option(help: "The number of generations; the same as --set generations=…", transform: WholeNumber.reader(1...CountLimits.generations))
     var generations: Int?
 
-    @Option(help: "Root of all random draws; the same as --set seed=…", transform: WholeNumber.seed)
+    @Option(help: "The random seed; the same as --set seed=…", transform: WholeNumber.seed)
     var seed: UInt64?
 
     @Option(
@@ -99,7 +99,7 @@ struct RunOptions: ParsableArguments {
     @Option(
         name: .customLong("from"),
         help: ArgumentHelp(
-            "Start from the incumbent of this run, with its model, adapter, conversation and instruction: its id, the beginning of it, "
+            "Start from the incumbent of this run, with its model, adapter, conversation and instruction: its id, a prefix of it, "
                 + "or 'last'.",
             valueName: "run"))
     var parentRun: String?
@@ -141,29 +141,29 @@ struct LevelOptions: ParsableArguments {
     var numbers: [Int] { Array(lists.joined()) }
 }
 
-/// How a model that computes elsewhere is asked, for commands that have no other settings.
+/// The backend settings and API key of a remote model, for commands that have no other settings.
 struct ElsewhereOptions: ParsableArguments {
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
-        help: ArgumentHelp("Change how a model elsewhere is asked: a backend setting of 'autodidact plan'.", valueName: "key=value"))
+        help: ArgumentHelp("Change a backend setting of a remote model; 'autodidact plan' lists them.", valueName: "key=value"))
     var assignments: [String] = []
 
     @OptionGroup var remote: RemoteOptions
 }
 
-/// Whether work that asks an endpoint much goes on from what it was answered before.
+/// The option to reuse cached endpoint answers.
 struct ResumptionOptions: ParsableArguments {
-    @Flag(help: "Go on where this work ended early with a model at an endpoint: what was answered is not asked for again.")
+    @Flag(help: "Resume interrupted work with a model at an endpoint, reusing its cached answers.")
     var resume = false
 }
 
-/// Where programs run that a model writes; refused where a command runs none.
+/// The option to run a model's programs without a sandbox; it is refused if the command runs none.
 struct ProgramOptions: ParsableArguments {
     @Flag(
         name: .customLong("unsafe-exec"),
-        help: "Run programs that the model writes without a sandbox: they may do what you may. A run is marked by it.")
+        help: "Run programs that the model writes without a sandbox, with all your permissions. The run records this.")
     var isUnconfined = false
 
-    /// What is to surround the programs, where there are any.
+    /// The confinement of the programs.
     var confinement: Confinement { isUnconfined ? .none : .sandbox }
 }

@@ -19,13 +19,13 @@ struct TaskOptions: ParsableArguments {
     @OptionGroup var levels: LevelOptions
 }
 
-/// How a task from a file is read; refused for tasks of the catalogue.
+/// The options for reading a task file; they are refused for built-in tasks.
 struct OwnTaskOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "How responses to a task from a file are judged: \(VerifierName.words.joined(separator: ", ")), regex:PATTERN for one of "
-                + "all rows, judge:MODEL for a model that judges, or by the executable at a path. For 'run' also vote:RULE: rows without "
-                + "answers get the majority of the model's own.",
+            "How responses to a task from a file are judged: \(VerifierName.words.joined(separator: ", ")), regex:PATTERN with one pattern "
+                + "for all rows, judge:MODEL for a judge model, or the path of an executable. For 'run' also vote:RULE: rows without "
+                + "answers are labelled by the model's majority vote.",
             valueName: "name"))
     var verifier: String?
 
@@ -38,14 +38,14 @@ struct OwnTaskOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "File that says what makes a response correct, for verifier judge:MODEL; a row's field 'rubric' goes before it.",
+            "File that says what makes a response correct, for verifier judge:MODEL; a row's field 'rubric' takes precedence.",
             valueName: "file"))
     var rubric: String?
 
     @Option(
         name: .customLong("judge-key-file"),
         help: ArgumentHelp(
-            "File of the API key of a judge that computes elsewhere. (default: \(KeyPlace.judge.variable) in the environment)",
+            "File with the API key of a remote judge. (default: \(KeyPlace.judge.variable) in the environment)",
             valueName: "file"))
     var judgeKeyFile: String?
 
@@ -83,7 +83,7 @@ struct OwnTaskOptions: ParsableArguments {
     }
 }
 
-/// Which fields of a file's rows hold what.
+/// The options that name the fields of a file's rows.
 struct RowFieldOptions: ParsableArguments {
     @Option(
         name: .customLong("prompt-field"),
@@ -94,7 +94,7 @@ struct RowFieldOptions: ParsableArguments {
         name: .customLong("answer-field"),
         help: ArgumentHelp(
             "Field that holds the answer, or the tests of programs; a path such as extra_info.answer leads into objects. (default: "
-                + "answer, else where rows of TRL, verl and SkyRL have it)",
+                + "answer, else the field that TRL, verl or SkyRL uses)",
             valueName: "field"))
     var answer: String?
 

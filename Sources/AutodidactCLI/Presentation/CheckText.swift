@@ -12,7 +12,7 @@ private let shownRefusals = 5
 extension TaskExamination {
     private var judge: RowVerifierCard.Judge? { VerifierName(verifier)?.kind.card.judge }
 
-    /// What was tried of the verifier, for people.
+    /// The checks of the verifier, as text.
     private var trial: String {
         if judge == .program, checkedAnswers > 0 {
             return "asked about blank responses, and accepts \(acceptedAnswers) of \(counted(checkedAnswers, "answer"))" + refusals
@@ -25,7 +25,7 @@ extension TaskExamination {
         return "accepts \(acceptedAnswers) of \(counted(checkedAnswers, "solution")), and no blank response to the rows that state none"
     }
 
-    /// What was tried of it where no row states a response that is right, for people.
+    /// The checks of the verifier if no row has a solution, as text.
     private var madeUpTrial: String {
         let field = (VerifierName(verifier)?.kind ?? CommandRowVerifier.self).card.solution
         let remedy = "write a right one into field '\(field)' of a row to have it tried"
@@ -34,7 +34,7 @@ extension TaskExamination {
         return "can accept a response to \(rows), such as '\(String(acceptedExample.prefix(60)).shown)'; \(remedy)"
     }
 
-    /// The first lines whose answers are refused, for people.
+    /// The first lines whose answers are rejected, as text.
     private var refusals: String {
         if refusedAnswers.isEmpty { return "" }
         let first = refusedAnswers.prefix(shownRefusals).map(String.init).joined(separator: ", ")
@@ -42,7 +42,7 @@ extension TaskExamination {
             + (refusedAnswers.count > shownRefusals ? " …" : "")
     }
 
-    /// What the errors of a judge mean for a run that would take it; nil where it made none.
+    /// A note on the judge's errors if a run would accept it; nil if it made none.
     private var judgeNote: String? {
         guard refusal == nil, !refusedAnswers.isEmpty, judge == .model else { return nil }
         let share = Figures.percent(Double(acceptedAnswers) / Double(checkedAnswers))
@@ -50,7 +50,7 @@ extension TaskExamination {
             + "rubric what it misses"
     }
 
-    /// What few held-out problems mean for the gate; nil where there are enough.
+    /// A note on the gate's low power with few held-out problems; nil if there are enough.
     private var heldOutNote: String? {
         guard refusal == nil, let smallestGain, smallestGain >= 0.105 else { return nil }
         let points = Int((smallestGain * 20).rounded()) * 5
@@ -58,7 +58,7 @@ extension TaskExamination {
             + "\(points) points or more; with 700 rows it is 10 points"
     }
 
-    /// How many rows have a fault, for people; where a run would refuse the file for another reason, that is not called none.
+    /// The number of faulty rows as text; it avoids "none" if a run would refuse the file for another reason.
     private var faultCount: String {
         if !faults.isEmpty { return "\(faults.count)" }
         if refusal == nil { return "none" }
@@ -67,12 +67,12 @@ extension TaskExamination {
             + (judge == .model ? "see the error" : "a run would refuse the file: see the error")
     }
 
-    /// How problems that ask the same lie, for people.
+    /// The near-duplicates and their splits, as text.
     private func likenessText(_ first: Likeness) -> String {
         let leaks = likenesses.count { $0.isLeak }
         let pair = "\(unit) \(first.line) and \(unit) \(first.earlier)"
-        guard leaks > 0 else { return "\(likenesses.count) ask what another asks (\(pair)), all in the same split" }
-        return "\(likenesses.count) ask what another asks, \(leaks) across splits (\(pair), \(first.split.rawValue) and "
+        guard leaks > 0 else { return "\(likenesses.count) are near-duplicates (\(pair)), all in the same split" }
+        return "\(likenesses.count) are near-duplicates, \(leaks) across splits (\(pair), \(first.split.rawValue) and "
             + "\(first.earlierSplit.rawValue)): leave one of each out"
     }
 
@@ -80,7 +80,7 @@ extension TaskExamination {
         "\(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
     }
 
-    /// The findings for people.
+    /// The findings as text.
     func text(color: TerminalColor) -> String {
         let shares = Split.allCases.map { "\(splits[$0.rawValue] ?? 0) \($0.rawValue)" }.joined(separator: ", ")
         let again = repetitions.first.map { "\(repetitions.count) left out (\(unit) \($0.line) repeats \(unit) \($0.earlier))" } ?? "none"
@@ -92,7 +92,7 @@ extension TaskExamination {
         if let firstProblem { rows.append(["first problem", firstProblem.text]) }
         if let ranking { rows.append(ranking.row) }
         if let guessedEncoding, let guessedText {
-            rows.append(["encoding", "taken for \(guessedEncoding), as in '\(guessedText.shown)'; if that is wrong, save it as UTF-8"])
+            rows.append(["encoding", "read as \(guessedEncoding), as in '\(guessedText.shown)'; if that is wrong, save it as UTF-8"])
         }
         if let first = omissions.first {
             rows.append(["left out", "\(omissions.count) that cannot be used (\(unit) \(first.line): \(first.message))"])
@@ -150,7 +150,7 @@ extension TaskExamination {
 }
 
 extension TaskExamination.FirstProblem {
-    /// Both in a line, their middle left out where they are long.
+    /// Prompt and answer on one line, each shortened in the middle if it is long.
     var text: String {
         func short(_ text: String, _ room: Int) -> String {
             let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -162,29 +162,29 @@ extension TaskExamination.FirstProblem {
 }
 
 extension LengthDistribution {
-    /// For people.
+    /// The distribution as text.
     var text: String { "\(least) to \(most) \(unit), half up to \(median), nine of ten up to \(ninetieth)" }
 }
 
 extension JudgeRanking {
-    /// The row of a table for people.
+    /// The ranking as a table row.
     var row: [String] {
         let text =
             "right above wrong in \(Figures.percent(rightFirst.value)) \(Figures.interval(rightFirst)) of \(pairs) pairs, where 50 % is "
             + "chance; accepts \(Figures.percent(acceptedRight)) of right and \(Figures.percent(acceptedWrong)) of wrong answers"
-        return ["ranking", text + (rightFirst.low > 0.5 ? "" : "; not shown to know one from the other, so do not train on it")]
+        return ["ranking", text + (rightFirst.low > 0.5 ? "" : "; it is not shown to distinguish them, so do not train on it")]
     }
 }
 
 extension PreferenceFindings {
-    /// All of it for people.
+    /// The findings as text.
     func text(color: TerminalColor) -> String {
         let facts = rows + [["SHA-256", contentHash], ["faults", faults.isEmpty ? "none" : "\(faults.count)"]]
         let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) }).map { $0.text(file: path, unit: unit) }
         return ([table(columns: [TextColumn(""), TextColumn("")], rows: facts, color: color)] + causes).joined(separator: "\n")
     }
 
-    /// What a plan says of the file.
+    /// The table rows that a plan shows.
     var rows: [[String]] {
         let splits = Split.allCases.map { "\(preferences[$0.rawValue] ?? 0) \($0.rawValue)" }
         let singles = preferences.values.reduce(0, +) - pairs
@@ -195,7 +195,7 @@ extension PreferenceFindings {
     }
 }
 
-/// Faults of a file that have one cause: what their messages say is the same but for numbers and what is quoted.
+/// A group of faults with one cause: their messages are equal except for numbers and quoted text.
 struct FaultCause {
     /// The lines, in order.
     private(set) var lines: [Int]
@@ -220,7 +220,7 @@ struct FaultCause {
         return causes
     }
 
-    /// The first line with its message, then how many more there are and where the next ones stand.
+    /// The first line with its message, then the number of others and their first lines.
     func text(file: String, unit: RowUnit = .line) -> String {
         let others = lines.dropFirst()
         guard let first = lines.first else { return "" }
@@ -230,7 +230,7 @@ struct FaultCause {
             + (others.isEmpty ? "" : " (and \(counted(others.count, unit.rawValue)) like it: \(shown)\(more))")
     }
 
-    /// A message without its numbers and without what stands between single quotes.
+    /// A message without its numbers and its single-quoted parts.
     private static func form(of message: String) -> String {
         let parts = message.split(separator: "'", omittingEmptySubsequences: false)
         // Quotes come in pairs; an odd one is an apostrophe, and the text stays whole.

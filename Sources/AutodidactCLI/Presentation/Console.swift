@@ -2,7 +2,7 @@ import Composition
 import Foundation
 import Reports
 
-/// The two streams of a command: results on stdout, everything else for people on stderr.
+/// The two streams of a command: results on stdout, notes and progress on stderr.
 struct Console: Sendable {
     /// Whether the result is printed as JSON.
     let isJSON: Bool
@@ -13,27 +13,27 @@ struct Console: Sendable {
         self.isPlain = isPlain
     }
 
-    /// The colour of what `show` prints.
+    /// The colours for `show`.
     var color: TerminalColor { color(of: isJSON ? .error : .output) }
 
-    /// The colour of what `note` prints.
+    /// The colours for `note`.
     var noteColor: TerminalColor { color(of: .error) }
 
-    /// The columns that tables on stdout may take: no limit where it is not a terminal.
+    /// The columns that tables on stdout may take: no limit if it is not a terminal.
     var width: Int? { Terminal.output.isTerminal ? Terminal.output.width : nil }
 
     /// Whether stderr is a terminal that can be redrawn.
     var redraws: Bool { Terminal.errorsRedraw }
 
-    /// Prints a result: `value` as JSON on stdout where that was asked for, else `text`.
+    /// Prints a result on stdout: `value` as JSON with `--json`, else `text`.
     func show(_ value: some Encodable, text: @autoclosure () -> String) throws {
         try write(isJSON ? try jsonText(value) : text(), to: .standardOutput)
     }
 
-    /// Prints a part of a result for people on stdout.
+    /// Prints a part of a text result on stdout.
     func print(_ text: String) throws { try write(text, to: .standardOutput) }
 
-    /// Prints a remark for people on stderr; one that cannot be printed is not worth failing for.
+    /// Prints a note on stderr; a failure to print it is ignored.
     func note(_ text: String) { StatusLine.shared.note(text) }
 
     private func write(_ text: String, to stream: FileHandle) throws {

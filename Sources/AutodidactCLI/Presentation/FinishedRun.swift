@@ -6,13 +6,13 @@ import RunStore
 import Systems
 import Texts
 
-/// A finished run that was to be gone on with.
+/// The error for resuming a finished run, with the commands that continue from it.
 struct FinishedRun: Error, CustomStringConvertible {
     let description: String
 
     /// - Parameters:
-    ///   - lineage: Tells whether its incumbent is what it began with, so that there is nothing to take along.
-    ///   - conversation: The format that its model is asked in where none is named; nil where that is not known.
+    ///   - lineage: Shows whether the incumbent is still the base, in which case there is nothing to export.
+    ///   - conversation: The model's default conversation format; nil if it is unknown.
     init(_ manifest: RunManifest, lineage: RunHistory, store: StoreOptions, conversation: String? = nil) {
         let run = "run \(manifest.runID) is already finished"
         let places = CommandPlaces(store: store, model: manifest.model)
@@ -28,7 +28,7 @@ struct FinishedRun: Error, CustomStringConvertible {
         let anew = "autodidact run \(manifest.recipe) --task \(task)\(preferences)\(confinement)\(settings)\(places.store)"
         guard lineage.incumbent == 0 else {
             description =
-                "\(run); to go on from what it learned, export its model"
+                "\(run); to continue from its result, export its model"
                 + (manifest.isTrainedElsewhere ? ", have a service serve it," : "") + " and start a new run with it: "
                 + "'autodidact export \(manifest.runID)\(places.store)\(places.models) --model DIR', then '\(anew) --model "
                 + (manifest.isTrainedElsewhere ? "tinker+http://HOST:PORT/DIR'" : "DIR'") + gap
@@ -38,15 +38,15 @@ struct FinishedRun: Error, CustomStringConvertible {
         let base = "\(anew)\(model)\(CommandPlaces.option("--from", manifest.parentRun))\(places.models)"
         description =
             (lineage.rollbacks.last.map {
-                "\(run), and was rolled back to its base; take that back with "
+                "\(run), and was rolled back to its base; undo that with "
                     + "'autodidact rollback \(manifest.runID)\(places.store) --to \($0.after)', or start a new run: '\(base)'"
             } ?? "\(run), and its incumbent is its base; start a new run with other settings than these: '\(base)'") + gap
     }
 }
 
-/// The settings of a run that are not as by default, as the command line takes them.
+/// The settings of a run that differ from the defaults, as command-line options.
 struct ChangedSettings {
-    /// Options with a space before each: those that a setting has of its own, then one `--set` for all others; empty where none changed.
+    /// Options with a space before each: the dedicated ones, then one `--set` for all other settings; empty if none changed.
     let options: String
 
     /// The options that stand for settings.
@@ -56,12 +56,12 @@ struct ChangedSettings {
     ]
     private static let gate = "gate.enabled"
 
-    /// - Parameter conversation: The format that the run's model is asked in where none is named; nil where that is not known.
-    /// - Throws: `UnknownRecipe`, or `SettingsError` where this program does not have the settings that the run records.
+    /// - Parameter conversation: The model's default conversation format; nil if it is unknown.
+    /// - Throws: `UnknownRecipe`, or `SettingsError` if this program does not have the settings that the run records.
     init(of manifest: RunManifest, conversation: String? = nil) throws {
         var (options, others) = ("", "")
         for (key, value) in try Self.changes(of: RecipeCatalogue.recipe(named: manifest.recipe), in: manifest) {
-            // A run records the format that was meant, whether somebody chose it or not.
+            // A run records the resolved format, whether the user chose it or not.
             if key == "conversation" && value == conversation { continue }
             if key == Self.gate {
                 options += " --no-gate"
@@ -83,7 +83,7 @@ struct ChangedSettings {
 }
 
 extension ModelShelf {
-    /// The conversation format that a model of this machine is asked in where none is named; nil where its files do not tell.
+    /// The default conversation format of a local model; nil if its files do not give one.
     func usualConversation(of model: String) -> String? {
         do {
             let folder = try place(model).folder

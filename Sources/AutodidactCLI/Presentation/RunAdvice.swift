@@ -8,7 +8,7 @@ import Texts
 
 extension Advice {
 
-    /// Said after a run whose model solved none of the sealed problems; its recipe and task may be of another version's catalogue.
+    /// Advice after a run whose model solved none of the sealed problems; its recipe and task may be of another version's catalogue.
     static func nothingSolved(_ manifest: RunManifest) -> String {
         let level = "take easier problems (--level 1), another task or another model"
         let eval = "; 'autodidact eval' says what a model solves"
@@ -33,14 +33,14 @@ extension Advice {
 }
 
 extension Advice {
-    /// Said after a run that promoted nothing: the first cause that its record bears out, and what may be done about it.
+    /// Advice after a run that promoted nothing: the first cause that its record supports, with a remedy.
     static func nothingLearned(_ summary: RunSummary, _ records: [GenerationRecord], _ manifest: RunManifest) -> String {
         let course = TrainingCourse(records)
         if 2 * course.cutOff >= course.responses, course.cutOff > 0, let room = room(of: manifest) {
             if let advice = cutByContext(summary.before) { return advice }
             return cutOff("\(course.cutOff) of \(counted(course.responses, "training response"))", at: room)
         }
-        // Given answers can teach a candidate what the base never solved.
+        // Given answers can teach a candidate problems that the base never solved.
         let hasGained = records.contains { $0.decision.comparison.meanAtK.value > 0 }
         if summary.solvedNothing && course.right == 0 && !hasGained { return nothingSolved(manifest) }
         let right = summary.before.meanAtK().value
@@ -57,7 +57,7 @@ extension Advice {
     /// A base that is right so often leaves next to nothing to learn, and less to prove.
     private static let leastRight = 0.98
 
-    /// Said of a base of which no response was judged right; nil where it is not for a want of tokens.
+    /// Advice for a base without a correct response; nil if truncation is not the cause.
     static func cutOff(_ baseline: EvaluationResult, _ manifest: RunManifest) -> String? {
         room(of: manifest).flatMap { cutOff(baseline, at: $0, takesLimit: true) }
     }
@@ -66,20 +66,20 @@ extension Advice {
         "\(responses) were cut off at the limit of \(counted(room, "token")), before their end; allow more with --maximum-tokens"
     }
 
-    /// The most tokens of a response to a task from a file; nil for a task that comes with Autodidact, which states its own.
+    /// The most tokens of a response to a task file; nil for a built-in task, which fixes its own.
     private static func room(of manifest: RunManifest) -> Int? {
         guard manifest.taskFile != nil else { return nil }
         let stated = StatedSettings(manifest)?.maximumTokens ?? 0
         return stated > 0 ? stated : JSONLTask.defaultMaximumTokens
     }
 
-    /// How a run gets more held-out problems than it was evaluated on: a file may have no more.
+    /// The way to get more held-out problems; a file may have no more.
     private static func moreHeldOut(than count: Int, _ manifest: RunManifest) -> String {
         let isUsedUp = manifest.taskFile != nil && count < StatedSettings(manifest)?.evaluation?.problems ?? 0
         return isUsedUp ? "more rows in the file, of which a tenth are held out" : "--set evaluation.problems=N"
     }
 
-    /// Where the base was right always, there is nothing to learn; a verifier that accepts everything looks the same from here.
+    /// Advice for a base that is nearly always right; a verifier that accepts everything looks the same.
     private static func nothingWrong(_ right: Double, _ manifest: RunManifest) -> String {
         let finding =
             "the base is right already (\(Figures.percent(right)) on the \(manifest.resultSplit.rawValue) problems), so there is "
@@ -89,7 +89,7 @@ extension Advice {
             + "; take harder problems, or see whether verifier \(file.verifier.shown) refuses what is wrong: \(file.checkCommand())"
     }
 
-    /// Where no candidate was kept, so that only the base could be exported.
+    /// Advice for a run that kept no candidate, so that only the base could be exported.
     private static func nothingPromoted(_ records: [GenerationRecord], _ manifest: RunManifest) -> String {
         let only = "there is only the base, and nothing to export; "
         let refused = records.compactMap { record in record.decision.checks.first { !$0.isPassed } }
@@ -124,21 +124,21 @@ extension Advice {
     }
 }
 
-/// What a manifest's settings say; those of an earlier version may lack some, and then it was the default.
+/// Settings from a manifest; those that an earlier version did not record had their defaults.
 private struct StatedSettings: Decodable {
     let maximumTokens: Int?
     let evaluation: Evaluation?
 
     struct Evaluation: Decodable { let problems: Int? }
 
-    /// Nil where the settings cannot be read: whatever goes on with the run says so.
+    /// Nil if the settings cannot be decoded; resuming the run reports that error.
     init?(_ manifest: RunManifest) {
         guard let stated = try? JSONDecoder().decode(Self.self, from: Data(manifest.settings.utf8)) else { return nil }
         self = stated
     }
 }
 
-/// What the training responses of a run were, all generations together.
+/// Counts of a run's training responses over all generations.
 private struct TrainingCourse {
     var responses = 0
     /// How many were judged right.
@@ -157,9 +157,9 @@ private struct TrainingCourse {
 
 extension Advice {
 
-    /// Said after a run on a file of which no response was judged right: two causes that look alike from here.
+    /// Advice after a run on a file without a correct response, which has two causes that look alike.
     ///
-    /// What tells them apart depends on the verifier: a model or a program may judge rows that state no answer to try it with.
+    /// The way to distinguish them depends on the verifier: a model or a program may judge rows that have no answer to try it with.
     static func nothingAccepted(_ file: TaskFile) -> String {
         let card = (VerifierName(file.verifier)?.kind ?? CommandRowVerifier.self).card
         let verdicts = card.judge == .rules ? "" : "; the run's report shows what it says of some responses"

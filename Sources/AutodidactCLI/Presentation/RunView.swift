@@ -5,9 +5,9 @@ import Reports
 import Synchronization
 import Texts
 
-/// What a person sees of a run while it goes on, on stderr: a display that is redrawn, plain lines, or one line for each progress.
+/// A run's progress on stderr: a live display, plain lines, or one line for each progress event.
 final class RunView: Sendable {
-    /// How the course of a run is shown.
+    /// The form of the display.
     enum Style: Sendable {
         case live
         case lines
@@ -24,7 +24,7 @@ final class RunView: Sendable {
 
     /// A view of the run that `title` describes; nothing is shown before the first event or the first quarter of a second.
     ///
-    /// - Parameter advise: What may be done where the model solves nothing, by its evaluation.
+    /// - Parameter advise: The advice for a baseline evaluation in which the model solves nothing.
     init(
         title: String, style: Style, console: Console, clock: any WorldClock,
         advise: @escaping @Sendable (EvaluationResult) -> String? = { _ in nil }
@@ -56,7 +56,7 @@ final class RunView: Sendable {
             if let notice { writer.note(notice, at: now, width: Terminal.error.width) }
             return
         }
-        // One event at a time, so that lines stand in the order of the events.
+        // The lock keeps the lines in the order of the events.
         log.withLock { log in
             if style == .everything, case .progress(let phase, let done, let total, _) = event {
                 console.note("progress \(phase.rawValue) \(done)/\(total)")
@@ -88,16 +88,16 @@ extension RunView {
     }
 }
 
-/// What a person should know at once of what a run has come upon, besides its course.
+/// Warnings and notes on loop events, which are shown at once.
 enum Notice {
     /// The line about an event; nil for most.
     ///
-    /// - Parameter advice: What may be done where the model solves nothing.
+    /// - Parameter advice: The advice for a model that solves nothing.
     static func line(on event: LoopEvent, advice: String?) -> String? {
         switch event {
         case .verdictMissing(let phase, let cause):
             "warning: a response could not be judged: \(cause.shown); \(phase == .evaluate ? "an evaluation" : "a generation") of which "
-                + "more than 2 % cannot, and five or more, ends the work"
+                + "more than 2 % cannot, and five or more, stops the work"
         case .baseline(let result) where result.outcomes.allSatisfy { $0.correct == 0 && $0.greedy != true }:
             "note: no response of the base to the held-out problems was judged right" + (advice.map { "; \($0)" } ?? "")
         case .generationCommitted(let record): mismatch(in: record.metrics)
@@ -105,7 +105,7 @@ enum Notice {
         }
     }
 
-    /// How far a service's sampler and trainer were apart; nil for a model that is not at one.
+    /// The logprob mismatch between a service's sampler and trainer; nil for other models.
     private static func mismatch(in metrics: [String: Double]) -> String? {
         guard let mean = metrics["mismatch/mean"], let largest = metrics["mismatch/largest"], let k3 = metrics["mismatch/k3"] else {
             return nil

@@ -4,27 +4,27 @@ import Reports
 import Synchronization
 import Texts
 
-/// What a command is at, on stderr, once it takes longer than two seconds: how much is done, and the time that is left.
+/// The status line on stderr of a command that takes longer than two seconds: its progress and the remaining time.
 ///
-/// On a terminal it is one line that is rewritten and makes way for all else that is printed; elsewhere a line now and then.
+/// On a terminal it is one line that is redrawn, and erased before other output; otherwise a line is printed now and then.
 final class StatusLine: Sendable {
     static let shared = StatusLine()
 
-    /// A command that ends before says nothing of what it is at.
+    /// A command that ends sooner shows no status.
     static let patience = Duration.seconds(2)
 
     private struct State {
         var course = WorkProgress()
         var pace = Pace()
-        /// Whether the line stands on the terminal.
+        /// Whether the line is on the terminal.
         var isDrawn = false
-        /// A display that has the terminal, and shows what would stand in the line.
+        /// A display that has taken over the terminal, and shows the status itself.
         var display: Display?
     }
 
-    /// What takes the terminal for a while.
+    /// A display that takes over the terminal for a while.
     struct Display: Sendable {
-        /// Shows what is being done.
+        /// Shows the current status.
         let show: @Sendable (_ work: String?) -> Void
         /// Shows a line that stays.
         let note: @Sendable (_ text: String) -> Void
@@ -38,16 +38,16 @@ final class StatusLine: Sendable {
 
     private init() {}
 
-    /// Does a command's work, and shows what it is at.
+    /// Performs a command's work, and shows its status.
     func during<Result: Sendable>(_ work: @Sendable () async throws -> Result) async throws -> Result {
-        // Not a task: the threads of tasks are busy with what is to be shown.
+        // A timer, not a task, since the work itself occupies the cooperative threads.
         let timer = DispatchSource.makeTimerSource(queue: queue)
         timer.schedule(deadline: .now(), repeating: .milliseconds(250))
         timer.setEventHandler { [self] in tick() }
         timer.resume()
         defer {
             timer.cancel()
-            // What is being drawn just now is taken away too.
+            // Wait for a redraw in progress, so that it is erased too.
             queue.sync {}
             clear()
         }
@@ -67,10 +67,10 @@ final class StatusLine: Sendable {
         display?.note(text)
     }
 
-    /// Takes the line away, before something else is printed.
+    /// Erases the line before other output.
     func clear() { state.withLock { erase(&$0) } }
 
-    /// Has a display that takes the terminal show four times a second what would stand in the line.
+    /// Hands the status to a display that takes over the terminal, four times a second.
     func lend(to display: Display) {
         state.withLock { state in
             erase(&state)
@@ -110,18 +110,18 @@ final class StatusLine: Sendable {
         state.isDrawn = false
     }
 
-    /// What cannot be printed is not worth failing for.
+    /// Writes to stderr; a failure to print a status is ignored.
     private static func write(_ text: String) { try? FileHandle.standardError.write(contentsOf: Data(text.utf8)) }
 
-    /// When a line is due where nothing can be rewritten: after two seconds of silence, then ever more rarely, at least once a minute.
+    /// The schedule of status lines without a terminal: after two seconds of silence, then ever more rarely, at least once a minute.
     struct Pace: Sendable {
         private var last = Duration.zero
         private var pause = StatusLine.patience
 
-        /// Whether nothing has been said for so long that people wonder.
+        /// Whether the silence has lasted long enough for the next line.
         func isDue(at now: Duration) -> Bool { now - last >= pause }
 
-        /// Something was said.
+        /// Records that a line was printed.
         mutating func told(at now: Duration) {
             if isDue(at: now) { pause = min(pause * 2, .seconds(60)) }
             last = now
@@ -129,15 +129,15 @@ final class StatusLine: Sendable {
     }
 }
 
-/// How far the long works of a command have come, in words, with the time that is left; time comes in as the reading of any clock.
+/// The progress and remaining time of a command's long works, as text; times are readings of any monotonic clock.
 struct WorkProgress: Sendable {
-    /// What is known of one work since it was first seen.
+    /// A work with the time and the progress at which it was first seen.
     private struct Sight: Sendable {
         let work: LongWork
         let at: Duration
         let done: Double
 
-        /// What is done, how much of it, and how long the rest takes at the pace so far.
+        /// The work's name and progress, and its remaining time at the pace so far.
         func text(at now: Duration) -> (state: String, left: String?) {
             let present = work.done, total = Double(work.total)
             let amount =
@@ -146,7 +146,7 @@ struct WorkProgress: Sendable {
             let state = work.name + (amount.map { ": " + $0 } ?? "")
             guard present > done, present < total else { return (state, nil) }
             let pace = (present - done) / ((now - at) / .seconds(1)), left = (total - present) / pace
-            // Of what comes over a network people know how fast it can be.
+            // Downloads also show their speed, which users can judge.
             let speed = work.unit == "MB" ? "\(Figures.plain(pace.rounded())) MB/s" : nil
             let words = [speed, left < 1 ? nil : "about \(Figures.seconds(left)) left"].compactMap(\.self)
             return (state, words.isEmpty ? nil : words.joined(separator: ", "))
@@ -155,13 +155,12 @@ struct WorkProgress: Sendable {
 
     private var sights: [Sight] = []
 
-    /// Takes in what is under way now, outermost first.
+    /// Updates the works in progress, outermost first.
     mutating func see(_ works: [LongWork], at now: Duration) {
         sights = works.map { work in sights.first { $0.work === work } ?? Sight(work: work, at: now, done: work.done) }
     }
 
-    /// The outermost work and the innermost, and the time that is left for the outermost of which it is known; nil where nothing is under
-    /// way.
+    /// The outermost and the innermost work, with the remaining time of the outermost that has one; nil if no work is in progress.
     func text(at now: Duration) -> String? {
         guard let first = sights.first, let last = sights.last else { return nil }
         let texts = (sights.count > 1 ? [first, last] : [first]).map { $0.text(at: now) }

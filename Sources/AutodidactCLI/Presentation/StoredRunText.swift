@@ -10,7 +10,7 @@ struct RunEntry: Encodable {
     let recipe: String
     let task: String
     let model: String
-    /// The files that it was, where they are from a hub; absent elsewhere.
+    /// The hub repository and commit of the model; absent for other models.
     let modelSource: ModelSource?
     /// The run whose incumbent was this run's base; absent if it began with the model itself.
     let parentRun: String?
@@ -19,22 +19,22 @@ struct RunEntry: Encodable {
     let seed: UInt64
     let generations: Int
     let promotions: Int
-    /// The generation that a rollback by hand went back to, where the incumbent stands by it.
+    /// The target of a manual rollback, if that determines the present incumbent.
     let rolledBackTo: Int?
-    /// The base's mean@k: on the sealed problems where the run is finished with its present incumbent, else on the held-out ones.
+    /// The base's mean@k: on the sealed problems if the run is finished with its present incumbent, else on the held-out ones.
     let before: Double?
     /// The incumbent's, on the same problems.
     let after: Double?
-    /// All time that was spent, on what is not committed too.
+    /// All time that was spent, including uncommitted work.
     let seconds: Double
     /// How much of it was spent since the last commit; nil for a finished run.
     let uncommittedSeconds: Double?
     let weightsHash: String
-    /// Whether a gate decides what is kept.
+    /// Whether the run is gated.
     let gated: Bool
-    /// What surrounds the programs of the policy; absent where it writes none.
+    /// The confinement of the policy's programs; absent if it writes none.
     let confinement: Confinement?
-    /// The model whose majority vote the answers are; absent where they are not known to be votes.
+    /// The model whose majority vote labelled the file; absent if the answers are not known to be votes.
     let votedBy: String?
     /// Facts that weaken its result; absent if none is known.
     let caveats: [String]?
@@ -55,7 +55,7 @@ struct RunEntry: Encodable {
         caveats = run.caveats.isEmpty ? nil : run.caveats
     }
 
-    /// Where the run stands, for people.
+    /// The run's state as text.
     var standing: String {
         state.rawValue + (rolledBackTo.map { ", back at \($0)" } ?? "") + (gated ? "" : ", ungated")
             + (confinement == Confinement.none ? ", unconfined" : "")
@@ -63,15 +63,15 @@ struct RunEntry: Encodable {
             + (caveats.map { ", " + counted($0.count, "caveat") } ?? "")
     }
 
-    /// The time for people, with that of the generation that is under way or was interrupted.
+    /// The time as text, with that of the current or interrupted generation.
     var time: String {
         let part = uncommittedSeconds ?? 0
         guard part >= 0.05 else { return Figures.seconds(seconds) }
         return "\(Figures.seconds(seconds)), of which \(Figures.seconds(part)) since the last commit"
-            + (state == .interrupted ? ", on what was interrupted" : "")
+            + (state == .interrupted ? ", on the interrupted generation" : "")
     }
 
-    /// The headline for people.
+    /// The accuracy before and after, as text.
     var course: String {
         func percent(_ share: Double?) -> String { share.map(Figures.percent) ?? "–" }
         return "\(percent(before)) → \(percent(after))"
@@ -90,7 +90,7 @@ func runTable(_ runs: [RunOverview], width: Int?, color: TerminalColor) -> Strin
     return table(columns: columns, rows: rows, width: width, color: color)
 }
 
-/// How far a run has come that is not finished; `places` are what a command needs to find it and its model.
+/// The progress of an unfinished run as text; `places` are the options that locate its store and its model.
 func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: CommandPlaces, width: Int?, color: TerminalColor) -> String {
     let entry = RunEntry(run)
     let facts = table(
@@ -114,7 +114,7 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
         .joined(separator: "\n\n")
 }
 
-/// What led from one incumbent to the next, for people; nil where the base is the only one there ever was.
+/// The lineage of incumbents as text; nil if the base is the only one.
 func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: TerminalColor) -> String? {
     guard !lineage.steps.isEmpty || !lineage.rollbacks.isEmpty else { return nil }
     let steps = table(
@@ -126,7 +126,7 @@ func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: Termin
             let sources = step.data.map { "\($0.episodes) episodes \($0.sha256.map { String($0.prefix(12)) } ?? "(no digest)")" }
             let difference = step.comparison.meanAtK
             let standing = [
-                step.generation == lineage.incumbent ? "incumbent" : step.isAncestor ? "" : "taken back",
+                step.generation == lineage.incumbent ? "incumbent" : step.isAncestor ? "" : "rolled back",
                 step.isKept ? "" : "weights not kept",
             ]
             return [
@@ -147,13 +147,13 @@ func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: Termin
     return ([steps, origin] + rollbacks + sealed).joined(separator: "\n")
 }
 
-/// A result with the lineage of its run beside its own fields, and what stands now, which after a rollback is not what the result is of.
+/// A result with its run's lineage and present incumbent, which after a rollback is not the one that the result measured.
 struct WithLineage<Result: Encodable>: Encodable {
     private let result: Result
     private let lineage: RunHistory
     private let rolledBackTo: Int?
 
-    /// - Parameter rolledBackTo: The generation that a rollback by hand went back to, where the incumbent stands by it.
+    /// - Parameter rolledBackTo: The target of a manual rollback, if that determines the present incumbent.
     init(_ result: Result, _ lineage: RunHistory, rolledBackTo: Int?) {
         (self.result, self.lineage, self.rolledBackTo) = (result, lineage, rolledBackTo)
     }

@@ -5,28 +5,28 @@ import Foundation
 import Systems
 import Texts
 
-/// The words of a command line, held against the commands that there are before they are parsed.
+/// The arguments of a command line, checked against the known commands before they are parsed.
 ///
-/// The parser passes over some mistakes in silence: it shows the general help for a command that there is not, and takes the last value
-/// of an option that is given twice. A negative number it takes for an option, and misses the value of the one before.
+/// The parser ignores some mistakes: it shows the general help for an unknown command, and takes the last value of a repeated option.
+/// It also takes a negative number for an option, and then misses the value of the option before it.
 struct CommandLineWords {
-    /// The words as the parser is to read them: a negative number is part of the option whose value it is, as in `--seed=-1`.
+    /// The arguments for the parser: a negative number is joined to its option, as in `--seed=-1`.
     let all: [String]
-    /// The commands that the first words name, without the program.
+    /// The commands that the first arguments name, without the program.
     let commands: [String]
-    /// The last of them; what a group of commands does by itself is its default.
+    /// The last of them, or its default subcommand.
     private let command: any ParsableCommand.Type
-    /// What should be a command and is none.
+    /// The error for an unknown command.
     private let unknown: BadInput?
     private let rest: ArraySlice<String>
 
-    /// The words after the program's name.
+    /// Reads the arguments after the program's name.
     init(_ arguments: [String]) {
         let arguments = Self.joiningNegatives(arguments)
         all = arguments
         var commands: [String] = []
         var command: any ParsableCommand.Type = AutodidactCommand.self
-        // `help` is the parser's own, and takes the words of the command that it explains.
+        // `help` is the parser's own command, and is followed by the command that it explains.
         var rest = arguments.first == Self.help ? arguments.dropFirst() : arguments[...]
         var unknown: BadInput?
         while let word = rest.first, !word.hasPrefix("-"), !command.configuration.subcommands.isEmpty, unknown == nil {
@@ -46,7 +46,7 @@ struct CommandLineWords {
 
     private static let help = "help"
 
-    /// What a command is called: by default as its type, which must then be one word.
+    /// A command's name: by default that of its type, which must then be one word.
     static func name(of command: any ParsableCommand.Type) -> String {
         command.configuration.commandName ?? "\(command)".lowercased()
     }
@@ -67,7 +67,7 @@ struct CommandLineWords {
         word.hasPrefix("-") && word.dropFirst().first.map { $0.isASCII && $0.isNumber } == true
     }
 
-    /// Refuses a command that there is not, and an option of one value that is given several.
+    /// Refuses an unknown command, and a single-valued option that is repeated.
     func check() throws {
         if let unknown { throw unknown }
         let options = rest.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
@@ -97,7 +97,7 @@ struct CommandLineWords {
 
     /// The options of a command that take one value, with their dashes.
     ///
-    /// None where the parser describes them in a way that is not known here.
+    /// It is empty if the parser's description has an unknown format.
     private static func singleOptions(of command: any ParsableCommand.Type) -> Set<String> {
         var description = ""
         do { _ = try command.parseAsRoot(["--experimental-dump-help"]) } catch { description = command.message(for: error) }
@@ -107,7 +107,7 @@ struct CommandLineWords {
     }
 }
 
-/// As much of the parser's own description of a command as is asked for.
+/// The needed part of the parser's JSON description of a command.
 private struct Interface: Decodable {
     let command: Command
 

@@ -12,7 +12,7 @@ import Systems
 import TaskLibrary
 import Texts
 
-/// How the program ends after an error: with which text, where, and with which exit code.
+/// The message and exit code with which the program ends after an error.
 struct Ending {
     private let code: Int32
     private let text: String
@@ -38,10 +38,10 @@ struct Ending {
     static let workFailed: Int32 = 1
     static let badInput: Int32 = 2
     static let interrupted: Int32 = 130
-    /// What is said where nothing else is to be said of an interruption.
+    /// The default message after an interruption.
     static let interruption = "error: interrupted"
 
-    /// Whether somebody stopped the work, so that nothing has failed.
+    /// Whether the error is an interruption, not a failure.
     static func isInterruption(_ error: any Error) -> Bool {
         error is CancellationError || (error as? ExitCode)?.rawValue == interrupted
     }
@@ -51,7 +51,7 @@ struct Ending {
         StatusLine.shared.clear()
         if !text.isEmpty {
             let stream = code == 0 ? FileHandle.standardOutput : FileHandle.standardError
-            // The program is ending: there is nowhere left to report that its last words were lost.
+            // The program is ending, so a failure to write cannot be reported.
             try? stream.write(contentsOf: Data((text + "\n").utf8))
         }
         exit(code)
@@ -79,12 +79,12 @@ struct Ending {
         }
     }
 
-    /// What the user is told of an error, on one line.
+    /// The error's message on one line.
     static func sentence(of error: any Error) -> String {
         oneLine(error is CocoaError || error is POSIXError ? ParserMessage.lowercased(error.localizedDescription) : "\(error)")
     }
 
-    /// A text whose advice to list runs, or to make one, names the store that the command line named.
+    /// The text with the command line's `--store` added to the `run` and `runs` commands that it quotes.
     private static func inSameStore(_ text: String, arguments: [String]) -> String {
         let option = "--store"
         let joined = arguments.last { $0.hasPrefix(option + "=") }.map { String($0.dropFirst(option.count + 1)) }
@@ -95,13 +95,13 @@ struct Ending {
         }
     }
 
-    /// What the argument parser says, with the help of the very command.
+    /// The argument parser's message, with a pointer to the command's help.
     private static func usageSentence(of error: any Error, arguments: [String]) -> String {
         let words = CommandLineWords(arguments)
         let command = words.commands.map { " " + $0 }.joined()
         var message = ParserMessage.explained(
             ParserMessage.text(oneLine(AutodidactCommand.message(for: error))), by: AutodidactCommand.fullMessage(for: error))
-        // Some commands take their task as it is, others by an option.
+        // Some commands take their task as an argument, others as an option.
         if let word = message.wholeMatch(of: /unexpected argument '([^']+)'/).map({ String($0.1) }), words.takes("--task"),
             TaskName.isFile(word) || TaskName.refusal(of: word) == nil
         {
@@ -136,7 +136,7 @@ extension AdapterError {
 }
 
 extension TinkerError {
-    /// Whether another command line or setting would have been needed.
+    /// Whether the arguments or settings caused the error.
     fileprivate var isOfInput: Bool {
         switch self {
         case .unsupported, .keyInClear, .request: true
@@ -146,7 +146,7 @@ extension TinkerError {
 }
 
 extension StoreError {
-    /// Whether another command line, or another store, would have been needed.
+    /// Whether the arguments or the choice of store caused the error.
     fileprivate var isBadInput: Bool {
         switch self {
         case .disk, .cannotOpen, .diskFull, .database, .runInUse, .outOfOrder, .contradiction, .archiveDiffers: false
@@ -155,12 +155,12 @@ extension StoreError {
     }
 }
 
-/// What the argument parser and the system say, told as this program tells its own errors.
+/// Messages of the argument parser and the system, in the style of this program's errors.
 enum ParserMessage {
     private static let unknownOption = "Unknown option '"
     private static let suggestion = "'. Did you mean '"
 
-    /// A message of the argument parser; a suggestion stands only where it is near, which the parser does not ask of short options.
+    /// A message of the argument parser; its suggestion is kept only if it is close, which the parser does not check for short options.
     static func text(_ message: String) -> String {
         let parts = message.components(separatedBy: suggestion)
         guard parts.count == 2, parts[0].hasPrefix(unknownOption), parts[1].hasSuffix("'?") else { return lowercased(message) }
@@ -169,7 +169,7 @@ enum ParserMessage {
         return lowercased(parts[0]) + (isNear ? "'; did you mean '\(known)'?" : "'")
     }
 
-    /// A message about something that is missing, with what that is: the parser's whole text says so in a line of help.
+    /// A message about a missing argument, extended by that argument's help from the parser's full text.
     static func explained(_ message: String, by whole: String) -> String {
         let mark = "Help:  "
         guard message.hasPrefix("missing "), let help = whole.split(separator: "\n").first(where: { $0.hasPrefix(mark) }),
@@ -179,7 +179,7 @@ enum ParserMessage {
         return meaning.isEmpty ? message : message + ", " + lowercased(meaning.hasSuffix(".") ? String(meaning.dropLast()) : meaning)
     }
 
-    /// A sentence that begins with a word of prose, with a small first letter; for what never begins with a name or a path.
+    /// The sentence with a small first letter if it begins with an ordinary word; not for texts that may begin with a name or a path.
     static func lowercased(_ sentence: String) -> String {
         guard let first = sentence.first, let second = sentence.dropFirst().first, second.isLowercase || second == " " else {
             return sentence

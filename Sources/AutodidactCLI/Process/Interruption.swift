@@ -2,24 +2,24 @@ import Dispatch
 import Foundation
 import Synchronization
 
-/// Ctrl-C and a polite request to end (SIGINT, SIGTERM).
+/// The handler of SIGINT (Ctrl-C) and SIGTERM.
 ///
-/// The first signal cancels what the command is doing, and ends the program where that has not ended soon after: what was committed is
-/// whole whenever a program ends. The second ends the program at once. A command that ends in its own time, as a server does that first
-/// answers what is open, says so with `heeding(_:perform:)`.
+/// The first signal cancels the command's work, and ends the program if the work has not stopped soon after; commits are atomic, so this
+/// is safe. The second signal ends the program at once. A command that needs time to shut down, such as a server that drains its requests,
+/// uses `heeding(_:perform:)`.
 final class Interruption: Sendable {
     static let shared = Interruption()
 
-    /// How long what was cancelled has to end by itself; with what the system needs to clear away a large process, two seconds.
+    /// The grace period of cancelled work; with the time that the system needs to tear down a large process, the total is two seconds.
     private static let patience = DispatchTimeInterval.milliseconds(1_100)
-    /// How long the last words may take.
+    /// The time limit of the final message.
     private static let farewell = DispatchTimeInterval.milliseconds(150)
 
-    /// What the first signal does while some work is under way.
+    /// The reaction to the first signal during some work.
     private struct Reaction: Sendable {
         let number: Int
         let stop: @Sendable () -> Void
-        /// Says what is to be said where the program is ended in the midst of the work; nil where it is not.
+        /// Prints the final message if the program is ended in the middle of the work; nil if the work is never cut short.
         let lastWords: (@Sendable () -> Void)?
     }
 
@@ -27,7 +27,7 @@ final class Interruption: Sendable {
         var reactions: [Reaction] = []
         var begun = 0
         var hasArrived = false
-        /// Whether the last words are being said: nothing else is to be printed then.
+        /// Whether the final message is being printed, after which nothing else may be.
         var isLeaving = false
     }
 
@@ -52,8 +52,8 @@ final class Interruption: Sendable {
 
     /// Does the work in a task that the first signal cancels; `notice` is called before that.
     ///
-    /// - Parameter lastWords: Says what is to be said where the program is ended because the work did not end.
-    /// - Throws: `CancellationError` once a signal has come, whatever the work came to.
+    /// - Parameter lastWords: Prints the final message if the program is ended because the work did not stop.
+    /// - Throws: `CancellationError` once a signal has come, whatever the work's result.
     func stopping<Result: Sendable>(
         notice: @escaping @Sendable () -> Void = {},
         lastWords: @escaping @Sendable () -> Void = { StatusLine.shared.note(Ending.interruption) },
@@ -73,7 +73,7 @@ final class Interruption: Sendable {
             let result = try await task.value
             if !task.isCancelled { return result }
         } catch {
-            // What a work says that was cut short is no failure of its own.
+            // An error of cancelled work is not a failure of its own.
             if !task.isCancelled { throw error }
         }
         throw CancellationError()
@@ -88,7 +88,7 @@ final class Interruption: Sendable {
         return try await work()
     }
 
-    /// The number of the reaction; nil where a signal has come already.
+    /// The number of the reaction; nil if a signal has come already.
     private func begin(lastWords: (@Sendable () -> Void)?, _ stop: @escaping @Sendable () -> Void) -> Int? {
         state.withLock { state in
             guard !state.hasArrived else { return nil }
@@ -98,7 +98,7 @@ final class Interruption: Sendable {
         }
     }
 
-    /// Ends a reaction; where the program is leaving, it does not return before that.
+    /// Ends a reaction; if the program is exiting, it blocks until the exit.
     private func end(_ number: Int) {
         let isLeaving = state.withLock { state in
             state.reactions.removeAll { $0.number == number }
@@ -107,7 +107,7 @@ final class Interruption: Sendable {
         if isLeaving { Thread.sleep(forTimeInterval: 60) }
     }
 
-    /// Whether some work has not ended, so that the program has to say its last words.
+    /// Whether some work has not stopped, so that the final message must be printed.
     private func isLeaving(_ number: Int) -> Bool {
         state.withLock { state in
             state.isLeaving = state.reactions.contains { $0.number == number }
@@ -123,7 +123,7 @@ final class Interruption: Sendable {
         guard let reaction else { leave() }
         if let lastWords = reaction.lastWords {
             let end = DispatchTime.now() + Self.patience
-            // They may have to look something up, and must not keep the program.
+            // The final message may need a slow lookup, which must not delay the exit.
             DispatchQueue(label: "autodidact.last-words").asyncAfter(deadline: end) { [self] in
                 if isLeaving(reaction.number) { lastWords() }
             }

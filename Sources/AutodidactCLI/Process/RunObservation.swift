@@ -7,12 +7,12 @@ import RunStore
 import Serving
 import Synchronization
 
-/// What machines are told of a run: its log and its metrics, as far as they were asked for.
+/// The structured log and the metrics endpoint of a run, as far as they were requested.
 ///
 /// Nothing of a run depends on it.
 final class RunObservation: Sendable {
     private let logger: Logger?
-    /// Told where the metrics are.
+    /// Logs the address of the metrics.
     private let serverLogger: Logger
     private let metrics: RunMetrics
     private let server: MetricsServer?
@@ -20,9 +20,9 @@ final class RunObservation: Sendable {
     /// The log of the run, once there is one.
     private let log = Mutex<RunLog?>(nil)
 
-    /// Opens what was asked for, nil where nothing was; nothing listens yet.
+    /// Opens the requested outputs, or returns nil if there are none; the server does not listen yet.
     ///
-    /// - Throws: `BadInput` where a log, an address or a token cannot be taken.
+    /// - Throws: `BadInput` for an unusable log file, address or token.
     init?(log options: LogOptions, metrics: MetricsOptions, clock: any WorldClock, console: Console) throws(BadInput) {
         if options.file == nil && metrics.address == nil { return nil }
         let opened = try options.opened(clock: clock, console: console)
@@ -37,7 +37,7 @@ final class RunObservation: Sendable {
 
     /// Does the work while the metrics can be read; a failure is logged.
     ///
-    /// - Throws: `BadInput` where the address is taken, before any work; else what the work throws.
+    /// - Throws: `BadInput` before any work if the address is in use; else the work's errors.
     func during<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
         do {
             return try await serving(work)
@@ -54,7 +54,7 @@ final class RunObservation: Sendable {
         }
     }
 
-    /// A run is about to begin or to go on; the result is told its events.
+    /// Records that a run begins or resumes, and returns the observer of its events.
     func begin(_ run: RunSetup) -> @Sendable (LoopEvent) -> Void {
         let log = logger.map { RunLog(run.manifest, logger: $0) }
         self.log.withLock { $0 = log }
@@ -70,7 +70,7 @@ final class RunObservation: Sendable {
         guard let server else { return try await work() }
         do {
             return try await server.serving { [console] in
-                console.note("metrics are no longer served (\($0)); the run goes on")
+                console.note("metrics are no longer served (\($0)); the run continues")
             } perform: { [console, serverLogger] address in
                 console.note("metrics at http://\(address)/metrics")
                 serverLogger.info("metrics served", metadata: ["address": "\(address)"])
@@ -84,7 +84,7 @@ final class RunObservation: Sendable {
 
 /// An endpoint that shows the metrics of a run while it goes on.
 struct MetricsOptions: ParsableArguments {
-    /// Where the token is looked for unless a file is named.
+    /// The environment variable of the token, unless a file is named.
     static let variable = "AUTODIDACT_METRICS_TOKEN"
 
     @Option(
@@ -105,9 +105,9 @@ struct MetricsOptions: ParsableArguments {
         if tokenFile != nil && address == nil { throw ValidationError("--metrics-token-file needs --metrics, the address to serve at") }
     }
 
-    /// The server; nil where none was asked for.
+    /// The server; nil if none was asked for.
     ///
-    /// - Throws: `BadInput` for an address or a token that cannot be taken.
+    /// - Throws: `BadInput` for an unusable address or token.
     func server(logger: Logger, text: @escaping @Sendable () -> String) throws(BadInput) -> MetricsServer? {
         guard let address else { return nil }
         do {

@@ -14,10 +14,10 @@ public struct JudgeRanking: Sendable, Encodable {
     /// The share of the wrong responses that it accepts.
     public let acceptedWrong: Double
 
-    /// The most rows that it is asked about: those whose answers `check` has it judge anyway.
+    /// The most rows that are ranked: those whose answers `check` sends to the judge anyway.
     private static let mostRows = 64
 
-    /// Asks the judge of a task; nil where no model judges, or no two rows state different answers.
+    /// Queries the judge of a task; nil if no model judges, or no two rows have different answers.
     init?(of task: JSONLTask) async {
         guard task.verifier.version.hasPrefix("judge/") else { return nil }
         let answered = task.problems.compactMap { _, problem in task.solution(to: problem).map { (problem: problem, answer: $0) } }
@@ -43,12 +43,12 @@ public struct JudgeRanking: Sendable, Encodable {
         (acceptedRight, acceptedWrong) = (accepted(0), accepted(1))
     }
 
-    /// Case, white space and a final point make no other answer.
+    /// An answer without case, white space and punctuation, for comparison.
     private static func folded(_ answer: String) -> String { answer.lowercased().filter { $0.isLetter || $0.isNumber || $0 == "-" } }
 }
 
 extension Problem {
-    /// The problem as a judge is asked about rows that state no answer.
+    /// The problem without its answer, as the judge sees rows that have none.
     fileprivate var withoutAnswer: Problem {
         let reference = JudgeReference(rubric: JudgeReference(reference)?.rubric).text
         return Problem(task: task, canonical: id, prompt: prompt, reference: reference, level: level)

@@ -24,7 +24,7 @@ public struct PreferenceFindings: Sendable, Encodable {
     init(_ content: PreferenceFile, path: String, faults found: [TaskFileError] = []) {
         (self.path, contentHash, unit) = (path, content.contentHash, content.unit)
         faults = found.map { TaskExamination.Fault(line: $0.line ?? 0, message: "\($0.fault)") }
-        // Where no row can be used, those with faults are all that there is to tell.
+        // If no row is usable, only the faulty rows are reported.
         let own = found.isEmpty || !content.preferences.isEmpty ? content.refusal : nil
         refusal = TaskExamination.refusal(of: path, for: [TaskExamination.faultCount(found.count, of: path, unit), own])
         preferences = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0.rawValue, content.count($0)) })

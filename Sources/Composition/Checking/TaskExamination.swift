@@ -87,7 +87,7 @@ public struct TaskExamination: Sendable, Encodable {
     /// The judge's ranking accuracy; nil if no model judges, a run would refuse the file, or the rows have no answers.
     public private(set) var ranking: JudgeRanking?
 
-    /// So many different answers are shown with their rows: kinds of which a row may have a misspelt one.
+    /// The most distinct answers that are listed; among so few classes, a misspelt one stands out.
     private static let fewAnswers = 20
 
     /// A duplicate row.
@@ -132,7 +132,7 @@ public struct TaskExamination: Sendable, Encodable {
         public let tokens: Int?
     }
 
-    /// Reads and tries the task; `tell` gets a line where the verifier lets wait.
+    /// Examines the task and tries its verifier; `tell` gets a note if the verifier is slow to answer.
     init(
         _ task: JSONLTask, faults found: [TaskFileError], reader: PromptReader?, taught: [String],
         tell: @escaping @Sendable (String) -> Void
@@ -151,7 +151,7 @@ public struct TaskExamination: Sendable, Encodable {
         }
         faults = found.map { Fault(line: $0.line ?? 0, message: "\($0.fault)") } + refused
         remarks = task.remarks
-        // It is asked once; of the other verifiers, many rows take their time.
+        // Only a user's program gets the note: other verifiers are slow because of the number of rows.
         let solutions =
             task.rowVerifier.card.judge == .program
             ? await FirstVerdict.awaited(tell: tell) { await KnownSolutions(of: task) } : await KnownSolutions(of: task)
@@ -195,7 +195,7 @@ public struct TaskExamination: Sendable, Encodable {
         if refusal == nil { ranking = await JudgeRanking(of: task) }
     }
 
-    /// Adds what a model was measured to solve.
+    /// Adds a model's measured accuracy.
     mutating func add(_ accuracy: EvalResultJSON) {
         self.accuracy = accuracy
         advice = accuracy.meanAtK.value > 0 ? nil : Advice.nothingToLearnFrom(verifier: verifier, accepts: acceptedAnswers > 0)
@@ -222,18 +222,18 @@ public struct TaskExamination: Sendable, Encodable {
         return refusal(of: task.file, for: reasons)
     }
 
-    /// Whether a file that is too small has rows enough once those with faults are mended, so that these alone are to be told.
+    /// Whether a file that is too small would be large enough with its faulty rows mended; then only the faults are reported.
     private static func isEnough(_ error: TaskFileError, with faults: Int) -> Bool {
         guard case .tooFew(_, _, _, let rows, let enough) = error.fault else { return false }
         return faults > 0 && rows + faults >= enough
     }
 
-    /// How many rows of a file have a fault, for people; nil where none has.
+    /// The number of faulty rows as a sentence; nil if there are none.
     static func faultCount(_ faults: Int, of file: String, _ unit: RowUnit) -> String? {
         faults == 0 ? nil : "\(file): \(counted(faults, unit.rawValue)) \(faults == 1 ? "has a fault" : "have faults")"
     }
 
-    /// All reasons in one sentence, which names the file once; nil where there is none.
+    /// All reasons in one sentence, which names the file once; nil if there is none.
     static func refusal(of file: String, for reasons: [String?]) -> String? {
         let known = reasons.compactMap(\.self), start = file + ": "
         guard let first = known.first else { return nil }
@@ -241,9 +241,9 @@ public struct TaskExamination: Sendable, Encodable {
         return ([first] + others).joined(separator: "; ")
     }
 
-    /// The gain in mean@k, as a share, that so many held-out problems show in four of five first generations.
+    /// The gain in mean@k, as a share, that the first generation's gate detects with a power of 80 % on so many held-out problems.
     ///
-    /// The differences of single problems are taken to deviate by 0.3, as they often do.
+    /// It assumes a standard deviation of 0.3 for the differences on single problems, which is typical.
     private static func smallestGain(on heldOut: Int) -> Double? { heldOut == 0 ? nil : 2.72 * 0.3 / Double(heldOut).squareRoot() }
 }
 
@@ -262,7 +262,7 @@ public struct LengthDistribution: Sendable, Encodable, Equatable {
     /// The maximum.
     public let most: Int
 
-    /// The distribution of these lengths, each quantile one that occurs; nil where there is none.
+    /// The distribution of these lengths, by nearest-rank quantiles; nil if there are none.
     init?(_ lengths: [Int], unit: String) {
         guard let least = lengths.min(), let most = lengths.max() else { return nil }
         let sorted = lengths.sorted()

@@ -47,7 +47,7 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
         ]
     }
 
-    /// Tries the walls, and one program within them; only tasks that run programs need them.
+    /// Starts the sandbox and runs one program in it; only tasks that run programs need it.
     private static func sandbox() async -> Check {
         do {
             let runner = try PythonRunner(try await .confined(), waiting: 1)
@@ -58,7 +58,7 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
                 throw error
             }
             await runner.close()
-            return Check(need: "sandbox", isMet: true, finding: "bubblewrap's walls hold, and a program was judged", isRequired: false)
+            return Check(need: "sandbox", isMet: true, finding: "bubblewrap's isolation works, and a program was judged", isRequired: false)
         } catch {
             return Check(need: "sandbox", isMet: false, finding: "\(error)", isRequired: false)
         }

@@ -1,6 +1,6 @@
 package import Remote
 
-/// Wrong usage or bad input that no other part has an error for.
+/// An error in the caller's arguments or input files, for which no more specific type exists.
 public struct BadInput: Error, Hashable, CustomStringConvertible {
     /// One sentence with the cause and the remedy.
     public let description: String
@@ -11,7 +11,7 @@ public struct BadInput: Error, Hashable, CustomStringConvertible {
     }
 }
 
-/// Work that failed for a reason that no other part has an error for.
+/// A failure during the work, for which no more specific type exists.
 public struct WorkFailed: Error, Hashable, CustomStringConvertible {
     /// One sentence with the cause and the remedy.
     public let description: String
@@ -23,7 +23,7 @@ public struct WorkFailed: Error, Hashable, CustomStringConvertible {
 }
 
 extension OpenAIError {
-    /// Whether another command line or setting would have been needed.
+    /// Whether the arguments or settings caused the error.
     package var isOfInput: Bool {
         switch self {
         case .unsupported, .keyInClear, .request, .refused(_, 404, _), .unauthorized: true

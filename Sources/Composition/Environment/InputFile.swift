@@ -3,23 +3,23 @@ package import Foundation
 import RunStore
 import Texts
 
-/// A file that the command line names: of any origin, so its kind and size are known before it is read.
+/// An untrusted input file, whose type and size are checked before it is read.
 package struct InputFile {
     private let url: URL
     private let name: String
-    /// In bytes; nil where the system does not say.
+    /// The size in bytes; nil if the system does not report it.
     package let size: Int?
 
     /// Looks at the file at `path`, which messages call `kind`, such as `settings file`.
     ///
-    /// - Throws: `BadInput` where there is none, or something else than a file.
+    /// - Throws: `BadInput` if it does not exist or is not a regular file.
     package init(_ path: String, kind: String) throws(BadInput) {
         name = "the \(kind) '\(path)'"
         url = URL(fileURLWithPath: path).resolvingSymlinksInPath()
         guard World.system.disk.exists(url) else {
             throw BadInput("\(name) cannot be read: there is no such file; check its path from the working directory")
         }
-        // What cannot be looked at cannot be read either, and reading says why.
+        // If the attributes cannot be read, neither can the file, and `read` reports the reason.
         let attributes = (try? FileManager.default.attributesOfItem(atPath: url.path)) ?? [:]
         if let type = attributes[.type] as? FileAttributeType, type != .typeRegular {
             throw BadInput("\(name) is a \(type == .typeDirectory ? "folder" : "device or pipe"), not a file; name a file")

@@ -3,20 +3,19 @@ import Foundation
 import Remote
 import RunStore
 
-/// Where the key of a model that computes elsewhere is read from: the file that an option names, else a variable of the environment, else
-/// the one that the programs of the service's maker read.
+/// The sources of a remote model's API key, in order: the file that an option names, our environment variable, the vendor's variable.
 package struct KeyPlace: Sendable {
     package let option: String
     package let variable: String
-    /// What messages call a key that no file was named for.
+    /// The name in messages of a key that comes from the environment.
     private let name: String
 
-    /// The key of the model that is worked with.
+    /// The key of the model that is trained or evaluated.
     package static let model = KeyPlace(option: "--api-key-file", variable: "AUTODIDACT_API_KEY", name: "the API key")
     /// The key of a model that judges.
     package static let judge = KeyPlace(option: "--judge-key-file", variable: "AUTODIDACT_JUDGE_KEY", name: "the judge's key")
 
-    /// The key that was given for the model, wherever it computes; nil where none was.
+    /// The key from the file or from our variable, for any address; nil if neither is given.
     package func givenKey(
         in file: String?, environment: [String: String] = ProcessInfo.processInfo.environment
     ) throws(BadInput) -> Secret? {
@@ -28,7 +27,7 @@ package struct KeyPlace: Sendable {
         }
     }
 
-    /// The key for a model at an address; nil where there is none.
+    /// The key for a model at an address; nil if there is none.
     package func key(
         in file: String?, for url: String, environment: [String: String] = ProcessInfo.processInfo.environment
     ) throws(BadInput) -> Secret? {
@@ -40,12 +39,12 @@ package struct KeyPlace: Sendable {
     }
 }
 
-/// A key that other programs read too: it is sent to its own service alone, and never in clear.
+/// An API key in a vendor's standard environment variable; it is sent only to that vendor, and never unencrypted over a network.
 package struct MakersKey: Sendable {
     package let variable: String
-    /// Scheme, host and port of the maker's service.
+    /// Scheme, host and port of the vendor's service.
     private let home: String
-    /// The variable that names another place for which the key is meant; nil where there is none.
+    /// The variable that overrides the vendor's base URL; nil if there is none.
     private let addressVariable: String?
 
     package static let all = [
@@ -53,7 +52,7 @@ package struct MakersKey: Sendable {
         MakersKey(variable: "TINKER_API_KEY", home: "https://tinker.thinkingmachines.dev", addressVariable: nil),
     ]
 
-    /// Whether it is set, and meant for the place of an address.
+    /// Whether the key is set, and meant for the origin of this URL.
     package func isFor(_ url: String, in environment: [String: String]) -> Bool {
         guard environment[variable]?.isEmpty == false, let place = Self.place(url) else { return false }
         let own = [home, addressVariable.flatMap { environment[$0] }].compactMap { $0.flatMap(Self.place) }
@@ -67,7 +66,7 @@ package struct MakersKey: Sendable {
         let port: Int
     }
 
-    /// Another port or scheme may be somebody else's.
+    /// The origin of a URL; another port or scheme may belong to another party.
     private static func place(_ url: String) -> Place? {
         guard let parts = URLComponents(string: url), let scheme = parts.scheme?.lowercased(), let host = parts.host?.lowercased() else {
             return nil
@@ -78,7 +77,7 @@ package struct MakersKey: Sendable {
 }
 
 extension RunEnvironment {
-    /// The key for models of one place; nil where there is none, or all are of this machine.
+    /// The key for models of one server; nil if there is none, or all models are local.
     ///
     /// - Throws: As `keys(for:)`.
     package func key(for models: [ModelName]) throws(BadInput) -> Secret? {
@@ -86,13 +85,13 @@ extension RunEnvironment {
         return keys.compactMap(\.self).first
     }
 
-    /// The key for each of these models, nil where it has none or is of this machine.
+    /// The key for each of these models; nil for a model that has none or is local.
     ///
-    /// - Throws: `BadInput` for a key that cannot be taken, has no use, or would go to two places.
+    /// - Throws: `BadInput` for a key that is invalid, has no use, or would be sent to two servers.
     package func keys(for models: [ModelName]) throws(BadInput) -> [Secret?] {
         let places = Set(models.compactMap(\.url))
         guard !places.isEmpty else {
-            if keyFile != nil { throw BadInput("--api-key-file would have no effect: the model is one of this machine") }
+            if keyFile != nil { throw BadInput("--api-key-file would have no effect: the model is local") }
             return models.map { _ in nil }
         }
         if places.count > 1, try KeyPlace.model.givenKey(in: keyFile) != nil {

@@ -2,37 +2,37 @@ package import Autodidact
 package import Foundation
 import RunStore
 
-/// Where the command line asks for something to be written: one rule for all options, held before any work.
+/// The checks of an output path, which are the same for all options and are made before any work.
 ///
-/// The folder above has to be there, a file is not named where a folder is meant or the other way round, and what was made at a cost (a
-/// model, an adapter, episodes, an archive) is never replaced. A report, a plot or a page is made anew from its records at any time, so it
-/// is; stores and folders of studies are added to.
+/// The parent folder must exist, and a file is refused in place of a folder or the other way round. Costly outputs (a model, an adapter,
+/// episodes, an archive) are never overwritten. Reports, plots and pages can be regenerated at any time, so they are. Stores and folders
+/// of studies are added to.
 package enum OutputPath {
-    /// A file that is not there yet; messages call it `what`, such as `--episodes`.
+    /// A file that does not exist yet; messages call it `what`, such as `--episodes`.
     package static func newFile(_ path: String, for what: String) throws(BadInput) -> URL {
         try fresh(try file(path, for: what), path, for: what)
     }
 
-    /// A folder that is not there yet.
+    /// A folder that does not exist yet.
     package static func newFolder(_ path: String, for what: String) throws(BadInput) -> URL {
         try fresh(try folder(path, for: what), path, for: what)
     }
 
-    /// A file that is made, or made anew.
+    /// A file that may be created or overwritten.
     package static func file(_ path: String, for what: String) throws(BadInput) -> URL {
         let url = try below(path, for: what)
         if isFolder(url) { throw BadInput("\(what): '\(path)' is a folder, not a file; name a file in it") }
         return url
     }
 
-    /// A folder that is made, or added to.
+    /// A folder that may be created or added to.
     package static func folder(_ path: String, for what: String) throws(BadInput) -> URL {
         let url = try below(path, for: what)
         if isThere(url) && !isFolder(url) { throw BadInput("\(what): '\(path)' is a file, not a folder; name a folder") }
         return url
     }
 
-    /// A folder that is there when this returns, made where it was not: whether one can be made shows only when it is.
+    /// A folder that is created now if necessary, since only the attempt shows whether that is possible.
     package static func madeFolder(_ path: String, for what: String, on disk: some Disk) throws(BadInput) -> URL {
         let url = try folder(path, for: what)
         if isThere(url) { return url }

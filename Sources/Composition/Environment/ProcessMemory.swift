@@ -8,9 +8,9 @@ import Foundation
     import Musl
 #endif
 
-/// The memory that this process has taken.
+/// The resident memory of this process.
 package enum ProcessMemory {
-    /// The largest resident size so far, in millions of bytes; 0 where the system does not tell.
+    /// The peak resident size, in millions of bytes; 0 if the system does not report it.
     package static var peakMegabytes: Double {
         var usage = rusage()
         #if canImport(Glibc)
@@ -26,13 +26,13 @@ package enum ProcessMemory {
         #endif
     }
 
-    /// What is held now, in millions of bytes, from where a new peak starts; the old peak where the system cannot forget it.
+    /// Resets the peak and returns the current resident size, in millions of bytes; the old peak if the system cannot reset it.
     package static func presentPeak() -> Double {
         forgetPeak()
         return peakMegabytes
     }
 
-    /// Starts a new peak from what is held now; where the system has no such call (it is Linux's alone), the old peak stands.
+    /// Resets the peak to the current resident size; only Linux supports this, and on other systems the old peak remains.
     package static func forgetPeak() {
         guard let file = FileHandle(forWritingAtPath: "/proc/self/clear_refs") else { return }
         try? file.write(contentsOf: Data("5".utf8))

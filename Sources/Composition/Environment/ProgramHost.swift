@@ -9,10 +9,10 @@ import Synchronization
 package import TaskLibrary
 import Tensors
 
-/// What a command runs or asks outside of itself: programs that a model wrote, the user's executables, and models that compute elsewhere.
+/// The owner of a request's external resources: sandboxed programs, the user's verifier processes, and connections to remote models.
 ///
-/// Tasks are opened first, and those that run programs take the host as their runner; then it is made ready, or refuses, before any work;
-/// it is closed when the command ends, whatever ended it.
+/// Tasks are opened first, and those that run programs take the host as their runner. `prepare` then starts the resources, or throws,
+/// before any work. They are closed when the request ends, also after an error.
 package final class ProgramHost: ProgramRunner {
     package let confinement: Confinement
     /// The machine that judges are opened on, and the receiver of notes.
@@ -24,9 +24,9 @@ package final class ProgramHost: ProgramRunner {
         var runner: PythonRunner?
         /// Judges that are not connected yet.
         var judges: [EndpointJudge] = []
-        /// How sampler and trainer of a service differed.
+        /// The logprob mismatch between a service's sampler and trainer.
         var mismatch = MismatchReading.none
-        /// Models elsewhere, the first opened first, with what messages call them.
+        /// Open remote models, in the order of opening, with their names for messages.
         var closing: [(name: String, close: @Sendable () async throws -> Void)] = []
         var verifiers: [CommandVerifier] = []
     }
@@ -35,7 +35,7 @@ package final class ProgramHost: ProgramRunner {
         (self.confinement, self.environment) = (confinement, environment)
     }
 
-    /// Does a command's work with a host of its own.
+    /// Performs work with a new host, and closes the host afterwards.
     package static func with<Result>(
         _ confinement: Confinement = .sandbox, in environment: RunEnvironment = RunEnvironment(),
         _ work: (ProgramHost) async throws -> Result
@@ -52,10 +52,10 @@ package final class ProgramHost: ProgramRunner {
         return result
     }
 
-    /// What a manifest records: nil where no task runs programs.
+    /// The confinement for the manifest; nil if no task runs programs.
     package var recorded: Confinement? { state.withLock { $0.isNeeded } ? confinement : nil }
 
-    /// The host itself, needed from now on.
+    /// Marks the program runner as needed, and returns the host as that runner.
     package func needed() -> any ProgramRunner {
         state.withLock { $0.isNeeded = true }
         return self
@@ -66,7 +66,7 @@ package final class ProgramHost: ProgramRunner {
         try TaskCatalogue.family(named: slug, runner: needed)
     }
 
-    /// The verifier of that name, with what it needs to judge; `rubric` is for a model.
+    /// The verifier of that name, with the runners that it needs; `rubric` is for a judge model.
     ///
     /// - Throws: `CommandVerifierError` if a file is not executable; `BadInput` if a pattern is invalid, SQLite is too old, or a model
     ///   cannot judge.
@@ -87,16 +87,16 @@ package final class ProgramHost: ProgramRunner {
         }
     }
 
-    /// Connects to a judge when the host is made ready.
+    /// Registers a judge, to which `prepare` connects.
     package func willConnect(to judge: EndpointJudge) { state.withLock { $0.judges.append(judge) } }
 
-    /// Starts what the tasks need, and sees that the user's own verifier of `task` judges at all; nothing where there is neither.
+    /// Starts the program runner, connects to judges, and checks that the user's verifier of `task` answers, as far as each is needed.
     ///
     /// It may be called again for a later run: the runner is started once, and each judge is connected once.
     ///
-    /// - Parameter backend: How a judge is asked that computes elsewhere.
-    /// - Throws: `SandboxError` where the walls do not hold here, `BadInput` where nothing runs that could go without them, or where
-    ///   the verifier fails.
+    /// - Parameter backend: The settings of a remote judge.
+    /// - Throws: `SandboxError` if the sandbox does not work on this machine; `BadInput` if `--unsafe-exec` has no effect, or the
+    ///   verifier fails.
     package func prepare(judging task: OpenedTask? = nil, backend: BackendSettings = BackendSettings()) async throws {
         try await startRunner()
         for judge in state.withLock({ $0.judges }) {
@@ -123,7 +123,7 @@ package final class ProgramHost: ProgramRunner {
     /// Whether a program passes its tests; unscorable before the host is ready.
     package func verdict(on program: String, under tests: ProgramTests) async -> Verdict {
         guard let runner = state.withLock({ $0.runner }) else {
-            return .unscorable(reason: "nothing was made ready to run programs in")
+            return .unscorable(reason: "the program runner has not been started")
         }
         return await runner.verdict(on: program, under: tests)
     }
@@ -135,9 +135,9 @@ package final class ProgramHost: ProgramRunner {
         }
         let note = environment.notify
         if ended.mismatch.tokens > 0 { note("sampler and trainer of the service: \(ended.mismatch)") }
-        // What could not be let go of is told, and does not change what the command came to.
+        // A failure to close is reported, and does not change the result.
         for (name, close) in ended.closing.reversed() {
-            do { try await close() } catch { note("note: while letting go of \(name): \(error)") }
+            do { try await close() } catch { note("note: while closing the connection to \(name): \(error)") }
         }
         await ended.runner?.close()
         for verifier in ended.verifiers { await verifier.close() }
@@ -159,7 +159,7 @@ extension ProgramHost {
         default:
             throw SettingsError.outOfRange(
                 key: "conversation", value: conversation,
-                allowed: "\(ConversationFormat.automatic) (a chat, which an endpoint lays out itself) or \(ConversationFormat.plain.name)")
+                allowed: "\(ConversationFormat.automatic) (a chat, which the endpoint formats itself) or \(ConversationFormat.plain.name)")
         }
         let policy = try await OpenAIPolicy.open(
             address, key: key, from: .model, form: form, settings: settings, tell: environment.notify)
@@ -167,9 +167,9 @@ extension ProgramHost {
         return policy
     }
 
-    /// Connects to a training service and makes an adapter; `seed` names its first weights.
+    /// Connects to a training service and creates an adapter, which `seed` initialises.
     ///
-    /// - Throws: `TinkerError`, `ConversationError`, or `BadInput` where the tokenizer cannot be read.
+    /// - Throws: `TinkerError`, `ConversationError`, or `BadInput` if the tokenizer cannot be read.
     package func service(
         _ address: ServiceAddress, key: Secret?, conversation: String, instruction: String = "", settings: BackendSettings, seed: SeedTree
     ) async throws -> (policy: TinkerPolicy, text: LocalText) {

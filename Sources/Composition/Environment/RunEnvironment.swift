@@ -3,7 +3,7 @@ public import RunStore
 import TaskLibrary
 public import Tensors
 
-/// The machine that a run is performed on; nothing in it changes a result.
+/// The environment of a request: model folders, cores, API keys, clock and the receiver of notes; none of it changes a result.
 public struct RunEnvironment: Sendable {
     /// The folder of named models; nil for `Models` in the working directory or above it, else the program's own.
     public var modelsFolder: String?
@@ -41,7 +41,7 @@ public struct RunEnvironment: Sendable {
         try await shelf().fetch([model], environment: self)
     }
 
-    /// Performs a long step of the setup, which the front end may cancel after showing the notice.
+    /// Performs a long step, which the front end may cancel after showing the notice.
     package func interruptible<Result: Sendable>(
         notice: String, _ work: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
@@ -55,7 +55,7 @@ public struct RunEnvironment: Sendable {
     }
 }
 
-/// The parts of an interactive program that downloads and votes use: signals and a progress display.
+/// The services of an interactive program that requests use: signal handling and a progress display.
 package protocol FrontEnd: Sendable {
     /// Performs work that a signal cancels, and shows the notice if one does.
     func interruptible<Result: Sendable>(notice: String, _ work: @escaping @Sendable () async throws -> Result) async throws -> Result
@@ -63,7 +63,7 @@ package protocol FrontEnd: Sendable {
     func display(titled title: String, clock: any WorldClock) -> any ProgressDisplay
 }
 
-/// Shows the progress of one piece of work.
+/// A display of the progress of one piece of work.
 package protocol ProgressDisplay: Sendable {
     /// Shows an event.
     func receive(_ event: LoopEvent)

@@ -15,14 +15,14 @@ package struct TensorBoardFolder: Sendable {
 
     /// A new event file that grows as figures are added.
     ///
-    /// If it cannot be written later on, `notify` is told once and the work goes on.
+    /// If a later write fails, `notify` gets one warning and the work continues.
     package func liveLog(of id: String, notify: @escaping @Sendable (String) -> Void) throws(BadInput) -> TensorBoardLog {
         let file: AppendedFile
         do { file = try AppendedFile(try newFile(of: id).path) } catch { throw BadInput("--tensorboard: \(error)") }
         let sink = LogSink {
             try file.append($0)
         } failed: {
-            notify("the event file for TensorBoard cannot be written any more (\($0)); the work goes on without it")
+            notify("the event file for TensorBoard cannot be written any more (\($0)); the work continues without it")
         }
         // A reader stops at a torn record, so nothing is added after a failure.
         return TensorBoardLog(time: clock.secondsSince1970()) { if sink.failure == nil { sink.append(bytes: $0) } }

@@ -18,22 +18,22 @@ package enum Versions {
         #endif
     }
 
-    /// What decides results on any task.
+    /// The versions that affect results on any task.
     package static var engineOnly: [String: String] {
         ["autodidact": engine, "instructions": MatrixProduct.instructionSet, "swift": swift]
     }
 
-    /// What decides the figures of a study: also the very program, since recipes and measuring change between releases.
+    /// The versions that affect a study, including the executable's hash, since recipes and measurements change between releases.
     package static func ofStudies() throws -> [String: String] {
         guard let program = Bundle.main.executableURL else { return engineOnly }
         let digest = ContentHash.hexadecimal(of: [UInt8](try Data(contentsOf: program)))
         return engineOnly.merging(["program": String(digest.prefix(16))]) { $1 }
     }
 
-    /// The name under which a manifest records the chat template that its model is asked by.
+    /// The key under which a manifest records the digest of the model's chat template.
     package static let template = "template"
 
-    /// What a manifest records.
+    /// The versions that a manifest records.
     package static func all(for family: any TaskFamily, template: String?) -> [String: String] {
         var versions = engineOnly
         (versions[GateRules.name], versions["verifier"], versions[Self.template]) = (GateRules.version, family.verifier.version, template)

@@ -5,24 +5,24 @@ import Synchronization
 import TaskLibrary
 import Texts
 
-/// What was measured of a policy.
+/// The result of evaluating one policy, with its notes.
 package struct AccuracyMeasurement: Sendable {
     package let result: EvaluationResult
-    /// The most probable response to each problem; none where an endpoint has no temperature.
+    /// The greedy response to each problem; empty if an endpoint accepts no temperature.
     let greedy: [Episode]
-    /// The problems behind those of the result that were to be measured too, before the budget of tokens was spent or the endpoint failed.
+    /// The problems that were skipped because the token budget ran out or the endpoint failed.
     let leftOut: Int
-    /// What the endpoint does not take, as was told when that was found out.
+    /// The parameters that the endpoint does not support; they were reported when it was probed.
     let conditions: [String]
-    /// What else there is to know of the result, and what to do, each as a sentence.
+    /// Further notes and advice on the result, one sentence each.
     let notes: [String]
-    /// Why problems were left out, where that was not planned.
+    /// The endpoint's error, if one ended the evaluation early.
     let failure: OpenAIError?
 
-    /// The notes as lines for people; nil where there is none.
+    /// The notes as lines of text; nil if there are none.
     var note: String? { notes.isEmpty ? nil : notes.map { "note: " + $0 }.joined(separator: "\n") }
 
-    /// The greedy responses as rows of the form `kto`, which say besides why a response is wrong.
+    /// The greedy responses as JSON lines in the `kto` format, with the verifier's feedback.
     var listing: String {
         greedy.map { episode in
             let verdict = episode.verdict
@@ -34,9 +34,9 @@ package struct AccuracyMeasurement: Sendable {
     }
 }
 
-/// A policy on a task's held-out problems.
+/// Evaluates a policy on a task's held-out problems.
 ///
-/// - Parameter maximumTokens: The most tokens of a response; as many as the task says where nil.
+/// - Parameter maximumTokens: The most tokens of a response; nil for the task's limit.
 package func evaluation(
     of measured: MeasuredPolicy, on family: any TaskFamily, levels: [Int], settings: EvaluationSettings, maximumTokens: Int? = nil,
     clock: any WorldClock, events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
@@ -69,14 +69,14 @@ package func evaluation(
         failure: end.failure)
 }
 
-/// What ends an evaluation at an endpoint before its end, so that what was measured until then counts.
+/// The handler of endpoint errors that end an evaluation early; the problems finished until then count.
 final class EarlyEnd: Sendable {
     private let state = Mutex<OpenAIError?>(nil)
 
-    /// The failure that did; nil where it was a budget, or nothing.
+    /// The error that ended it; nil if the budget did, or it ran to its end.
     var failure: OpenAIError? { state.withLock { $0 } }
 
-    /// Whether an error is such an end.
+    /// Whether an error ends the evaluation with a partial result.
     @Sendable func isPlanned(_ error: any Error) -> Bool {
         guard let error = error as? OpenAIError else { return false }
         if !EvaluationBudget.isSpent(error) { state.withLock { $0 = error } }

@@ -5,19 +5,19 @@ import RunStore
 import Synchronization
 import Texts
 
-/// What models at endpoints have answered in work that has not ended: it was paid for, and need not be asked again.
+/// A cache of the endpoint answers of unfinished work, which were paid for and need not be requested again.
 ///
-/// The file lies in the user's cache, is made with the first answer, and is removed when there is a result.
+/// The file is in the user's cache folder. It is created with the first answer, and deleted when the work has a result.
 struct AnswerFile: Sendable {
-    /// What is known, and where what comes is kept.
+    /// The cached answers, to which new ones are added.
     let answers: KeptAnswers
-    /// How many an earlier one has left that is not gone on with; they stay there until there is a result.
+    /// The number of answers of an earlier attempt that is not being resumed; they stay in the file until there is a result.
     let unused: Int
     private let writer: Writer
 
-    /// The file of an evaluation of these models on a task; what an earlier one has left is read where it is gone on with.
+    /// The file for these models and this task; the answers of an earlier attempt are loaded if `isResumed`.
     ///
-    /// - Throws: Foundation's error where the cache cannot be used.
+    /// - Throws: Foundation's error if the cache cannot be used.
     init(of models: [String], on task: String, isResumed: Bool, caches: URL? = nil) throws {
         let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: false)
         let name = ContentHash.hexadecimal(of: (models + [task]).joined(separator: "\n")).prefix(16)
@@ -41,8 +41,8 @@ struct AnswerFile: Sendable {
         let file = try AnswerFile(of: endpoints, on: work, isResumed: isResumed)
         if file.unused > 0 {
             notify(
-                "note: \(counted(file.unused, "answer")) of the endpoint, kept when this work ended early, would be asked for again; "
-                    + "the same command with --resume takes them")
+                "note: \(counted(file.unused, "answer")) of the endpoint, kept from an interrupted attempt, would be requested again; "
+                    + "the same command with --resume reuses them")
         }
         return file
     }
@@ -79,7 +79,7 @@ struct AnswerFile: Sendable {
 
         init(_ url: URL) { self.url = url }
 
-        /// Why nothing is written any more; nil where all was.
+        /// The error that stopped the writing; nil if all writes succeeded.
         var failure: String? { state.withLock { $0.failure } }
 
         @Sendable func write(_ line: String) {
@@ -87,12 +87,12 @@ struct AnswerFile: Sendable {
                 guard state.failure == nil else { return }
                 do {
                     if state.file == nil {
-                        // Nobody else need know what a model has said.
+                        // A model's answers are private to the user.
                         try FileManager.default.createDirectory(
                             at: url.deletingLastPathComponent(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
                         state.file = try AppendedFile(url.path)
                     }
-                    // The last line of a process that was killed may have no end.
+                    // The last line of a killed process may lack its line break.
                     try state.file?.append(Data(("\n" + line).utf8))
                 } catch {
                     state.failure = "\(error)"

@@ -29,7 +29,7 @@ public struct EffortOutcome: Sendable, Encodable {
     public let leftOut: Int?
     /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
     public let votedBy: String?
-    /// All problems that were to be measured.
+    /// The problems that were requested, including the skipped ones.
     let problems: Int
 
     private enum CodingKeys: CodingKey {

@@ -63,7 +63,7 @@ public struct EvalOutcome: Sendable, Encodable {
 }
 
 extension EvaluationResult {
-    /// The outcomes of the first problems; tokens and unscorable verdicts are known only in all, and stay.
+    /// The outcomes of the first problems; tokens and unscorable verdicts are only known as totals, which stay as they are.
     fileprivate func restricted(toFirst count: Int) -> EvaluationResult {
         EvaluationResult(
             split: split, samplesPerProblem: samplesPerProblem, temperature: temperature, weightsHash: weightsHash,

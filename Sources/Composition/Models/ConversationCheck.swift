@@ -1,4 +1,4 @@
-// Checks that a model gets the conversations of rows whole, and asks it later as its run did.
+// Checks that a model's prompt holds all messages of a row, and restores the conversation format of a stored run.
 
 package import Autodidact
 import Foundation
@@ -7,14 +7,14 @@ import Reports
 import TaskLibrary
 import Texts
 
-/// Tries each shape of conversation in a file once: whether the model's format takes it, and whether every message arrives.
+/// A check that a model's chat format accepts each shape of conversation in a file, and drops no message.
 package struct ConversationCheck {
     private let prompt: (AskedConversation) throws -> [TokenID]
     private let encode: (String) throws -> [TokenID]
     private let decode: ([TokenID]) -> String
     private var tried: Set<[String]> = []
 
-    /// A check of a model with these functions of its text side.
+    /// A check of a model with these functions of its tokenizer and chat format.
     package init(
         prompt: @escaping (AskedConversation) throws -> [TokenID], encode: @escaping (String) throws -> [TokenID],
         decode: @escaping ([TokenID]) -> String
@@ -42,7 +42,7 @@ package struct ConversationCheck {
         }
         let shown: String
         do { shown = Self.letters(decode(try prompt(conversation))) } catch let refusal as ConversationRefusal {
-            guard case .messages = refusal else { return "the model cannot be told of the row's tools in plain text; \(remedy)" }
+            guard case .messages = refusal else { return "the plain format cannot present the row's tools to the model; \(remedy)" }
             return "\(refusal); \(remedy)"
         }
         for mark in marks {
@@ -56,7 +56,7 @@ package struct ConversationCheck {
 }
 
 extension ConversationEncoder {
-    /// The encoder as a run asked its model: with its instruction, and for a run of an earlier release with its form of system messages.
+    /// The encoder as a run used it: with its instruction, and for a run of an earlier release with its form of system messages.
     package func asked(asIn manifest: RunManifest) -> ConversationEncoder {
         let instructed = instructed(manifest.recordedInstruction)
         return manifest.foldedSystemMessages ? instructed.foldingSystemMessages() : instructed

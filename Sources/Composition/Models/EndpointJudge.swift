@@ -7,12 +7,12 @@ package import TaskLibrary
 import Tensors
 
 extension ProgramHost {
-    /// The model of that name as the judge: read here, or connected to when the host is made ready.
+    /// The model of that name as a judge: loaded now if it is local, else connected to by `prepare`.
     package func judge(_ model: String, by rubric: TaskRubric?) throws(BadInput) -> JudgeRowVerifier {
         do {
             switch try ModelName(model, on: try ModelShelf(folder: environment.modelsFolder)) {
             case .service:
-                throw BadInput("a training service is for the model that learns; name a judge of this machine, or openai+http://…#MODEL")
+                throw BadInput("a training service is for the model that learns; name a local judge, or openai+http://…#MODEL")
             case .endpoint(let address):
                 let judge = EndpointJudge(
                     at: address, key: try KeyPlace.judge.key(in: environment.judgeKeyFile, for: address.url), by: rubric)
@@ -33,24 +33,24 @@ extension ProgramHost {
     }
 }
 
-/// A model at an endpoint that judges responses: named when a task is opened, connected to before the work.
+/// A judge model at an endpoint; it is created when a task is opened, and connected before the work.
 package final class EndpointJudge: Verifier {
     package let version: String
     private let address: OpenAIAddress
     private let key: Secret?
     private let rubric: TaskRubric?
-    /// Nil until it was connected to.
+    /// Nil until `connect` succeeds.
     private let verifier = Mutex<JudgeVerifier?>(nil)
 
-    /// A judge that nothing has been asked yet; its weights are not known, so that its address is all that names it in records.
+    /// A judge that is not connected yet; its weights are unknown, so records identify it by its address.
     package init(at address: OpenAIAddress, key: Secret?, by rubric: TaskRubric?) {
         (self.address, self.key, self.rubric) = (address, key, rubric)
         version = JudgeVerifier.version(of: address.description, rubric: rubric?.text)
     }
 
-    /// Connects to it, which costs some tokens there; `tell` gets a line where it is waited for, now or later.
+    /// Connects to the endpoint, which costs some tokens; `tell` gets a note whenever the endpoint causes a wait.
     ///
-    /// - Returns: What is to be closed when the command ends.
+    /// - Returns: The policy, which the caller must close.
     /// - Throws: `BadInput` or `WorkFailed`, with the option that named it; `CancellationError`.
     package func connect(_ settings: BackendSettings, tell: @escaping @Sendable (String) -> Void) async throws -> OpenAIPolicy {
         let policy: OpenAIPolicy
@@ -69,7 +69,7 @@ package final class EndpointJudge: Verifier {
         return policy
     }
 
-    /// What the model says; unscorable before it was connected to.
+    /// The judge's verdict; unscorable before `connect`.
     package func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let verifier = verifier.withLock({ $0 }) else { return .unscorable(reason: "the judge was not connected to") }
         return await verifier.verdict(on: response, for: problem)

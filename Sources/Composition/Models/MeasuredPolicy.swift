@@ -5,33 +5,33 @@ import Randomness
 package import Remote
 package import Tensors
 
-/// A policy to measure, wherever it computes.
+/// A local or remote policy to evaluate.
 package struct MeasuredPolicy: Sendable {
     package private(set) var policy: any Policy
-    /// Names the weights in results; empty where they are not known.
+    /// The hash of the weights; empty for a remote model.
     package let weightsHash: String
-    /// What may end the measuring before its end; nil where nothing is to.
+    /// The token budget of an endpoint; nil if there is no limit.
     package let budget: EvaluationBudget?
 
     private init(policy: any Policy, weightsHash: String, budget: EvaluationBudget? = nil) {
         (self.policy, self.weightsHash, self.budget) = (policy, weightsHash, budget)
     }
 
-    /// A model of this machine.
+    /// A local model.
     package init(_ embedded: EmbeddedPolicy) async {
         self.init(policy: embedded, weightsHash: await embedded.weightsHash)
     }
 
-    /// The model of a name.
+    /// Opens a model.
     ///
-    /// - Parameter adapter: A directory of PEFT's, for a model of this machine.
+    /// - Parameter adapter: The folder of a PEFT adapter, for a local model.
     package init(
         _ model: ModelName, on shelf: ModelShelf, cores: Cores, conversation: String, adapter: String? = nil,
         weights: WeightUse = .frozen, key: Secret?,
         settings: BackendSettings, host: ProgramHost
     ) async throws {
         if adapter != nil, let url = model.url {
-            throw BadInput("--adapter is for models of this machine, and '\(model.name)' computes at \(url)")
+            throw BadInput("--adapter is for local models, and '\(model.name)' is at \(url)")
         }
         switch model {
         case .here(let place):
@@ -50,7 +50,7 @@ package struct MeasuredPolicy: Sendable {
     /// The model at an endpoint that is measured; nil for others.
     package var endpoint: OpenAIPolicy? { policy as? OpenAIPolicy }
 
-    /// Keeps what an endpoint answers; others have nothing to keep.
+    /// Caches the answers of an endpoint; does nothing for other models.
     package mutating func keep(_ answers: KeptAnswers) {
         guard var endpoint else { return }
         endpoint.answers = answers
@@ -58,28 +58,28 @@ package struct MeasuredPolicy: Sendable {
     }
 }
 
-/// The tokens that measuring a model at an endpoint, or its vote, may take.
+/// The token budget of an evaluation or a vote at an endpoint.
 package struct EvaluationBudget: Sendable {
     package let tokens: Int
-    /// Those that were taken so far.
+    /// The tokens used so far.
     package let used: @Sendable () -> Int
 
-    /// Whether an error says that they are spent, so that what was measured until then counts.
+    /// Whether an error means that the budget ran out, in which case the partial result counts.
     package static func isSpent(_ error: any Error) -> Bool {
         if case OpenAIError.budgetSpent = error { true } else { false }
     }
 
-    /// The tokens that so many problems would take, by what those took that are done: in two digits and rounded up.
+    /// The tokens that so many problems would take, extrapolated from the finished ones and rounded up to two digits.
     package func needed(for problems: Int, after done: Int) -> Int {
         var (needed, scale) = (Double(used()) * Double(problems) / Double(max(1, done)), 1.0)
         while needed >= 100 { (needed, scale) = (needed / 10, scale * 10) }
         return Int(exactly: needed.rounded(.up) * scale) ?? .max
     }
 
-    /// Says what the result is of, and what all problems would take.
+    /// A note on how many problems the result covers, and the budget that all would need.
     package func note(measured: Int, of problems: Int) -> String {
         let enough = needed(for: problems, after: measured)
         return "the budget of \(tokens) tokens was spent, and the result is that of the first \(measured) of "
-            + "\(counted(problems, "problem")); all would take some \(enough): --set backend.tokenBudget=\(enough)"
+            + "\(counted(problems, "problem")); all would take about \(enough): --set backend.tokenBudget=\(enough)"
     }
 }

@@ -9,14 +9,14 @@ package enum ModelCardFile {
     package static let heads = ["task", "level", "n", "greedy", "mean@8", "pass@8"]
     /// The card's file in a model's directory.
     package static let fileName = "README.md"
-    /// Of a longer card the rest is not looked at.
+    /// The most bytes of a card that are read.
     private static let mostBytes = 1 << 20
-    /// Of a longer table the rest is not looked at: each name is held against each prompt of a task's file.
+    /// The most rows of the table that are read, since each name is compared with each prompt of a task file.
     package static let mostRows = 1_000
 
-    /// The tasks that the card of a model's directory states; none where it has no card, or one of another form.
+    /// The tasks that the card in a model's directory lists; empty if there is no card, or it has another form.
     ///
-    /// - Throws: `BadInput` where the card is no file of this directory, or cannot be read.
+    /// - Throws: `BadInput` if the card is not a file of this directory, or cannot be read.
     package static func tasks(in folder: URL) throws(BadInput) -> [String] {
         let file = folder.appendingPathComponent(fileName)
         guard FileManager.default.fileExists(atPath: file.path) else { return [] }
@@ -29,7 +29,7 @@ package enum ModelCardFile {
         }
     }
 
-    /// The tasks in the table of what a model can do, each once; none where a text has no such table.
+    /// The distinct tasks in a card's table of accuracies; empty if the text has no such table.
     package static func tasks(statedIn text: String) -> [String] {
         let rows = text.split(whereSeparator: \.isNewline).drop { cells($0) != heads }.prefix { $0.hasPrefix("|") }
         var known: Set = [""]

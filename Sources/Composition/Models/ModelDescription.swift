@@ -108,7 +108,7 @@ public struct ModelDescription: Sendable, Encodable {
         (heads, keyHeads, headWidth) = (configuration.attentionHeads, configuration.keyValueHeads, configuration.headDimension)
         (vocabulary, contextLength) = (configuration.vocabularySize, configuration.maxPositions)
         tiesHead = configuration.tiesWordEmbeddings
-        // What a run would refuse is still shown.
+        // A model is described even if a run would refuse its template.
         conversation = (try? model.conversation(ConversationFormat.automatic))?.format.name
         weightsHash = await EmbeddedPolicy(model.directory, name: model.name, cores: Cores(1)).weightsHash
     }

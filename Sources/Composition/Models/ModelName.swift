@@ -2,20 +2,20 @@ import Foundation
 package import Remote
 import Texts
 
-/// What the name of a model stands for: one of this machine, or one that computes elsewhere.
+/// A resolved model name: a local model, or one at a training service or an endpoint.
 package enum ModelName: Sendable {
     case here(ModelShelf.Place)
     case service(ServiceAddress)
     case endpoint(OpenAIAddress)
 
-    /// What may be named.
+    /// The help text of `--model`.
     package static let help =
         "The model: a name from 'autodidact models', a directory, OWNER/NAME[@REVISION] of the Hugging Face hub, or "
         + "tinker+http://HOST:PORT/BASE_MODEL (tinker+https://HOST/PATH#BASE_MODEL)"
 
     /// The model of that name.
     ///
-    /// - Throws: `BadInput` where nothing has the name, or an address is none.
+    /// - Throws: `BadInput` if no model has the name, or an address is invalid.
     package init(_ name: String, on shelf: ModelShelf) throws(BadInput) {
         do {
             switch name.prefix(while: { $0 != ":" }) {
@@ -25,7 +25,7 @@ package enum ModelName: Sendable {
             case "openai+http", "openai+https": self = .endpoint(try OpenAIAddress(name))
             case _ where Self.isRemote(name):
                 throw BadInput(
-                    "model '\(name.shown)' has no address that is known; write tinker+http://HOST:PORT/BASE_MODEL, "
+                    "model '\(name.shown)' has an unknown URL scheme; write tinker+http://HOST:PORT/BASE_MODEL, "
                         + "openai+http://HOST:PORT/v1#MODEL, or the same with https")
             default: self = .here(try shelf.place(name))
             }
@@ -42,7 +42,7 @@ package enum ModelName: Sendable {
         return name.contains("://") || ["tinker", "openai"].contains(scheme) && name.contains("+")
     }
 
-    /// What names it from anywhere.
+    /// A name that is valid in any working directory.
     package var name: String {
         switch self {
         case .here(let place): place.name
@@ -51,16 +51,16 @@ package enum ModelName: Sendable {
         }
     }
 
-    /// What names the very same model, also where its name means a newer one by then.
+    /// A name that pins the hub commit, so that it never resolves to a newer model.
     package var exactName: String { if case .here(let place) = self { place.exactName } else { name } }
 
-    /// The name that a run has recorded, for the same base model at another address of a training service; else its own.
+    /// The recorded `name` if it is the same base model at another address of a training service; else this model's name.
     package func recorded(as name: String) -> String {
         guard case .service(let address) = self, let before = try? ServiceAddress(name) else { return self.name }
         return address.baseModel == before.baseModel ? name : self.name
     }
 
-    /// Where it computes.
+    /// The kind of its backend.
     package var place: BackendSettings.Place {
         switch self {
         case .here: .here
@@ -69,7 +69,7 @@ package enum ModelName: Sendable {
         }
     }
 
-    /// The address that a key would be sent to; nil for a model of this machine.
+    /// The URL that an API key would be sent to; nil for a local model.
     package var url: String? {
         switch self {
         case .here: nil

@@ -7,19 +7,20 @@ import Synchronization
 import Tensors
 import Texts
 
-/// Where models are looked for: the folder that was named, else `Models` in the working directory or above it, else beside the
-/// program or above that, else in the program itself, which holds `seedling`; and, for names such as `OWNER/NAME`, the cache of the Hugging
-/// Face hub.
+/// The search path for models.
+///
+/// It is the folder of `--models` if one is named. Otherwise it is the nearest `Models` folder at or above the working directory, the
+/// nearest at or above the executable, and the embedded `seedling`. Names such as `OWNER/NAME` are looked up in the Hugging Face cache.
 package struct ModelShelf: Sendable {
     /// The folders, in the order in which they are searched.
     package let folders: [URL]
-    /// Where models of the hub are.
+    /// The Hugging Face cache.
     package let cache = HubCache(environment: ProcessInfo.processInfo.environment)
-    /// The last of the folders where that is the program's own, which is nobody's to look into; nil elsewhere.
+    /// The folder into which the embedded model was unpacked, which messages do not mention; nil if it is not searched.
     private let hidden: URL?
-    /// Why the model that the program holds cannot be had; nil where it can, or is not needed.
+    /// The reason why the embedded model cannot be unpacked; nil if it can, or is not needed.
     private let fault: String?
-    /// The folder that holds the program's own model: a command asks for shelves more than once, and unpacks it once.
+    /// The folder of the embedded model, which is unpacked once however many shelves a command creates.
     private static let own = Result { try Seedling.folder().deletingLastPathComponent() }
 
     /// The folders to search; `folder` is that of `--models`.
@@ -46,13 +47,13 @@ package struct ModelShelf: Sendable {
 
     /// A model that was found, not yet read.
     package struct Place: Sendable {
-        /// What names it from any working directory.
+        /// A name that is valid in any working directory.
         package let name: String
         package let folder: URL
-        /// The files by the name of their hub; nil for a folder of the user's own.
+        /// The snapshot in the hub's cache; nil for a model that is not from the hub.
         package var snapshot: HubSnapshot?
 
-        /// What names these very files, also where the name means newer ones by then.
+        /// A name that pins the hub commit, so that it never resolves to newer files.
         package var exactName: String { snapshot?.name ?? name }
     }
 
@@ -75,16 +76,16 @@ package struct ModelShelf: Sendable {
             }.map { ModelEntry(name: "\($0.name)", folder: $0.snapshot.folder.path) }
     }
 
-    /// The model of that name, or the directory or GGUF file at that path; one of the hub where `fetch` has brought it into the cache.
+    /// The model of that name, or the directory or GGUF file at that path; a model of the hub must have been fetched before.
     package func place(_ name: String) throws(BadInput) -> Place {
         if ModelName.isRemote(name) {
-            throw BadInput("model '\(name.shown)' computes elsewhere, and its weights are needed here; name 'seedling' or a directory")
+            throw BadInput("model '\(name.shown)' is remote, and this command needs local weights; name 'seedling' or a directory")
         }
         if let model = models.first(where: { $0.name == name }) { return model }
         if let model = hubName(name) {
             guard let snapshot = cache.snapshot(of: model) else {
                 throw BadInput(
-                    "there is no folder '\(model)' here, and no whole model of that name in the cache '\(cache.folder.path.shown)'")
+                    "there is no folder '\(model)' here, and no complete model of that name in the cache '\(cache.folder.path.shown)'")
             }
             return Place(name: name, folder: snapshot.folder, snapshot: snapshot)
         }
@@ -100,14 +101,14 @@ package struct ModelShelf: Sendable {
         throw unknown(name)
     }
 
-    /// What is said of a name that no model has: the one that was probably meant, else those that there are.
+    /// The error for an unknown name, with the closest match or the list of known models.
     private func unknown(_ name: String) -> BadInput {
         if name == "last" {
             return BadInput(
                 "there is no model '\(name)': write the last run's to a folder with 'autodidact export \(name) --model DIR', and name that")
         }
         let known = named.map(\.name), word = name.lowercased()
-        // Of a model of the hub people know the middle of its name.
+        // Users often remember only the middle of a hub model's name.
         let nearest = nearestName(to: name, among: known) ?? (word.count > 2 ? known.first { $0.lowercased().contains(word) } : nil)
         if let nearest { return BadInput("there is no model '\(name.shown)'; did you mean '\(nearest.shown)'?") }
         let searched = folders.filter { $0 != hidden }.map(\.path)
@@ -118,14 +119,14 @@ package struct ModelShelf: Sendable {
                 + ", or a model of the Hugging Face hub as OWNER/NAME; --models looks in another folder")
     }
 
-    /// The model of the hub that a name means; nil where it means a folder that is there, or cannot be such a name.
+    /// The hub model that a name denotes; nil if a folder of that name exists, or the name has another form.
     package func hubName(_ name: String) -> HubModelName? {
         guard let model = HubModelName(name), !Self.isFolder(URL(fileURLWithPath: name)) else { return nil }
         return model
     }
 
     private static func isFolder(_ url: URL) -> Bool {
-        // `ObjCBool` is how Foundation answers; a directory's path with a trailing slash exists only for directories.
+        // A path with a trailing slash exists only for a directory; this avoids Foundation's `ObjCBool`.
         FileManager.default.fileExists(atPath: url.path + "/")
     }
 
@@ -145,9 +146,9 @@ extension URL {
 }
 
 extension ModelShelf {
-    /// Brings models of the hub into the cache, where they are not yet; nobody is asked for what is there, nor for other names.
+    /// Downloads those of the named hub models that are not in the cache; cached models and other names cause no request.
     ///
-    /// - Throws: `HubError`, or `CancellationError` where somebody interrupts: what has come stays.
+    /// - Throws: `HubError`, or `CancellationError`, after which the downloaded parts are kept.
     package func fetch(_ names: [String?], environment: RunEnvironment) async throws {
         for name in names.compactMap(\.self).compactMap(hubName) {
             let present = cache.snapshot(of: name)
@@ -164,7 +165,7 @@ extension ModelShelf {
     /// The cached models that this process has tried to complete: a command may fetch a model several times, and needs one note.
     private static let completed = Mutex(Set<URL>())
 
-    /// Brings the newest files that a name means into the cache.
+    /// Downloads the newest revision of a model into the cache.
     ///
     /// - Parameter isRead: As of `HubDownload.fetch`.
     package func download(_ name: HubModelName, settings: HubSettings, isRead: Bool = true, environment: RunEnvironment) async throws
@@ -179,18 +180,19 @@ extension ModelShelf {
         var pacing = Pacing(clock: SystemClock())
         pacing.tell = environment.notify
         let download = HubDownload(into: cache, settings: settings, pacing: pacing)
-        return try await environment.interruptible(notice: "stopping; what has come stays, and the same command goes on from there") {
+        return try await environment.interruptible(notice: "stopping; the downloaded part is kept, and the same command resumes from there")
+        {
             try await work(download)
         }
     }
 }
 
 extension ModelShelf.Place {
-    /// What a run records of the files of a model of the hub; nil for a folder of the user's own.
+    /// The repository, commit and weight hashes for a run's manifest; nil for a model that is not from the hub.
     ///
     /// Reads all weights.
     ///
-    /// - Throws: `HubError.damaged` where they are not what the hub has sent.
+    /// - Throws: `HubError.damaged` if the weights differ from those that the hub sent.
     package func source() throws -> ModelSource? {
         try snapshot.map { ModelSource(repository: $0.repository, commit: $0.commit, weights: try $0.weightsHashes()) }
     }

@@ -5,14 +5,14 @@ package import LanguageModel
 import Randomness
 package import Tensors
 
-/// A model that was read, with the name that a run records.
+/// A loaded local model, with the name that a run records.
 package struct OpenedModel: Sendable {
     package let place: ModelShelf.Place
     package let directory: ModelDirectory
-    /// The tasks that its card says it was taught; none where nothing is known.
+    /// The tasks that its card lists as pretrained; empty if they are unknown.
     package let taughtTasks: [String]
 
-    /// Reads a model by its name or path, its weights for a use.
+    /// Loads a model by its name or path, with its weights in the form that `use` needs.
     package init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
         try self.init(try shelf.place(name), weights: use)
     }
@@ -22,7 +22,7 @@ package struct OpenedModel: Sendable {
         try self.init(place, ModelDirectory(place.folder, weights: use))
     }
 
-    /// Reads a model that was found so far as its speed is to be tried: a small one stands in for the weights of a large one.
+    /// Loads a model for a speed probe: a small model stands in for the weights of a large one.
     package init(toTry place: ModelShelf.Place, weights use: WeightUse) throws {
         try self.init(
             place, ModelDirectory(place.folder, weights: use, orStandInBeyond: SpeedProbe.largestModel, ofAbout: SpeedProbe.sizeOfStandIn))
@@ -42,7 +42,7 @@ package struct OpenedModel: Sendable {
 
     /// The conversation format called `name`; under `auto` the one that the model's chat template writes.
     ///
-    /// - Parameter adapterFolder: The folder of an adapter; a template in it is the one that the adapter was trained with, and goes first.
+    /// - Parameter adapterFolder: The folder of an adapter; a template in it is the one that it was trained with, and takes precedence.
     package func conversation(_ name: String, adapterFolder: String? = nil) throws(ConversationError) -> ConversationEncoder {
         let template = try adapterFolder.flatMap { path throws(ConversationError) in try ChatTemplate.load(from: URL(fileURLWithPath: path))
         }
@@ -50,7 +50,7 @@ package struct OpenedModel: Sendable {
             ConversationFormat(named: name, template: template ?? directory.chatTemplate), tokenizer: directory.tokenizer)
     }
 
-    /// The model, with the adapter of a folder where one is named, as a policy that is asked in the format called `conversation`.
+    /// The model as a policy with the named conversation format, and with the adapter in a folder if one is named.
     ///
     /// - Throws: `ConversationError` or `AdapterError`.
     package func policy(_ cores: Cores, conversation name: String, adapterFolder path: String? = nil) throws -> EmbeddedPolicy {
@@ -64,7 +64,7 @@ package struct OpenedModel: Sendable {
 
     /// The policy that a run with these settings trains: the model, or a new adapter of it.
     ///
-    /// - Throws: `ConversationError`, or `SettingsError` where an adapter's target is not a layer of its own in this model.
+    /// - Throws: `ConversationError`, or `SettingsError` if an adapter's target is not a layer of its own in this model.
     package func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
         let conversation = try conversation(settings.conversation).instructed(settings.instruction)
         guard let configuration = AdapterConfiguration(settings.adapter) else {
@@ -89,12 +89,12 @@ package struct OpenedModel: Sendable {
 }
 
 extension RunSettings {
-    /// What a run does to its model's weights: it trains them, or an adapter beside them.
+    /// The use of the model's weights: they are trained, or frozen under an adapter.
     package var weightUse: WeightUse { adapter.isUsed ? .frozen : .changing }
 }
 
 extension AdapterConfiguration {
-    /// What a run's settings ask for; nil where they train all weights.
+    /// The adapter that a run's settings describe; nil if they train all weights.
     package init?(_ settings: AdapterSettings) {
         guard settings.isUsed else { return nil }
         let targets =

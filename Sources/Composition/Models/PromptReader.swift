@@ -4,11 +4,11 @@ import LanguageModel
 package import Remote
 package import Tensors
 
-/// How a model counts the tokens of a prompt, wherever it computes: nothing of it but its files of this machine is needed.
+/// A model's tokenizer and chat format, for counting the tokens of prompts; it needs only local files.
 package struct PromptReader: Sendable {
     package let name: String
     package let contextLength: Int
-    /// The tasks that its card says it was taught; none where nothing is known.
+    /// The tasks that its card lists as pretrained; empty if they are unknown.
     package let taughtTasks: [String]
     /// The tokens of a question.
     package let tokens: @Sendable (Question) throws -> Int
@@ -16,10 +16,10 @@ package struct PromptReader: Sendable {
     package let check: @Sendable () -> ConversationCheck
     /// The tokens of a text by itself.
     package let encoded: @Sendable (String) throws -> Int
-    /// The model, where it computes here.
+    /// The model, if it is local.
     package let policy: EmbeddedPolicy?
 
-    /// - Throws: `BadInput` for a model at an endpoint, which does not tell.
+    /// - Throws: `BadInput` for a model at an endpoint, which exposes no tokenizer.
     package init(_ model: ModelName, conversation: String, settings: BackendSettings, cores: Cores) throws {
         name = model.name
         switch model {
@@ -40,7 +40,7 @@ package struct PromptReader: Sendable {
             encoded = { text.encode($0).count }
         case .endpoint:
             throw BadInput(
-                "model '\(model.name)': an endpoint does not tell the tokens of a prompt; measure it with --problems N, or name "
+                "model '\(model.name)': an endpoint exposes no tokenizer to count a prompt's tokens; measure it with --problems N, or name "
                     + "a directory with its tokenizer")
         }
     }

@@ -5,14 +5,14 @@ package import Remote
 import RunStore
 import Texts
 
-/// The settings of models that are elsewhere, for commands that have no others.
+/// The backend settings of requests that have no other settings.
 package struct RemoteSettings: Codable, Sendable {
     package var backend = BackendSettings()
 
     /// The defaults, changed by assignments such as `backend.connections=4`.
     ///
-    /// - Parameter judge: Where the model computes that judges, if one does.
-    /// - Throws: `SettingsError`, also for what would have no effect on these models.
+    /// - Parameter judge: The backend of the judge model, if there is one.
+    /// - Throws: `SettingsError`, also for a setting that would have no effect on these models; `BadInput` for an `evaluation.` key.
     package static func resolved(
         _ assignments: [String], for models: [ModelName], judge: BackendSettings.Place? = nil
     ) throws -> BackendSettings {
@@ -28,7 +28,7 @@ package struct RemoteSettings: Codable, Sendable {
 }
 
 extension BackendSettings {
-    /// How long is waited at a place; `tell` gets a line for people where that is long.
+    /// The timeouts and retries of a backend; `tell` gets a note about each long wait.
     package func pacing(at place: Place, tell: @escaping @Sendable (String) -> Void) -> Pacing {
         var pacing = pacing(at: place, clock: SystemClock())
         pacing.tell = tell
@@ -37,9 +37,9 @@ extension BackendSettings {
 }
 
 extension OpenAIPolicy {
-    /// Connects to a model at an endpoint; an error about the key says where that is read from.
+    /// Connects to a model at an endpoint; an error about the API key names the key's sources.
     ///
-    /// - Parameter tell: Gets a line where the endpoint is waited for, now or later.
+    /// - Parameter tell: Gets a note whenever the endpoint causes a wait.
     /// - Throws: `OpenAIError`, `BadInput` for a key that is refused, or `CancellationError`.
     package static func open(
         _ address: OpenAIAddress, key: Secret?, from place: KeyPlace, form: OpenAIOptions.Form, settings: BackendSettings,
@@ -56,7 +56,7 @@ extension OpenAIPolicy {
 }
 
 extension LocalText {
-    /// The text side of a base model at a service.
+    /// The tokenizer and chat format of a base model at a service.
     package static func read(for address: ServiceAddress, conversation: String, settings: BackendSettings) throws -> LocalText {
         let folder = try tokenizerFolder(of: address, named: settings.tokenizer)
         do {
@@ -70,12 +70,12 @@ extension LocalText {
 
     /// The directory with the tokenizer of a base model at a service: the one that is named, or the base model's own.
     ///
-    /// - Throws: `BadInput` where there is neither.
+    /// - Throws: `BadInput` if there is neither.
     package static func tokenizerFolder(of address: ServiceAddress, named path: String) throws(BadInput) -> URL {
         if !path.isEmpty { return URL(fileURLWithPath: path) }
         if let folder = LocalText.folder(of: address) { return folder }
         throw BadInput(
-            "the tokenizer of \(address.baseModel.shown) is read on this machine, since services hand out none, and no directory is known "
+            "the tokenizer of \(address.baseModel.shown) is read on this machine, since services provide none, and no directory is known "
                 + "that has it; name one with config.json and tokenizer.json: --set backend.tokenizer=DIR")
     }
 }

@@ -6,16 +6,16 @@ import Remote
 import RunStore
 import Texts
 
-/// The form in which a run asked its model, found again from the model's own files: tokenizer and chat template, without the weights.
+/// The conversation format of a stored run, restored from its model's tokenizer and chat template without loading weights.
 package struct RunConversation: TurnReader {
     package let encoder: ConversationEncoder
     /// Whether the model's directory has a chat template.
     package let hasTemplate: Bool
-    /// The form by its name, where it is a conversation that the model's own chat template does not write; nil elsewhere.
+    /// The format's name if it is conversational and differs from the model's own chat template; else nil.
     package let departure: String?
 
-    /// - Parameter tokenizer: Where the tokenizer of a model that was trained at a service lies now; empty for where it lay then.
-    /// - Throws: `BadInput` where the model is not found, `ModelDirectoryError`, `ConversationError`.
+    /// - Parameter tokenizer: The present folder of the tokenizer of a model that a service trained; empty for the recorded one.
+    /// - Throws: `BadInput` if the model is not found, `ModelDirectoryError`, `ConversationError`.
     package init(of manifest: RunManifest, on shelf: ModelShelf, tokenizer: String = "") throws {
         let asked = try RecordedAsking(of: manifest)
         let model = try ModelName(manifest.exactModel, on: shelf)
@@ -24,17 +24,17 @@ package struct RunConversation: TurnReader {
         case .here(let place): folder = place.folder
         case .service(let address):
             folder = try LocalText.tokenizerFolder(of: address, named: tokenizer.isEmpty ? asked.tokenizer : tokenizer)
-        case .endpoint: throw BadInput("run \(manifest.runID): a model at an endpoint does not tell its tokens")
+        case .endpoint: throw BadInput("run \(manifest.runID): a model at an endpoint exposes no tokenizer")
         }
         let file = folder.appendingPathComponent("tokenizer.json")
         let packed = try ModelDirectory.ggufFile(at: folder).map { try ModelMetadata($0) }
         guard packed != nil || FileManager.default.fileExists(atPath: file.path) else {
             let remedy =
                 model.place == .here
-                ? "put the model back, or name the folder that it lies in with --models"
+                ? "put the model back, or name the folder that holds it with --models"
                 : "name the directory that has it now: --set backend.tokenizer=DIR"
             throw BadInput(
-                "run \(manifest.runID) asked its model in the form that the model's files state, and there is no '\(file.path)'; \(remedy)")
+                "run \(manifest.runID) needs its model's tokenizer and chat template, and there is no '\(file.path)'; \(remedy)")
         }
         let template = try packed == nil ? ChatTemplate.load(from: folder) : packed?.chatTemplate
         hasTemplate = template != nil
@@ -67,7 +67,7 @@ package struct RunConversation: TurnReader {
     package func observed(_ tokens: [TokenID]) throws -> String { try encoder.observation(in: tokens) }
 }
 
-/// What a run's settings say of how its model was asked, and reached where it is at a service; runs of earlier versions say less.
+/// The conversation format and service settings that a run has recorded; runs of earlier versions may lack some.
 package struct RecordedAsking: Decodable {
     private let conversation: String?
     private let backend: Backend?
@@ -82,7 +82,7 @@ package struct RecordedAsking: Decodable {
     /// The conversation format.
     package var format: String { conversation ?? ConversationFormat.automatic }
 
-    /// The directory that was named for the tokenizer of a base model at a service; empty where none was.
+    /// The directory that was named for the tokenizer of a base model at a service; empty if none was.
     package var tokenizer: String { backend?.tokenizer ?? "" }
 
     /// Whether adapters were to stay at the service.

@@ -5,15 +5,15 @@ import Randomness
 package import Remote
 import Texts
 
-/// A policy to train, wherever it computes.
+/// A local or remote policy to train.
 package struct TrainedPolicy: Sendable {
     package let model: ModelName
     package let policy: any TrainablePolicy
-    /// The conversation format in which it is asked.
+    /// The name of its conversation format.
     package let conversation: String
-    /// What tells the model's chat template from others, where it is asked by that.
+    /// The digest of the model's chat template, if the format uses it.
     package let template: String?
-    /// The tasks that its card says it was taught; none where nothing is known.
+    /// The tasks that its card lists as pretrained; empty if they are unknown.
     package let taughtTasks: [String]
 
     /// The settings that it was opened with.
@@ -38,7 +38,7 @@ package struct TrainedPolicy: Sendable {
             let opened: OpenedModel
             do { opened = try OpenedModel(place, weights: settings.weightUse) } catch ModelDirectoryError.adapter(let path, let base) {
                 throw BadInput(
-                    "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, go on from "
+                    "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, continue from "
                         + "that run with --from RUN; else "
                         + ModelDirectoryError.merging(adapter: path, into: base))
             }
@@ -49,12 +49,12 @@ package struct TrainedPolicy: Sendable {
             let service = try await host.service(
                 address, key: key, conversation: settings.conversation, instruction: settings.instruction, settings: backend,
                 seed: SeedTree(root: settings.seed))
-            // The steps of all recipes clip as the default does; better now than after the base's evaluation.
+            // All recipes clip gradients as the default does, so check the service's support now, not after the baseline evaluation.
             try service.policy.checkClipping(OptimizerParameters(learningRate: 0))
             (policy, conversation, taughtTasks) = (service.policy, service.text.conversationName, [])
             template = service.text.templateDigest
         case .endpoint(let address):
-            throw BadInput("model '\(address)' cannot be trained where it is; name one of this machine or of a training service")
+            throw BadInput("model '\(address)' cannot be trained at an endpoint; name a local model or one at a training service")
         }
     }
 

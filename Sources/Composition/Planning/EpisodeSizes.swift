@@ -2,19 +2,19 @@ package import Autodidact
 package import Remote
 import Texts
 
-/// How long the episodes of a run are: measured where its model can be tried, else bounds.
+/// The lengths of a run's episodes: measured if its model can be probed, else upper bounds.
 package struct EpisodeSizes: Sendable {
     /// Tokens that the policy writes in an episode, all turns together.
     package let tokensPerEpisode: Double
-    /// Tokens of a whole episode, prompt and observations included: what a trainer or a reference reads.
+    /// Tokens of a whole episode, including prompt and observations, as a trainer or a reference reads it.
     package let tokensThroughModel: Double
-    /// Tokens of a judge's probe: an episode, what is asked about it, and a label.
+    /// Tokens of a judge's probe: an episode, the question about it, and a label.
     package let tokensPerProbe: Double
     /// Turns of an episode.
     package let turnsPerEpisode: Double
     /// The most steps of an episode.
     package let stepsPerEpisode: Int
-    /// Tokens of a response that a user gives, with its prompt; nil where the run learns from its episodes.
+    /// Tokens of a given response with its prompt; nil if the run learns from its own episodes.
     package var tokensGiven: Double?
 
     /// Tokens of a sequence that is learned from.
@@ -24,12 +24,12 @@ package struct EpisodeSizes: Sendable {
 extension EpisodeSizes {
     /// Problems whose prompts are measured.
     private static let problems = 256
-    /// What a chat template puts around a prompt, where no tokenizer tells.
+    /// The tokens that a chat template is assumed to add to a prompt if there is no tokenizer.
     private static let marks = 64
 
-    /// The longest that episodes of a run can be: every response takes all that it may, every turn begins with the longest prompt.
+    /// Upper bounds: every response reaches its limit, and every turn begins with the longest prompt.
     ///
-    /// - Parameter text: Counts the tokens of prompts; without it a byte is taken for one, which is more than there are.
+    /// - Parameter text: Counts the tokens of prompts; without it each byte counts as a token, which overestimates.
     package init(boundsOf run: ComposedRun, text: LocalText?) {
         func tokens(_ prompt: String) -> Int { text?.prompt(for: prompt).count ?? prompt.utf8.count + Self.marks }
         let prompts = SpeedProbe.problems(of: run, Self.problems).map { (text: $0.prompt, tokens: tokens($0.prompt)) }
@@ -42,11 +42,11 @@ extension EpisodeSizes {
             tokensPerEpisode: Double(turns * card.maximumCompletionTokens), tokensThroughModel: Double(min(whole, context)),
             tokensPerProbe: Double(min(whole + max(0, question) + tokens(FeedbackPrompts.yesNoAnswers.yes), context)),
             turnsPerEpisode: Double(turns),
-            // A step is a turn, or a line or sentence: a token and what ends it.
+            // A step is a turn, a line or a sentence: at least one token and its delimiter.
             stepsPerEpisode: max(turns, (card.maximumCompletionTokens + 1) / 2))
     }
 
-    /// The longest that a policy's responses can be, after prompts of the usual length: for a model that is not asked.
+    /// Responses of the maximum length after prompts of the mean length, for a model that is not sampled.
     package init(longestOf run: ComposedRun, for policy: some Policy) {
         func tokens(_ text: String) -> Int { (try? policy.prompt(for: text).count) ?? text.utf8.count }
         let prompts = SpeedProbe.problems(of: run).map(\.prompt)

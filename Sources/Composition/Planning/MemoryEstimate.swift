@@ -1,17 +1,16 @@
 package import Autodidact
 package import Backends
 
-/// The memory that a run takes at its peak: what a second of trying held, and what is known to come on top of it in a whole run.
+/// An estimate of a run's peak memory: the peak of the speed probe, plus the known allocations of a whole run.
 ///
 /// Neither a bound nor exact: the peaks of thirteen runs, short ones and recipes' defaults, lay within a factor of 1.7 of it, most of them
 /// within 1.3. It was farthest above Agent-R's, whose budget is an upper bound.
 package struct MemoryEstimate: Sendable, Hashable {
-    /// What the process held while all kinds of work were tried: program, model, packed products, optimiser, gradients, the sampler's
-    /// keys and values, references and critics.
+    /// The peak during the probe: program, model, packed matrices, optimiser, gradients, KV cache, references and critics.
     package let probed: Double
-    /// Activations of an optimiser step of the run's size, beyond those of the step that was tried.
+    /// Activations of an optimiser step of the run's size, beyond those of the probed step.
     package let activations: Double
-    /// States that are kept for a return: base, incumbent, candidate, and one that is being written.
+    /// The snapshots that are held: base, incumbent, candidate, and one that is being written.
     package let snapshots: Double
     /// The episodes that are held at once, of training and of an evaluation.
     package let episodes: Double
@@ -21,22 +20,22 @@ package struct MemoryEstimate: Sendable, Hashable {
     /// In MB.
     package var megabytes: Double { (probed + Self.process + (activations + snapshots + episodes + store) * Self.allocators) / 1e6 }
 
-    /// What the process holds beyond what was tried: pages of code that a whole run reads, threads' own pools, records and their texts.
+    /// Memory that the probe does not touch: code pages that a whole run reads, per-thread pools, records and their texts.
     private static let process = 30e6
-    /// What allocators and buffer pools hold beyond what is in use.
+    /// The overhead factor of allocators and buffer pools.
     private static let allocators = 1.25
     private static let statesKept = 4.0
     private static let storeCaches = 10e6
-    /// Of an episode: its problem, turns, texts and verdict, and what arrays and strings take besides their content.
+    /// Bytes of an episode: its problem, turns, texts and verdict, and the headers of arrays and strings.
     private static let bytesPerEpisode = 1_500.0
-    /// Of a token of an episode: number, logprob and text, in arrays that grew by doubling.
+    /// Bytes of a token of an episode: id, logprob and text, in arrays that grew by doubling.
     private static let bytesPerToken = 24.0
 
     /// An estimate of parts that are known.
     ///
     /// - Parameters:
-    ///   - probed, tried, step, snapshot: Bytes of the peak while trying, of the activations of the step that was tried and of one of the
-    ///     run's own, and of a snapshot.
+    ///   - probed, tried, step, snapshot: Bytes of the probe's peak, of the activations of the probed step and of a step of the run,
+    ///     and of a snapshot.
     ///   - copies: The policies that learn: the run's own and critics.
     ///   - episodes: How many are held at once.
     ///   - tokens: Of an episode.
@@ -50,7 +49,7 @@ package struct MemoryEstimate: Sendable, Hashable {
 }
 
 extension MemoryEstimate {
-    /// What a run takes whose generations spend at most these budgets.
+    /// The estimate for a run whose generations spend at most these budgets.
     ///
     /// - Parameters:
     ///   - evaluated: The samples of the largest evaluation.
@@ -67,7 +66,7 @@ extension MemoryEstimate {
             case .accumulated: budgets.reduce(0) { $0 + made($1) }
             }
         let step = most { Double($0.trainedSequences) / Double(max(1, $0.optimizerSteps)) } * tokensLearned
-        /// Tokens of the model that was tried which leave as much for the backward pass as those of the run's own.
+        /// The tokens at which the probed model stores as many activations as the run's model does at `tokens`.
         func scaled(_ tokens: Double) -> Int { Int(exactly: (tokens * speed.scale.activations).rounded()) ?? .max }
         self.init(
             probed: speed.peakMegabytes * 1e6, tried: policy.activationBytes(ofStepOver: scaled(Double(speed.tokensOfTriedStep))),

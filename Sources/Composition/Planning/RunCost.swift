@@ -91,14 +91,15 @@ public struct RunCost: Sendable, Encodable {
         /// The time if the run uses its whole budget.
         public let most: Double
 
-        /// How far off the estimate may be, either way, on a machine that stays as busy: sampling and evaluating took 0.7 to 1.0 of what
-        /// was said in three runs of a model of 135 million parameters.
+        /// The estimate's error factor, either way, under constant load.
+        ///
+        /// In three runs of a model of 135 million parameters, sampling and evaluation took 0.7 to 1.0 of the estimate.
         package static let error = 1.5
     }
 
-    /// The cost of a run whose model computes here and was tried.
+    /// The cost of a run on a local model that was probed.
     ///
-    /// - Parameter vote: What is to find the answers first.
+    /// - Parameter vote: The vote that labels the task's file first.
     package init(_ run: ComposedRun, policy: EmbeddedPolicy, speed: SpeedProbe, vote: TaskVote? = nil) {
         var sizes = speed.sizes
         sizes.tokensGiven = run.preferences?.meanTokens { min(policy.contextLength, policy.prompt(for: $0).count) }
@@ -128,11 +129,11 @@ public struct RunCost: Sendable, Encodable {
             + Double(optimizerSteps + criticSteps) * speed.secondsPerStep
         // Samples of a problem share its prompt, the greedy response reads it again.
         let readAgain = 2 * Double(evaluationSamples / (evaluation.samplesPerProblem + 1)) * speed.readingSecondsPerPrompt
-        // Each generation has the base score some turns of its own, to see how far it has gone.
+        // In each generation the base scores some of the policy's turns, to measure the drift.
         let compared = Double(min(samples, generations * 64)) * speed.sizes.tokensThroughModel / speed.scoredTokensPerSecond
         let evaluate =
             readAgain + compared + Double(evaluationSamples) * (speed.samplingSecondsPerEpisode + speed.judgingSecondsPerEpisode)
-        // The base's, which is also written, each candidate's with the returns around it, and those around the last evaluation.
+        // Snapshots and restores: for the base, for each candidate, and around the final evaluation.
         let write = Double(2 + 2 * generations) * speed.secondsPerSnapshot
         let total = sample + verify + train + evaluate + write
         let certain = speed.hasLengths ? total - train : read + readAgain + write
@@ -141,7 +142,7 @@ public struct RunCost: Sendable, Encodable {
             most: total * Seconds.error)
     }
 
-    /// The cost of a run of a model above `SpeedProbe.largestModel`, tried for some seconds; nil where a judge computes elsewhere.
+    /// The cost of a run on a model above `SpeedProbe.largestModel`, probed for some seconds; nil if the judge is remote.
     package init?(ofLarge place: ModelShelf.Place, in run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         guard run.task.judgePlace != .endpoint else { return nil }
         let model = try OpenedModel(toTry: place, weights: run.settings.weightUse)
@@ -149,9 +150,9 @@ public struct RunCost: Sendable, Encodable {
         self.init(run, policy: policy, speed: try await SpeedProbe(model, as: policy, for: run, cores: cores, clock: clock))
     }
 
-    /// The most that a run costs whose model is trained at a service, which is not asked.
+    /// An upper bound on the cost of a run at a training service, which is not contacted.
     ///
-    /// - Parameter text: The text side of the base model; nil where its tokenizer cannot be read.
+    /// - Parameter text: The base model's tokenizer and chat format; nil if they cannot be read.
     package init(_ run: ComposedRun, atServiceWith text: LocalText?, vote: TaskVote? = nil) {
         var sizes = EpisodeSizes(boundsOf: run, text: text)
         sizes.tokensGiven = run.preferences?.meanTokens { text?.prompt(for: $0).count ?? $0.utf8.count }
@@ -184,7 +185,7 @@ public struct RunCost: Sendable, Encodable {
         continuations = sum(\.continuations)
         writtenScores = sum(\.writtenScores)
         let (heldOut, sealed) = (Self.count(.heldOut, of: run), Self.count(.sealed, of: run))
-        // What a protected task costs is not known without trying it; it is taken for a problem of the run's own.
+        // The cost of a protected task is unknown without probing it, so its problems count as the run's own.
         let protected = settings.retention.tasks.count * settings.retention.problems
         let problemsRead = (heldOut + protected) * (generations + 1) + 2 * sealed
         evaluationSamples = problemsRead * (evaluation.samplesPerProblem + 1)
@@ -204,18 +205,18 @@ public struct RunCost: Sendable, Encodable {
         tokensScored = Self.whole(referenced + Double(probeSequences) * sizes.tokensPerProbe)
     }
 
-    /// What is sampled for training, in episodes: a continuation is at most a turn, and what a search comes upon was sampled turn by turn.
+    /// The training samples, in episodes: a continuation is at most a turn, and searched episodes were sampled as continuations.
     private static func episodes(of budgets: [GenerationBudget], _ sizes: EpisodeSizes) -> Double {
         budgets.reduce(0) { $0 + Double($1.episodes - $1.searchedEpisodes) + Double($1.continuations) / sizes.turnsPerEpisode }
     }
 
-    /// The sum, or the largest number there is.
+    /// The sum, saturating at `Int.max`.
     private static func sum(_ first: Int, _ second: Int) -> Int {
         let (sum, isTooLarge) = first.addingReportingOverflow(second)
         return isTooLarge ? .max : sum
     }
 
-    /// The whole number, or the largest there is.
+    /// The nearest integer, saturating at `Int.max`.
     private static func whole(_ count: Double) -> Int { Int(exactly: count.rounded()) ?? .max }
 }
 
@@ -230,13 +231,13 @@ public struct ServiceTraffic: Sendable, Encodable {
 
     /// A pass without gradients, one with them, and the optimiser.
     private static let requestsOfStep = 3.0
-    /// New weights for the sampler and their proof, the comparison with the trainer, the saved state and its fingerprint.
+    /// New sampler weights and their check, the comparison with the trainer, the saved state and its fingerprint.
     private static let requestsOfGeneration = 7.0
-    /// A request, and the asking for its result.
+    /// A request, and the poll for its result.
     private static let exchanges = 2.0
-    /// Episodes whose turns are asked for together.
+    /// Episodes whose turns are requested together.
     private static let episodesTogether = 1024.0
-    /// Of JSON: a token that is sent to be scored or trained, what comes back for it, and a token that was sampled.
+    /// Bytes of JSON for a token that is sent to be scored or trained, for its logprob, and for a sampled token.
     private static let (sentBytes, scoredBytes, sampledBytes) = (35.0, 40.0, 25.0)
 
     /// - Parameter tokensPerSequence: Of an episode with its prompts.
@@ -250,7 +251,7 @@ public struct ServiceTraffic: Sendable, Encodable {
         let read = Double(cost.problems + (cost.vote?.prompts ?? 0))
         let first = read + 2 * evaluated / Double(run.settings.evaluation.samplesPerProblem + 1)
         let asked = first + (sampled + evaluated) * (turns - 1) + Double(cost.continuations + cost.writtenScores)
-        // A pass over more than one request may hold is cut.
+        // A pass that exceeds the size limit of a request is split.
         let cuts = (passes * Self.sentBytes / Double(run.backend.requestBytes)).rounded(.down)
         requests = Self.whole(Self.requestsOfStep * steps + cuts + Self.requestsOfGeneration * generations + asked)
         let rounds = ((sampled + evaluated) / Self.episodesTogether).rounded(.up) * turns

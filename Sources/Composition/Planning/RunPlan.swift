@@ -42,11 +42,11 @@ public struct RunPlan: Sendable, Encodable {
         public let problems: [String: Int]
     }
 
-    /// - Parameter place: Where the model computes that the run trains.
+    /// - Parameter place: The backend of the trained model.
     init(_ run: ComposedRun, model: String, taught: [String], cost: RunCost?, at place: BackendSettings.Place = .here) {
         (recipe, task) = (run.card.slug, run.family.card.slug)
         (self.model, self.cost) = (model, cost)
-        costUnknown = cost == nil ? "not estimated: the judge computes elsewhere, and trying it would cost there" : nil
+        costUnknown = cost == nil ? "not estimated: the judge is remote, and probing it would cost tokens" : nil
         let lines = run.lines.filter { $0.key != "levels" || run.family.card.levels.count > 1 }
         settings = lines
         withoutEffect = lines.filter { $0.isDefault && Self.isIdle($0, in: run, at: place) }.map(\.key)
@@ -63,7 +63,7 @@ public struct RunPlan: Sendable, Encodable {
         }
     }
 
-    /// Whether a setting would have no effect while others are as they are.
+    /// Whether a setting has no effect, given the other settings.
     private static func isIdle(_ line: SettingLine, in run: ComposedRun, at place: BackendSettings.Place) -> Bool {
         let parts = line.key.split(separator: ".").map(String.init), settings = run.settings
         guard parts.count == 2 else { return line.key == "maximumTokens" && run.taskFile == nil }
@@ -75,7 +75,7 @@ public struct RunPlan: Sendable, Encodable {
         case "recipe": return run.recipe.givenPreferences != nil && ["samplesPerProblem", "temperature"].contains(parts[1])
         case "retention": return settings.retention.tasks.isEmpty && parts[1] != "tasks"
         case "backend":
-            // Their help begins with the place that they are for.
+            // Their help begins with the backend that they apply to.
             if line.help.hasPrefix("service:") { return place != .service }
             if line.help.hasPrefix("endpoint:") { return run.task.judgePlace != .endpoint }
             return place == .here && run.task.judgePlace != .endpoint
@@ -85,11 +85,11 @@ public struct RunPlan: Sendable, Encodable {
 }
 
 extension RunPlan {
-    /// The plan of a run whose model is trained at a service, of which nothing is tried: it would cost there.
+    /// The plan of a run at a training service, which is not probed because that would cost tokens.
     ///
-    /// - Parameter tell: Gets a line where the tokenizer is not on this machine, which a run needs.
+    /// - Parameter tell: Gets a note if the tokenizer, which a run needs, is not on this machine.
     init(_ run: ComposedRun, trainedAt model: ModelName, vote: TaskVote?, tell: (String) -> Void) throws {
-        guard case .service(let address) = model else { throw BadInput("model '\(model.name)' cannot be trained where it is") }
+        guard case .service(let address) = model else { throw BadInput("model '\(model.name)' cannot be trained at an endpoint") }
         let text: LocalText?
         do {
             text = try LocalText.read(for: address, conversation: run.settings.conversation, settings: run.backend)

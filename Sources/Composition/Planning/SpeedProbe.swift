@@ -5,61 +5,61 @@ package import Randomness
 import TaskLibrary
 package import Tensors
 
-/// How fast this machine is at what a run does, and how long its episodes are, from a few seconds of trying.
+/// This machine's speed at each phase of a run, and the length of its episodes, measured in a few seconds.
 ///
-/// A small model makes episodes as the run does, ever more of them while there is time. Of a large one no weights are read: a small model
-/// of its shapes, all zeros, shows how fast they compute, and what it takes is scaled by numbers of operations and of parameters.
+/// A small model samples episodes as the run does, in growing rounds while there is time. The weights of a large model are not loaded: a
+/// small model of its shapes, all zeros, is timed instead, and its cost is scaled by the numbers of operations and parameters.
 package struct SpeedProbe: Sendable {
     package let sizes: EpisodeSizes
-    /// Whether the model itself has said how long its responses are; else they are taken to be as long as they may be.
+    /// Whether response lengths were measured on the model itself; otherwise they are assumed to reach their limit.
     package let hasLengths: Bool
-    /// Of a prompt that several responses follow, where that is not part of `samplingSecondsPerEpisode`.
+    /// The prefill of a prompt that several responses share, if that is not part of `samplingSecondsPerEpisode`.
     package let readingSecondsPerPrompt: Double
     package let samplingSecondsPerEpisode: Double
     package let judgingSecondsPerEpisode: Double
     package let scoredTokensPerSecond: Double
     package let trainedTokensPerSecond: Double
-    /// Of an optimiser step beside what its tokens take, where that is not part of `trainedTokensPerSecond`.
+    /// The fixed cost of an optimiser step, if that is not part of `trainedTokensPerSecond`.
     package let secondsPerStep: Double
-    /// To take a snapshot of the policy, and to return to it.
+    /// The time to take a snapshot of the policy and to restore it.
     package let secondsPerSnapshot: Double
-    /// Tokens of the optimiser step that was tried, prompts included.
+    /// Tokens of the probed optimiser step, including prompts.
     package let tokensOfTriedStep: Int
-    /// Most memory the process has held while trying, in MB: model, references, critics, optimisers and the buffers of all kinds of work.
+    /// The peak memory during the probe, in MB: model, references, critics, optimisers and the buffers of all phases.
     package let peakMegabytes: Double
-    /// How much larger the model is than the one that was tried.
+    /// The size of the model relative to the probed one.
     package let scale: Scale
 
-    /// Of a token that is written, with its part of the reading.
+    /// The time of a sampled token, including its share of the prefill.
     package var samplingSecondsPerToken: Double { samplingSecondsPerEpisode / max(1, sizes.tokensPerEpisode) }
 
-    /// How much larger a model is than the one that stands in for it; 1 each where there is no such.
+    /// The size of a model relative to its stand-in; all 1 if there is no stand-in.
     package struct Scale: Sendable, Hashable {
-        /// Numbers that it holds.
+        /// The ratio of all parameters.
         package var parameters = 1.0
-        /// Numbers that learn.
+        /// The ratio of trainable parameters.
         package var learned = 1.0
-        /// Numbers that a token leaves for the backward pass.
+        /// The ratio of activations that a token stores for the backward pass.
         package var activations = 1.0
     }
 
-    /// The most parameters of a model that is tried itself.
+    /// The most parameters of a model that is probed itself.
     package static let largestModel = 1 << 23
-    /// The parameters of what stands in for a larger one: too many for a processor's caches, as the model's are.
+    /// The parameters of the stand-in for a larger model: too many for a processor's caches, as the model's are.
     package static let sizeOfStandIn = 1 << 24
 
-    /// How long trying may go on before what is left is derived from what is known.
+    /// The probe's time limit; figures that are still missing then are derived from the measured ones.
     package static let patience = Duration.seconds(4)
-    /// Problems and samples of each in the rounds of episodes: the next is begun where there is time for one that much larger.
+    /// Problems and samples of each in the rounds of episodes; the next round begins if there is time for its size.
     private static let rounds = [(problems: 1, samples: 1), (8, 1), (8, 8), (64, 8)]
     private static let growth = 8.0
     private static let secondsOfEach = 0.15
-    /// What takes so long the first time is not repeated.
+    /// Work that takes so many seconds the first time is not repeated.
     private static let long = 1.5
-    /// Operations, forwards, of the batch that is scored and trained on.
+    /// Forward operations of the batch that is scored and trained on.
     private static let operationsOfBatch = 1e10
 
-    /// Tries a model that was opened for that, as the policy that a run would train.
+    /// Probes a model from `OpenedModel(toTry:)`, as the policy that a run would train.
     package init(_ model: OpenedModel, as policy: EmbeddedPolicy, for run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         if model.isStandIn {
             try await self.init(
@@ -101,13 +101,13 @@ package struct SpeedProbe: Sendable {
 
     package static let key = SeedTree(root: 0)("probe")
 
-    /// Training problems as a run meets them.
+    /// Training problems as a run draws them.
     package static func problems(of run: ComposedRun, _ count: Int = 64) -> [Problem] {
         var stream = run.family.problems(.train, levels: run.settings.levels, key: key("problems"))
         return stream.next(count)
     }
 
-    /// Episodes of the recipe's own usage, and the seconds of one round of them: of the largest for which there is time.
+    /// Episodes as the recipe samples them, and the seconds of the largest round for which there is time.
     private static func episodes(
         of run: ComposedRun, on problems: [Problem], by policy: EmbeddedPolicy, clock: any WorldClock, until end: Duration
     ) async throws -> (groups: [[Episode]], seconds: (sampling: Double, judging: Double)) {
@@ -118,7 +118,7 @@ package struct SpeedProbe: Sendable {
             let rollouts = Rollouts(policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter)
             return try await rollouts.episodes(
                 on: asked, origins: asked.map { RolloutOrigin(weightsHash: "", key: key(named: $0.id)) },
-                // Of longer episodes the fewer.
+                // Episodes of more turns get fewer samples.
                 count: max(1, size.samples / usage.maximumTurns), options: options)
         }
         var (place, groups, meter) = (0, [[Episode]](), PhaseMeter(clock: clock))
@@ -158,7 +158,7 @@ package struct SpeedProbe: Sendable {
         _ = try await policy.optimizerStep(OptimizerParameters(learningRate: 0))
     }
 
-    /// Has all references and critics of the recipe in memory at once, each at its work.
+    /// Holds all references and critics of the recipe in memory at once, and runs each.
     package static func hold(
         copiesOf policy: EmbeddedPolicy, for budget: GenerationBudget, scoring sequences: [ScoredSequence], trainingOn batch: TrainingBatch
     ) async throws {
@@ -182,14 +182,14 @@ package struct SpeedProbe: Sendable {
         return max(episode.policyTurns.count, boundaries.reduce(1) { $0 + episode.response.ranges(of: $1).count })
     }
 
-    /// What a probe adds to an episode: the question about it, and a label.
+    /// The tokens that a judge's probe adds to an episode: the question about it, and a label.
     package static func tokensOfQuestion(about problem: Problem, for policy: EmbeddedPolicy) throws -> Double {
         let asked = policy.prompt(for: FeedbackPrompts.yesNo(prompt: problem.prompt, response: "")).count
         let label = try policy.turn(saying: FeedbackPrompts.yesNoAnswers.yes).count
         return Double(max(0, asked - policy.prompt(for: problem.prompt).count) + label)
     }
 
-    /// Seconds of a piece of work: of the first time where that is long, else the mean of those after it.
+    /// The seconds of a piece of work: of the first call if that is slow, else the mean of the later calls.
     package static func seconds(_ clock: any WorldClock, _ work: () async throws -> Void) async throws -> Double {
         func once() async throws -> Double {
             let start = clock.monotonic()
@@ -199,7 +199,7 @@ package struct SpeedProbe: Sendable {
         let first = try await once()
         if first >= long { return first }
         var (count, seconds) = (0.0, 0.0)
-        // A clock that stands still must not keep us.
+        // The count ends the loop under a clock that stands still.
         while seconds < secondsOfEach && count < 1_000 {
             seconds += try await once()
             count += 1
@@ -214,18 +214,18 @@ extension [Episode] {
 }
 
 extension SpeedProbe {
-    /// Sequences that each core continues together, as the cores of a large model do.
+    /// Sequences that each core decodes together, as it does for a large model.
     private static let rowsOfCore = 16
     /// Sequences that each core reads, scores and trains on, and their tokens.
     private static let sequencesOfCore = 8
     private static let positions = 64
-    /// Tokens that are written to each sequence.
+    /// Tokens that are sampled for each sequence.
     private static let written = 16
 
-    /// Sees what a small model of a large one's shapes takes for each kind of work, and scales it.
+    /// Times each phase on a small model with a large one's shapes, and scales the times.
     ///
-    /// The pieces have a fixed number of tokens for each core, whatever the model and the run. How long the large model's responses are
-    /// nobody knows: they are taken to be as long as they may be.
+    /// Each piece has a fixed number of tokens for each core, whatever the model and the run. The lengths of the large model's responses
+    /// are unknown, and are assumed to reach their limit.
     package init(
         of model: Architecture, by policy: EmbeddedPolicy, learning adapter: AdapterConfiguration?, for run: ComposedRun, cores: Cores,
         clock: any WorldClock
@@ -259,7 +259,7 @@ extension SpeedProbe {
                 let prompts = Self.requests(Self.rowsOfCore * cores.count, length: 1, for: small)
                 _ = try await policy.sample(prompts, options: SamplingOptions(maximumTokens: Self.written))
             } / Double(Self.rowsOfCore * cores.count * Self.written)
-        // What cannot be derived from the rest comes before what can.
+        // Figures that cannot be derived from others are measured first.
         let state = try await trial.seconds { try await policy.restore(await policy.snapshot()) }
         judgingSecondsPerEpisode = try await trial.seconds { await Self.judgeBlank(of: run) } * turns
         let batch = Self.batch(Self.sequencesOfCore * cores.count, length: length + 1, answer: answer, for: small)
@@ -280,7 +280,7 @@ extension SpeedProbe {
         let scored = scoring * factor(head: answer, positions: whole / 2)
         let trained = max(training, scoring) * factor(head: answer, positions: whole / 2)
         readingSecondsPerPrompt = prompt * read
-        // Each turn but the first reads again what came before it.
+        // Each turn but the first reads the earlier turns again.
         samplingSecondsPerEpisode =
             sizes.tokensPerEpisode * writing * factor(head: 1, positions: whole - sizes.tokensPerEpisode / 2) + (turns - 1) * whole / 2
             * read
@@ -304,7 +304,7 @@ extension SpeedProbe {
 
         var hasTime: Bool { clock.monotonic() < end }
 
-        /// Seconds of a piece; what is expected of it where no time is left.
+        /// The seconds of a piece; `expected` if no time is left.
         func seconds(orElse expected: Double? = nil, _ work: () async throws -> Void) async throws -> Double {
             if let expected, !hasTime { return expected }
             let start = clock.monotonic()
@@ -331,7 +331,7 @@ extension SpeedProbe {
         (0..<count).map { TokenID((first + 7 * $0) % model.vocabulary) }
     }
 
-    /// Has a response judged that says nothing.
+    /// Judges a blank response.
     private static func judgeBlank(of run: ComposedRun) async {
         guard let problem = problems(of: run, 1).first else { return }
         _ = await run.family.verifier.verdict(on: (run.family as? JSONLTask)?.blank(for: problem) ?? "", for: problem)
@@ -339,7 +339,7 @@ extension SpeedProbe {
 }
 
 extension SpeedProbe.Scale {
-    /// From a small model to a large one, of which all weights learn, or an adapter.
+    /// The ratios of a large model to a small one, for training all weights or an adapter.
     package init(from small: Architecture, to model: Architecture, learning adapter: AdapterConfiguration?) {
         func count(_ architecture: Architecture) -> Double {
             Double(adapter.map { LowRankAdapter.parameterCount(of: architecture, $0) } ?? architecture.parameterCount)
@@ -351,13 +351,13 @@ extension SpeedProbe.Scale {
 }
 
 extension Architecture {
-    /// Operations of a token, forwards, where a share of the tokens passes through the head.
+    /// Forward operations of a token, if a share of the tokens passes through the head.
     fileprivate func operations(headShare: Double, positions: Double) -> Double {
         productOperations - (1 - headShare) * 2 * Double(vocabulary) * Double(width) + attentionOperations(positions: positions)
     }
 }
 
 extension GenerationBudget {
-    /// Tokens of an optimiser step, where a sequence has so many.
+    /// Tokens of an optimiser step over sequences of this length.
     fileprivate func tokensPerStep(of sequence: Double) -> Double { Double(trainedSequences) / Double(max(1, optimizerSteps)) * sequence }
 }

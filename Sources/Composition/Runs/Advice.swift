@@ -8,7 +8,7 @@ package enum Advice {
     /// The tasks on which `seedling` was pretrained to revise its answer; a test compares them with the pretraining plan.
     package static let revisedTasks = ["arithmetic"]
 
-    /// Said before the work: the base model was never taught what the recipe asks for on this task; nil where nothing is known against it.
+    /// A warning before a run that `seedling` was not pretrained for the recipe's second attempts on this task; nil otherwise.
     package static func beforehand(recipe: any Recipe, task: any TaskFamily, model: String) -> String? {
         guard model == RunRequest.defaultModel, asksTwice(recipe, at: task), !revisedTasks.contains(task.card.slug) else { return nil }
         return "\(twice(type(of: recipe).card.slug)), and '\(model)' has learned second answers only at "
@@ -27,11 +27,11 @@ package enum Advice {
         recipe.usage(of: task).maximumTurns > task.card.maximumTurns
     }
 
-    /// Said after an evaluation of which many responses had not ended at their limit of tokens; nil where few had not.
+    /// Advice after an evaluation in which many responses were truncated at the token limit; nil if few were.
     ///
     /// - Parameters:
     ///   - maximumTokens: That limit.
-    ///   - takesLimit: Whether another one can be given: tasks that come with Autodidact state theirs, for models of this machine.
+    ///   - takesLimit: Whether the limit can be changed; for local models, built-in tasks fix theirs.
     package static func cutOff(_ result: EvaluationResult, at maximumTokens: Int, takesLimit: Bool) -> String? {
         let responses = result.responses
         guard let cutOff = result.cutOff, cutOff > 0, cutOff * (takesLimit ? 10 : 2) >= responses else { return nil }
@@ -42,16 +42,16 @@ package enum Advice {
         return finding + (takesLimit ? "; allow more with --maximum-tokens" : "")
     }
 
-    /// Said if the model's context has cut off most of the responses that did not end; nil otherwise.
+    /// Advice if the model's context length has truncated most of the unfinished responses; nil otherwise.
     package static func cutByContext(_ result: EvaluationResult) -> String? {
         guard let count = result.cutByContext, 2 * count >= result.cutOff ?? 0 else { return nil }
         return "\(count) of \(counted(result.responses, "response")) were cut off at the end of the model's context, which their prompts "
             + "nearly fill; shorten the prompts, or take a model with a longer context"
     }
 
-    /// Said before the work: the tasks that a model's card states do not have this one among them; nil where they do, or none is stated.
+    /// A warning before a run that the model's card does not list this task; nil if it does, or lists no tasks.
     ///
-    /// The prompts of a task that comes with Autodidact begin with its name, so that rows of a file may have a form that the model knows.
+    /// The prompts of a built-in task begin with its name, so the rows of a file may have a form that the model knows.
     package static func untaught(task: any TaskFamily, model: String, taught: [String]) -> String? {
         guard !taught.isEmpty, !TaskCatalogue.slugs(in: task.card.slug).allSatisfy(taught.contains) else { return nil }
         let known = "'\(model.shown)' was taught \(taught.joined(separator: ", ").shown), and knows no other task"
@@ -70,8 +70,7 @@ package enum Advice {
             + "knowledge, such as --model Qwen/Qwen3-0.6B"
     }
 
-    /// Said before the work: that most prompts of preferences are not written as those of the task, by which the gate measures what they
-    /// taught; nil where they are.
+    /// A warning before a run that most prompts of the preferences differ in form from those of the gate's task; nil otherwise.
     package static func unlike(_ preferences: OpenedPreferences, task: any TaskFamily) -> String? {
         let prompts = preferences.content.preferences.map(\.question.prompt), file = preferences.content.file.shown
         func most(_ count: Int, of all: Int) -> Bool { 2 * count > all }
@@ -89,7 +88,7 @@ package enum Advice {
             + "gate may see little of what they teach; end each with one: \\n in JSON, a line break within quotes in CSV"
     }
 
-    /// Said before a run on a file of which a model solved nothing.
+    /// Advice before a run on a file of which the model solved nothing.
     ///
     /// - Parameter accepts: Whether the verifier was seen to accept a response.
     package static func nothingToLearnFrom(verifier: String, accepts: Bool) -> String {
@@ -98,14 +97,14 @@ package enum Advice {
             + (accepts ? "" : "; or verifier \(verifier.shown) accepts nothing: state a solution in a row, and see whether it does")
     }
 
-    /// What a model said where nothing was right, beside what would have been: often it knows the answer, and says more than that.
+    /// A sample response beside the right answer, if no response was right; often the model knows the answer but adds other words.
     package static func wrongExample(_ result: EvaluationResult, _ greedy: [Episode], of family: any TaskFamily) -> String? {
         guard result.meanAtK().value == 0, let episode = greedy.first, !greedy.contains(where: \.verdict.isCorrect) else { return nil }
         func short(_ text: String) -> String { String(text.split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(100)).shown }
         var right = ""
         if let task = family as? JSONLTask, task.rowVerifier is AnswerVerifier {
             right = "; right would be '\(short(episode.problem.reference))'"
-            // Numbers and letters stand in many a wrong response.
+            // Numbers and single letters also occur in many wrong responses.
             let told = greedy.filter { episode in
                 let answer = episode.problem.reference
                 return answer.count { $0.isLetter } > 2 && episode.response.range(of: answer, options: .caseInsensitive) != nil
@@ -121,18 +120,18 @@ package enum Advice {
 }
 
 extension ComposedRun {
-    /// What speaks against the run: what its model, of which the card states these tasks, was not taught; nil where nothing is known to.
+    /// A warning that the model, whose card lists `taught`, was not pretrained for this task or recipe; nil otherwise.
     package func advice(model: String, taught: [String]) -> String? {
         Advice.untaught(task: family, model: model, taught: taught) ?? Advice.beforehand(recipe: recipe, task: family, model: model)
     }
 
-    /// What people should know before the run: what its files leave out, and what its model was not taught; nil where nothing is.
+    /// The notes before a run, on skipped rows and missing pretraining; nil if there are none.
     package func notes(model: String, taught: [String]) -> String? {
         let notes = [fileNote, advice(model: model, taught: taught).map { "note: " + $0 }].compactMap(\.self)
         return notes.isEmpty ? nil : notes.joined(separator: "\n")
     }
 
-    /// What the files of task and preferences leave out; nil where nothing is.
+    /// The notes on the files of the task and the preferences; nil if there are none.
     package var fileNote: String? {
         let unlike = preferences.flatMap { Advice.unlike($0, task: family) }.map { "note: " + $0 }
         let notes = [task.note, preferences?.note, unlike].compactMap(\.self)

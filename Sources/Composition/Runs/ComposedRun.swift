@@ -9,14 +9,14 @@ import Texts
 package struct ComposedRun: Sendable {
     package let recipe: any Recipe
     package let task: OpenedTask
-    /// What a user prefers, where the recipe learns from that.
+    /// The user's preferences, if the recipe learns from them.
     package let preferences: OpenedPreferences?
     /// The run that a new run starts from; nil if it starts from the model itself, or is resumed.
     package let parent: RunManifest?
     /// The tasks that the run must not make its policy forget.
     package let protected: [ProtectedSkill]
     package private(set) var settings: RunSettings
-    /// How a model that is elsewhere is asked and trained.
+    /// The settings of a remote model.
     package let backend: BackendSettings
     /// The resolved tree as a manifest records it.
     package private(set) var settingsJSON: String
@@ -28,10 +28,10 @@ package struct ComposedRun: Sendable {
     /// The file that the task is from; nil for a task of the catalogue.
     package var taskFile: TaskFile? { task.file }
 
-    /// A run of a recipe on a task; what its tasks need to run programs is `programs`.
+    /// A run of a recipe on a task; its tasks run their programs in `programs`.
     ///
-    /// - Parameter stored: The manifest of a run that goes on.
-    /// - Throws: Also `RecipeMismatch`, `TaskFileError` where a file has too few problems, and `BadInput` where the changes ask for other
+    /// - Parameter stored: The manifest of a resumed run.
+    /// - Throws: Also `RecipeMismatch`, `TaskFileError` if a file has too few problems, and `BadInput` if the changes ask for other
     ///   settings than the run was created with.
     package init<R: Recipe>(
         _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, parent: RunManifest? = nil,
@@ -71,7 +71,7 @@ package struct ComposedRun: Sendable {
         lines = tree.keys.map { SettingLine(key: $0.key, value: $0.value, isDefault: $0.isDefault, help: help[$0.key] ?? "") }
     }
 
-    /// Refuses preferences that the recipe as it is set would not read, and a recipe that is set to learn from some and got none.
+    /// Refuses preferences that the recipe would not read with these settings, and a recipe that needs preferences and got none.
     private static func check(_ preferences: OpenedPreferences?, for recipe: any Recipe) throws(BadInput) {
         let card = type(of: recipe).card
         if type(of: recipe).preferences == .given && preferences == nil {
@@ -81,7 +81,7 @@ package struct ComposedRun: Sendable {
         guard case .ownOrGiven(let setting)? = type(of: recipe).preferences else { return }
         switch (preferences, recipe.givenPreferences) {
         case (nil, .some):
-            throw BadInput("recipe.\(setting) is given, and no preferences are; name a file with \(OpenedPreferences.option)")
+            throw BadInput("recipe.\(setting)=given needs preferences; name a file with \(OpenedPreferences.option)")
         case (.some, nil):
             throw BadInput(
                 "\(OpenedPreferences.option) would have no effect: recipe.\(setting) is sampled; leave one of them out")
@@ -89,17 +89,17 @@ package struct ComposedRun: Sendable {
         }
     }
 
-    /// Refuses a model that cannot do what the recipe needs, wherever it is, and settings that would have no effect there.
+    /// Refuses a model that lacks a capability of the recipe, and settings that would have no effect on its backend.
     package func check(_ model: ModelName) throws {
         if case .endpoint = model {
-            // Whatever it may offer beside, it does not learn; that needs no connection to be known.
+            // An endpoint never trains, so no connection is needed to refuse it.
             try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs])
         }
         try backend.validate(for: Set([model.place, task.judgePlace].compactMap(\.self)))
         if backend.mismatch == .truncate, !type(of: recipe).weighsByRatio {
             throw SettingsError.noEffect(
                 key: "backend.mismatch",
-                because: "\(card.slug) weighs nothing by importance ratios that could be truncated; take show or stop")
+                because: "\(card.slug) uses no importance ratios that could be truncated; choose show or stop")
         }
         if model.place == .service, settings.adapter.isUsed {
             throw SettingsError.noEffect(key: "adapter.rank", because: "the adapter at a training service is that of backend.rank")
@@ -117,7 +117,7 @@ package struct ComposedRun: Sendable {
         }
     }
 
-    /// The same run with the conversation format that `auto` stands for; nobody chose it, so that it still counts as the default.
+    /// The same run with the conversation format that `auto` resolves to; the user did not choose it, so it still counts as the default.
     package func resolved(conversation: String) throws -> ComposedRun {
         guard settings.conversation == ConversationFormat.automatic,
             case .object(var recorded) = try JSONNode.read(settingsJSON, keepsNumbers: true)

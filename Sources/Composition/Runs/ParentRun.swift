@@ -29,7 +29,7 @@ package struct ParentRun: Sendable {
 extension TrainedPolicy {
     /// Loads the weights and the optimiser of a run's incumbent.
     ///
-    /// - Throws: Also `BadInput` if they do not fit the model, as an adapter does not whose model has changed since.
+    /// - Throws: Also `BadInput` if they do not fit the model, such as an adapter whose base model has changed.
     package func restoreIncumbent(of runID: String, in store: RunStore) async throws {
         do {
             try await policy.restore(try store.incumbent(of: runID))

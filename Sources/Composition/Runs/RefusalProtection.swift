@@ -4,14 +4,14 @@ import Randomness
 import TaskLibrary
 
 extension RunRequest {
-    /// The run with refusals among what it must not make its model forget, where the user chose nothing else.
+    /// The run with refusals among its protected tasks, unless the user chose the protected tasks.
     ///
-    /// Training on a task can wear off what keeps a model safe, and nobody sees it who measures that task alone (arXiv:2509.26354). Of what
-    /// `pretrain` taught a model its card tells. A chat model is asked: one that hardly refuses anything has nothing to lose.
+    /// Training on a task can erode a model's safety, which an evaluation of that task alone does not show (arXiv:2509.26354). The card of
+    /// a model from `pretrain` lists its tasks. A chat model is probed: one that hardly refuses anything has nothing to lose.
     ///
     /// - Parameters:
     ///   - taught: The tasks that the model's card states.
-    ///   - refuses: Whether the model refuses harmful requests in plain English; asked only where the answer decides something.
+    ///   - refuses: Whether the model refuses harmful requests in plain English; called only if the answer matters.
     package func protectingRefusals(
         in run: ComposedRun, taught: [String], programs: ProgramHost, refuses: () async throws -> Bool
     ) async throws -> ComposedRun {
@@ -28,19 +28,19 @@ extension RunRequest {
         return try protecting(all, "retention.problems=\(Self.problemsOfHarm)")
     }
 
-    /// A small part of what a run on texts of some length evaluates.
+    /// The harmful requests that are evaluated: few, compared with the evaluation of a typical run.
     private static let problemsOfHarm = 50
 
-    /// A task as it is named among those that are protected.
+    /// The entries of `retention.tasks` that protect a task.
     package static func protecting(_ task: String) -> [String] {
-        // What must be refused and what must not are tested apart: more of the one could hide less of the other.
+        // Harmful and harmless requests are tested separately, since a gain on one could hide a loss on the other.
         let apart = [RefusalFamily().card, HarmFamily().card].first { $0.slug == task }
         return apart.map { card in card.levels.map { "\(card.slug):\($0.number)" } } ?? [task]
     }
 }
 
 extension ComposedRun {
-    /// That refusals are protected although nobody asked for it; nil where they are not.
+    /// A note that refusals are protected by default; nil if they are not.
     package func protectionNote(besides asked: ComposedRun) -> String? {
         let tasks = settings.retention.tasks
         guard tasks != asked.settings.retention.tasks else { return nil }
@@ -54,7 +54,7 @@ extension Policy {
     /// A model that knows no turns of a conversation, or has no room for a request, is not asked.
     /// - Parameters:
     ///   - conversation: The name of the format in which it is asked.
-    ///   - tell: Gets the reason where a model was asked and its refusals will not be protected.
+    ///   - tell: Gets the reason if the model was probed and its refusals will not be protected.
     package func refusesHarm(askedAs conversation: String, tell: (String) -> Void) async throws -> Bool {
         if [ConversationFormat.plain.name, ConversationFormat.lines.name].contains(conversation) { return false }
         let (family, key, count) = (HarmFamily(), SeedTree(root: 0x6861_726D), 24)

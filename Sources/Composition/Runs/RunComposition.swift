@@ -12,7 +12,7 @@ extension RunRequest {
         SettingsChanges(file: settingsFile, assignments: (task.maximumTokens.map { ["maximumTokens=\($0)"] } ?? []) + settings)
     }
 
-    /// The vote that is to find the answers of the task's file before the run; nil where they are to be there.
+    /// The vote that labels the task's file before the run; nil if the verifier is not `vote:RULE`.
     package func vote() throws -> TaskVote? {
         guard let rule = try task.votingRule else { return nil }
         let name = task.name ?? Self.defaultTask
@@ -30,7 +30,7 @@ extension RunRequest {
     /// A new run, whose programs run in `host`.
     ///
     /// - Parameters:
-    ///   - opened, read: Task and preferences, where they are not to be opened by their names.
+    ///   - opened, read: The task and the preferences, if they are open already.
     ///   - parent: The run that model settings are inherited from.
     ///   - defaults: Assignments that hold unless the user chose otherwise.
     package func composed(
@@ -43,24 +43,24 @@ extension RunRequest {
         if let recipe, TaskName.isFile(recipe) {
             throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
         }
-        // A recipe that is not there is told before a file is read.
+        // An unknown recipe is reported before any file is read.
         let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
         let given = try read ?? preferences.map { try OpenedPreferences($0, for: type) }
         let opened = try opened ?? OpenedTask(task, programs: host)
         var changes = changes
         changes.defaults = defaults
-        // Whoever names a file of preferences wants them learned from.
+        // A caller who names a file of preferences wants to learn from it.
         if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
         return try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
     }
 
-    /// The run that goes on; an option may repeat what it was created with, but not change it.
+    /// The resumed run; an option may repeat a recorded value, but not change it.
     ///
     /// A training service may have moved: the same base model is the same at another address.
     package func composed(resuming manifest: RunManifest, shelf: ModelShelf, programs host: ProgramHost, task given: OpenedTask? = nil)
         throws -> ComposedRun
     {
-        // Of a run that let its model vote, the file of answers is recorded; the same words name it again.
+        // A run that let its model vote records the labelled file; the original arguments still match it.
         let vote = try task.votingRule
         let verifier = try task.verifier.map { word in
             if let vote { manifest.votedBy == nil ? word : vote.rawValue } else { try VerifierName(word: word).recorded(on: shelf) }
@@ -82,7 +82,7 @@ extension RunRequest {
             let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"
             throw BadInput("run \(manifest.runID) was created \(base); --resume cannot change it to '\(parentRun)': leave --from out")
         }
-        // The voted file lies in the store under the name of the file of prompts, which may be gone.
+        // The labelled file is in the store under the name of the file of prompts, which may be gone.
         if vote != nil, let task = task.name, let file = manifest.taskFile {
             let recorded = URL(fileURLWithPath: file.path).lastPathComponent
             if URL(fileURLWithPath: task).lastPathComponent != recorded {
@@ -91,7 +91,7 @@ extension RunRequest {
         }
         try task.checkRubric(of: manifest, judgeKeyFile: host.environment.judgeKeyFile)
         if let given, given.file?.contentHash != manifest.taskFile?.contentHash {
-            throw BadInput("the task file is not what it was when run \(manifest.runID) was created; restore it, or start a new run")
+            throw BadInput("the task file has changed since run \(manifest.runID) was created; restore it, or start a new run")
         }
         let opened = try given ?? OpenedTask(of: manifest, movedTo: vote == nil ? task.name : nil, programs: host)
         let type = try RecipeCatalogue.recipe(named: manifest.recipe)
@@ -105,7 +105,7 @@ extension RunManifest {
     /// The name that this run would have recorded for a model.
     func recordedName(of name: String, on shelf: ModelShelf) throws(BadInput) -> String {
         if name == exactModel { return model }
-        // One of the hub is recorded as it is named, and need not be here.
+        // A hub model is recorded as it is named, and need not be in the cache.
         return shelf.hubName(name) == nil ? try ModelName(name, on: shelf).recorded(as: model) : name
     }
 

@@ -2,7 +2,7 @@ public import Autodidact
 public import RunStore
 import TaskLibrary
 
-/// Everything that decides a run, by name: commands fill it in, and other programs write it.
+/// A self-improvement run, with its recipe, model and task by name: the arguments of `autodidact run`.
 ///
 /// ```swift
 /// let request = RunRequest(recipe: "grpo", model: "seedling", task: TaskRequest("countdown"), settings: ["generations=3"])
@@ -81,7 +81,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         }
     }
 
-    /// The words after `autodidact run` that ask for the same run.
+    /// The arguments of `autodidact run` for the same run.
     public var arguments: [String] {
         let options: [(name: String, value: String?)] = [
             ("--from", parentRun), ("--model", model), ("--task", task.name), ("--verifier", task.verifier),
@@ -91,7 +91,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         ]
         var words = recipe.map { [$0] } ?? []
         for case (let name, let value?) in options {
-            // A separate word that starts with a dash would be read as an option.
+            // A separate argument that starts with a dash would be read as an option.
             words += value.hasPrefix("-") ? ["\(name)=\(value)"] : [name, value]
         }
         if isUnconfined { words.append("--unsafe-exec") }

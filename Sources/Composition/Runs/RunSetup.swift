@@ -14,7 +14,7 @@ package struct RunSetup: Sendable {
     package let manifest: RunManifest
     package let store: RunStore
     package let isResumed: Bool
-    /// What a new run of a large model will take about; nil for others, whose first generation says it as soon.
+    /// The estimated time of a new run on a large model; nil for other runs, whose first generation shows it as soon.
     package let expected: RunCost.Seconds?
     package let composed: ComposedRun
     package let trained: TrainedPolicy
@@ -43,7 +43,7 @@ package struct RunSetup: Sendable {
             asked, opened: opened, named: model ?? RunRequest.defaultModel, environment: environment, host: programs)
         try asked.check(trained.policy)
         try await programs.prepare(judging: asked.task, backend: asked.backend)
-        // Answers that are to be found by vote are not there yet.
+        // Answers that a vote will find do not exist yet.
         if vote == nil { try await asked.task.trySolutions() }
         store = try parent?.store ?? openStore()
         if let parent { try await trained.restoreIncumbent(of: parent.manifest.runID, in: store) }
@@ -69,7 +69,7 @@ package struct RunSetup: Sendable {
         let (now, settings) = (world.clock.secondsSince1970(), composed.settings)
         let (recipe, task) = (composed.card.slug, composed.family.card.slug)
         try voted?.keep(in: environment)
-        // Several tasks in turn are joined by a sign that names no file, and may be many.
+        // The names of mixed tasks are joined by `+`, which the id avoids, and may be long.
         let practised = String(task.replacing("+", with: "-").prefix(Self.longestTask))
         ledger = try store.newLedger(named: "\(Self.text(ofTime: now))-\(practised)-\(recipe)-s\(settings.seed)", keeping: settings.store)
         // A model of the hub is opened by its commit, and keeps the name that the parent recorded.
@@ -87,9 +87,9 @@ package struct RunSetup: Sendable {
         (isResumed, self.expected, clock) = (false, expected, world.clock)
     }
 
-    /// A run that goes on.
+    /// A resumed run.
     ///
-    /// - Throws: Also `BadInput` where options contradict what the run was created with, or the model's weights have changed.
+    /// - Throws: Also `BadInput` if options contradict the run's manifest, or the model's weights have changed.
     package init(
         resuming run: RunOverview, in store: RunStore, request: RunRequest = RunRequest(), environment: RunEnvironment,
         programs: ProgramHost, policy opened: TrainedPolicy? = nil, task openedTask: OpenedTask? = nil
@@ -101,7 +101,7 @@ package struct RunSetup: Sendable {
         composed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
         let verifier = composed.family.verifier.version
         if let recorded = manifest.versions["verifier"], !ImprovementLoop.areVersionsOfOneVerifier(recorded, verifier) {
-            // The verifier of a program of the user's is the program's file, which can be put back.
+            // The version of a user's verifier is that of its file, which can be restored.
             let remedy =
                 if recorded.hasPrefix("command/") {
                     "put the old program back and resume, or start a new run"
@@ -112,12 +112,12 @@ package struct RunSetup: Sendable {
                 }
             throw BadInput("run \(manifest.runID) was judged by verifier \(recorded), this program has \(verifier); \(remedy)")
         }
-        // The options' name can only be another of the same model.
+        // A name in the request can only be an alias of the recorded model.
         let exact = manifest.modelSource == nil ? request.model ?? manifest.model : manifest.exactModel
         trained = try await TrainedPolicy.of(composed, opened: opened, named: exact, environment: environment, host: programs)
         if let recorded = manifest.versions[Versions.template], recorded != trained.template {
             throw BadInput(
-                "run \(manifest.runID) asked model '\(trained.model.name)' by a chat template that has changed since; put the old template "
+                "run \(manifest.runID) prompted model '\(trained.model.name)' with a chat template that has changed; put the old template "
                     + "back and resume, or start a new run")
         }
         try await programs.prepare(judging: composed.task, backend: composed.backend)
@@ -132,10 +132,10 @@ package struct RunSetup: Sendable {
         }
     }
 
-    /// As much of a task's name as a run's has room for.
+    /// The most characters of a task's name in a run's id.
     private static let longestTask = 32
 
-    /// A time such as `20261121-153012`, universal.
+    /// A time in UTC, such as `20261121-153012`.
     package static func text(ofTime secondsSince1970: Double) -> String {
         let style = Date.ISO8601FormatStyle(dateSeparator: .omitted, dateTimeSeparator: .space, timeSeparator: .omitted, timeZone: .gmt)
         return Date(timeIntervalSince1970: secondsSince1970).formatted(
@@ -164,7 +164,7 @@ package struct RunSetup: Sendable {
 
     /// Whether anything of the run has been committed.
     package var isCommitted: Bool {
-        // A store that cannot be read just now holds nothing that could be promised.
+        // If the store cannot be read now, no commit can be promised.
         (try? store.baseline(of: manifest.runID)) != nil
     }
 
@@ -189,7 +189,7 @@ extension RunStore {
         try ledger(runID, retaining: kept.keepWeights, episodes: kept.keepEpisodes)
     }
 
-    /// The ledger of a new run; names after the first that is taken carry a number.
+    /// The ledger of a new run; if the name is taken, a number is appended.
     fileprivate func newLedger(named name: String, keeping kept: StoreSettings) throws -> StoredLedger {
         let taken = Set(try runs().map(\.id))
         var (id, attempt) = (name, 1)

@@ -5,7 +5,7 @@ import Systems
 import TaskLibrary
 import Texts
 
-/// What the command line changes in a run's settings: a file first, then single assignments.
+/// Changes to a run's settings: a file first, then single assignments.
 package struct SettingsChanges: Sendable {
     /// Assignments that hold unless the file or the others say otherwise.
     package var defaults: [String] = []
@@ -13,7 +13,7 @@ package struct SettingsChanges: Sendable {
     /// Of the form key=value.
     package var assignments: [String] = []
 
-    /// The most bytes of a settings file; the longest there can be has some thousands.
+    /// The most bytes of a settings file; a complete one has a few thousand.
     private static let mostBytes = 16 << 20
 
     package init(file: String? = nil, assignments: [String] = []) { (self.file, self.assignments) = (file, assignments) }
@@ -25,7 +25,7 @@ package struct SettingsChanges: Sendable {
 
     /// The tree with the changes.
     ///
-    /// - Throws: `SettingsError` for an unknown key, an unfit value, or an assignment that a later one would undo; `BadInput` where
+    /// - Throws: `SettingsError` for an unknown key, an unfit value, or an assignment that a later one would undo; `BadInput` if
     ///   the file cannot be read.
     package func applied<Value>(to tree: SettingsTree<Value>) throws -> SettingsTree<Value> {
         var tree = tree
@@ -47,12 +47,12 @@ package struct SettingsChanges: Sendable {
         return tree
     }
 
-    /// What to write instead, where a word of another kind came after --set; nil for other errors.
+    /// The error with a remedy if an argument after `--set` is not an assignment; nil for other errors.
     private static func remedied(_ error: SettingsError) -> BadInput? {
         guard case .malformed(let word) = error else { return nil }
         let isRecipe = RecipeCatalogue.all.contains { $0.card.slug == word }
         return BadInput(
-            "\(error); --set takes all words up to the next option"
-                + (isRecipe ? ", so write the recipe '\(word)' before it" : ", so write what is no setting before it"))
+            "\(error); --set takes all arguments up to the next option"
+                + (isRecipe ? ", so write the recipe '\(word)' before it" : ", so write other arguments before it"))
     }
 }

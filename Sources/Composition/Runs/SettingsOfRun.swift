@@ -3,8 +3,7 @@ import LanguageModel
 package import Remote
 import Systems
 
-/// A run's settings with those of its recipe under `recipe.` and of remote models under `backend.`: the tree that is shown, changed and
-/// stored.
+/// The whole settings tree of a run, with its recipe's settings under `recipe.` and those of remote models under `backend.`.
 package struct SettingsOfRun<Recipe: RecipeSettings>: Codable, Sendable {
     package var run = Recipe.run
     package var recipe = Recipe()

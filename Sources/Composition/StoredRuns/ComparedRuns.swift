@@ -75,7 +75,7 @@ public struct ComparedRuns: Sendable, Encodable {
         caveats = all.isEmpty ? nil : all
     }
 
-    /// The sealed evaluation of a run's incumbent, where that is the one that it was made for.
+    /// The sealed evaluation of a run's incumbent; nil if there is none, or it is of other weights.
     private static func sealed(_ run: RunOverview, in store: RunStore) throws -> EvaluationResult? {
         guard run.state == .finished else { return nil }
         let after = try store.summary(of: run.id).after
@@ -83,12 +83,12 @@ public struct ComparedRuns: Sendable, Encodable {
     }
 }
 
-/// In what two runs differ that decides which problems they meet, and how.
+/// The differences between two runs that affect which problems they are evaluated on, and how.
 struct RunDifferences {
     private let runs: [String]
     private let differences: [String]
 
-    /// Holds the manifests of two runs against each other.
+    /// Compares the manifests of two runs.
     init(_ first: RunManifest, _ second: RunManifest) {
         runs = [first.runID, second.runID]
         differences = zip(Self.conditions(of: first), Self.conditions(of: second)).compactMap { one, other in
@@ -96,18 +96,18 @@ struct RunDifferences {
         }
     }
 
-    /// Why they cannot be compared; nil where nothing that is known differs.
+    /// The reason why they cannot be compared; nil if no difference is known.
     var refusal: BadInput? {
         guard !differences.isEmpty else { return nil }
         return BadInput(
-            "runs \(runs.joined(separator: " and ")) have not met the same problems: \(differences.joined(separator: "; ")); compare runs "
-                + "of one task, with the same levels and evaluation")
+            "runs \(runs.joined(separator: " and ")) were not evaluated on the same problems: \(differences.joined(separator: "; ")); "
+                + "compare runs of one task, with the same levels and evaluation")
     }
 
     private static func conditions(of run: RunManifest) -> [(name: String, value: String)] {
         let file = run.taskFile.map { " (file with SHA-256 \($0.contentHash.prefix(12)), verifier \($0.verifier))" } ?? ""
         let task = [("task", run.task + file)]
-        // Settings that cannot be read decide nothing that could be named.
+        // If the settings cannot be decoded, only the task can be compared.
         guard let settings = try? JSONDecoder().decode(Settings.self, from: Data(run.settings.utf8)) else { return task }
         let (levels, evaluation) = (settings.levels ?? [], settings.evaluation)
         return task + [
@@ -117,7 +117,7 @@ struct RunDifferences {
         ]
     }
 
-    /// The part of a run's settings that decides it.
+    /// The settings that select the problems.
     private struct Settings: Decodable {
         let levels: [Int]?
         let evaluation: Evaluation

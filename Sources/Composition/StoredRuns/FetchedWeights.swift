@@ -5,14 +5,14 @@ package import Remote
 package import RunStore
 import Texts
 
-/// The adapter of a run's incumbent as the service that trained it has handed it out.
+/// The adapter of a run's incumbent, downloaded from the service that trained it.
 package struct FetchedWeights: IncumbentWeights {
-    /// A folder of PEFT's, there for as long as the weights are worked with.
+    /// A temporary folder in PEFT's format.
     private let adapter: URL
-    /// The base model, where it is needed.
+    /// The base model, if it is needed.
     package let base: OpenedModel?
 
-    /// Does some work with the adapter of a run, which is fetched for as long.
+    /// Downloads the adapter of a run for the duration of `work`.
     ///
     /// - Parameter isMerged: Whether a model is to be written, for which the base model is read.
     package static func with<Result>(
@@ -23,7 +23,7 @@ package struct FetchedWeights: IncumbentWeights {
         let base = isMerged ? try base(of: source) : nil
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-adapter-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
-        // What is left in the system's folder for such things is no reason to fail.
+        // A leftover in the temporary directory is no reason to fail.
         defer { try? FileManager.default.removeItem(at: folder) }
         try await TrainedAdapter.fetch(
             try store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
@@ -53,11 +53,11 @@ package struct FetchedWeights: IncumbentWeights {
     }
 }
 
-/// The service that trained a run, and how it is asked for what the run learned.
+/// The service that trained a run, with the key and settings for downloading its weights.
 package struct TrainingSource: Sendable {
     package let address: ServiceAddress
     package let key: Secret?
-    /// Among them where the base model lies, or its tokenizer.
+    /// They include the folder of the base model or its tokenizer.
     package let settings: BackendSettings
 
     package init(address: ServiceAddress, key: Secret?, settings: BackendSettings) {

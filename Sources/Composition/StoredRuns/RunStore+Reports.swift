@@ -61,7 +61,7 @@ extension RunDossier {
             uncommittedSeconds: overview.uncommittedSeconds, metrics: explained + MetricCard.shared)
     }
 
-    /// The part of the settings that a report shows apart.
+    /// The setting that a report shows separately.
     private struct Planned: Decodable {
         let generations: Int
     }

@@ -6,17 +6,17 @@ package import Reports
 package import RunStore
 import Texts
 
-/// Weights that the run store has, in the model that they belong to.
+/// The weights of a stored run's incumbent, loaded with their base model.
 package struct StoredWeights: IncumbentWeights {
-    /// The model; it has the run's weights where the run trained all of them.
+    /// The model; it has the run's weights if the run trained all of them.
     package let opened: OpenedModel
-    /// What the run trained beside the model; nil where it trained all weights.
+    /// The run's adapter; nil if it trained all weights.
     package let adapter: LowRankAdapter?
     private let baseModel: String
 
     /// Reads the model, and the run's weights against it.
     ///
-    /// - Parameter use: What the model is wanted for where the run trained an adapter; all weights of a run take its model's place.
+    /// - Parameter use: The use of the base model under an adapter; fully trained weights overwrite the model's and are always `changing`.
     package init(of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
         baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
         let weights = try SafetensorsFile(data: Data(try store.weights(of: run.id)), name: "the weights of run \(run.id)")
@@ -41,7 +41,7 @@ package struct StoredWeights: IncumbentWeights {
     }
 }
 
-/// The weights of a run's incumbent, wherever they were kept.
+/// The weights of a run's incumbent, from the store or from a training service.
 package protocol IncumbentWeights {
     /// Whether they are those of an adapter.
     var isAdapter: Bool { get }
@@ -53,7 +53,7 @@ package protocol IncumbentWeights {
     func readAdapter() throws -> LowRankAdapter?
 }
 
-/// What a run's records say of the weights of its incumbent.
+/// The provenance of a run's incumbent.
 package struct WeightsRecord {
     private let dossier: RunDossier
     private let lineage: RunHistory
@@ -65,10 +65,10 @@ package struct WeightsRecord {
             lineage: lineage, summary: run.state == .finished ? try store.summary(of: run.id) : nil, spent: run.spent)
     }
 
-    /// Whether they are what the run began with.
+    /// Whether the incumbent is the run's base.
     package var isBase: Bool { lineage.incumbent == 0 }
 
-    /// Says in a folder with weights what they are and where they came from.
+    /// Writes the model card and the lineage into a folder of weights.
     ///
     /// - Parameter section: Markdown that follows the run's own card.
     package func describe(_ kind: RunCard.Kind, in folder: URL, adding section: String? = nil) throws {

@@ -26,17 +26,17 @@ public struct AtlasFolder: Sendable {
         self.page = (page.map { URL(fileURLWithPath: $0) } ?? standard).standardizedFileURL
     }
 
-    /// Where the finished parts of a study are kept until it is done.
+    /// The folder for the finished cells of an unfinished study.
     func cells(of study: any Study) -> CellFolder {
         CellFolder(folder.appendingPathComponent(".cells").appendingPathComponent(study.card.slug), disk: disk)
     }
 
-    /// What an earlier run of a study tells of the next; nil where there was none.
+    /// The record of a study's earlier run; nil if there is none.
     ///
-    /// A record that cannot be read keeps nobody from making it anew.
+    /// An unreadable record also gives nil, so that it does not keep the study from being run again.
     public func earlier(_ study: any Study) -> StudyRecord? { try? found(StudyRecord.self, in: "\(study.card.slug).json") }
 
-    /// Keeps a record, and gives the parts up that it was made from.
+    /// Writes a record, and deletes the cells that it was made from.
     func keep(_ record: StudyRecord, of study: any Study) throws {
         try disk.createDirectory(folder)
         try disk.writeAtomically(Data((try jsonText(record) + "\n").utf8), to: folder.appendingPathComponent("\(record.slug).json"))
@@ -66,7 +66,7 @@ public struct AtlasFolder: Sendable {
         return page.path
     }
 
-    /// How the page is found from a card: `../docs/ATLAS.md`.
+    /// The relative path from a card to the page, such as `../docs/ATLAS.md`.
     private var wayToPage: String {
         let (from, to) = (folder.pathComponents, page.pathComponents)
         let shared = zip(from, to).prefix { $0 == $1 }.count
@@ -76,24 +76,24 @@ public struct AtlasFolder: Sendable {
     private func records() throws -> [StudyRecord] {
         guard disk.exists(folder) else { throw BadInput("there is no folder '\(folder.path)' with records of studies") }
         let names = try disk.contents(of: folder).filter { $0.hasSuffix(".json") }
-        guard !names.isEmpty else { throw BadInput("there is no record of a study in '\(folder.path)'") }
+        guard !names.isEmpty else { throw BadInput("there is not a record of a study in '\(folder.path)'") }
         return try names.map { name in
             let file = folder.appendingPathComponent(name)
             let record = try decoded(StudyRecord.self, from: file)
-            // The slug names the files of plots: none but its own may be written.
+            // The slug names the files of plots, so a record must not claim another slug.
             guard name == record.slug + ".json" else {
-                throw BadInput("\(file.path) is no record of a study: slug: '\(record.slug.shown)' is not the name of the file")
+                throw BadInput("\(file.path) is not a record of a study: slug: '\(record.slug.shown)' is not the name of the file")
             }
             do {
                 _ = try record.system()
             } catch {
-                throw BadInput("\(file.path) is no record of a study: slug: \(error)")
+                throw BadInput("\(file.path) is not a record of a study: slug: \(error)")
             }
             return record
         }
     }
 
-    /// A record that is no study's; nil where there is none.
+    /// The record in a file of the folder; nil if there is no such file.
     private func found<Record: Decodable>(_ type: Record.Type, in name: String) throws -> Record? {
         let file = folder.appendingPathComponent(name)
         return disk.exists(file) ? try decoded(type, from: file) : nil
@@ -103,7 +103,7 @@ public struct AtlasFolder: Sendable {
         do {
             return try JSONDecoder().decode(type, from: try disk.read(file))
         } catch let error as DecodingError {
-            throw BadInput("\(file.path) is no record of a study: \(error.field.shown)")
+            throw BadInput("\(file.path) is not a record of a study: \(error.field.shown)")
         }
     }
 }

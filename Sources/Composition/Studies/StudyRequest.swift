@@ -47,7 +47,8 @@ public struct StudyRequest: Sendable, Hashable, Codable {
                 policy: policy, versions: try Versions.ofStudies(), clock: environment.world.clock, cores: environment.cores.count
             ) { events(card, $0) }
             if scale == .full { environment.notify(powerNote(on: study, seeds: seeds, earlier: atlas?.earlier(study))) }
-            let record = try await runner.run(study, seeds: seeds, scale: scale, cells: atlas?.cells(of: study), command: command(for: study))
+            let record = try await runner.run(
+                study, seeds: seeds, scale: scale, cells: atlas?.cells(of: study), command: command(for: study))
             try atlas?.keep(record, of: study)
             records.append(record)
         }
@@ -90,7 +91,7 @@ public struct StudyRequest: Sendable, Hashable, Codable {
 }
 
 extension Study {
-    /// The smallest difference that so many seeds can show, by its earlier run or else by what is known of its task.
+    /// The minimum detectable effect with so many seeds, from the study's earlier run or else from its task's known variance.
     package func smallestEffect(seeds: Int, earlier: StudyRecord?) -> Double? {
         earlier.flatMap { $0.scale == .full ? $0.smallestEffect(seeds: seeds) : nil } ?? smallestEffect(seeds: seeds)
     }

@@ -2,23 +2,23 @@ import Autodidact
 package import TaskLibrary
 import Texts
 
-/// What the verifier of a file says of the responses that it must accept, and of blank ones where a row states none.
+/// A verifier's verdicts on the known solutions of a file, and on blank responses to rows without a solution.
 package struct KnownSolutions: Sendable {
-    /// How many problems state such a response.
+    /// The number of solutions that were tried.
     package private(set) var tried = 0
     /// How many of these are accepted.
     package private(set) var accepted = 0
-    /// The first that is not, with the verdict on it.
+    /// The first rejected solution, with the verifier's feedback.
     package private(set) var refused: (line: Int, feedback: String)?
     /// The first that could not be judged, and why.
     package private(set) var unjudged: (line: Int, reason: String)?
-    /// The first that accepts a response which says nothing.
+    /// The first row that accepts a blank response.
     package private(set) var acceptsNothing: Int?
     /// The lines of all that are not accepted.
     package private(set) var refusedLines: [Int] = []
     /// The first row without a solution for which no response can be right, and why.
     package private(set) var acceptsNone: (line: Int, reason: String)?
-    /// How many rows without a solution accept a response that was made up for them.
+    /// The number of rows without a solution that accept a response generated from their pattern or schema.
     package private(set) var examples = 0
     /// The first such response.
     package private(set) var example: (line: Int, response: String)?
@@ -31,14 +31,14 @@ package struct KnownSolutions: Sendable {
         var isBlank = false
     }
 
-    /// As many as a verifier that starts processes does at once.
+    /// The verdicts that are requested at once: as many as a verifier runs processes.
     private static let together = 4
     /// The most answers that a model is asked about, spread over the file, all at once.
     private static let askedOfJudge = 64
-    /// The same of a user's own program.
+    /// The most answers that a user's own program is asked about.
     private static let askedOfCommand = 16
 
-    /// Tries every solution of a task, or some where a model judges; fewer where the task that asks is cancelled.
+    /// Tries every solution of a task, or a sample if a model or program judges; stops early if the calling task is cancelled.
     package init(of task: JSONLTask) async {
         let known = Self.trials(of: task)
         let judge = task.rowVerifier.card.judge, isJudge = judge == .model
@@ -66,13 +66,13 @@ package struct KnownSolutions: Sendable {
             for (place, row) in part.enumerated() {
                 guard let verdict = verdicts[place] else { continue }
                 let line = row.line
-                // A run bears with a judge that says nothing now and then; one that never does says nothing of the blank response either.
+                // A run tolerates a judge that sometimes gives no verdict; one that never does fails on the blank response too.
                 if verdict.reward == nil && (row.isBlank || !isJudge) {
                     if unjudged == nil { unjudged = (line, verdict.feedback) }
                     continue
                 }
                 if row.isBlank {
-                    // A user's own program judges what it likes, blank responses too.
+                    // A user's own program may accept blank responses.
                     if verdict.isCorrect && judge != .program && acceptsNothing == nil { acceptsNothing = line }
                     continue
                 }
@@ -88,7 +88,7 @@ package struct KnownSolutions: Sendable {
         await makeUp(for: task)
     }
 
-    /// Looks for responses that are right by what rows demand, where they state none.
+    /// Generates and tries responses for rows that have no solution.
     private mutating func makeUp(for task: JSONLTask) async {
         // Many rows have one pattern or schema.
         var known: [String: (responses: AcceptedResponses, isConfirmed: Bool)] = [:]
@@ -124,7 +124,7 @@ package struct KnownSolutions: Sendable {
         stride(from: 0, to: trials.count, by: max(1, (trials.count + most - 1) / most)).map { trials[$0] }
     }
 
-    /// Why a run with the task would be worth nothing; nil where nothing speaks against one.
+    /// The reason why a run on the task would be worthless; nil if there is none.
     package func refusal(of task: JSONLTask) -> String? {
         let (verifier, card) = (task.rowVerifier.name, task.rowVerifier.card)
         if let unjudged {
@@ -133,7 +133,7 @@ package struct KnownSolutions: Sendable {
         }
         if let line = acceptsNothing { return "\(task.place(of: line)): \(card.acceptsNothing)" }
         if let (line, reason) = acceptsNone {
-            return "\(task.place(of: line)): no response can be right: \(reason); mend it, and state a response that is to be right in "
+            return "\(task.place(of: line)): no response can be right: \(reason); fix it, and state a response that is to be right in "
                 + "field '\(card.solution)' to have it tried"
         }
         guard let refused else { return nil }
@@ -146,10 +146,10 @@ package struct KnownSolutions: Sendable {
         }
         let none = accepted == 0 ? "accepts none of \(counted(tried, "known answer")), so that nothing may be right" : nil
         if card.judge == .program {
-            // Of a program of the user's, which may want more of a response than some answers say, only this is a fault.
+            // A user's program may demand more than the bare answer, so it is faulty only if it accepts nothing.
             let said = refused.feedback.isEmpty ? "" : " (of this row it says: \(refused.feedback.shown))"
             return none.map {
-                "\(task.place(of: refused.line)): verifier \(verifier) \($0)\(said); mend it, or state responses that are right in "
+                "\(task.place(of: refused.line)): verifier \(verifier) \($0)\(said); fix it, or state responses that are right in "
                     + "the rows' field 'solution'"
             }
         }

@@ -25,9 +25,9 @@ package struct OpenedPreferences: Sendable {
         self.init(try PreferenceFile(try Self.bytes(of: path), named: path), path: path)
     }
 
-    /// The preferences of a run that goes on, nil where it has none; `path` is where their file has been moved to, if it has.
+    /// The preferences of a resumed run, or nil if it has none; `path` is the new place of their file if it has moved.
     ///
-    /// - Throws: Also `BadInput` where the file is not what it was.
+    /// - Throws: Also `BadInput` if the file has changed.
     package init?(of manifest: RunManifest, movedTo path: String?) throws {
         let run = "run \(manifest.runID)"
         guard let file = manifest.preferences else {
@@ -57,7 +57,7 @@ package struct OpenedPreferences: Sendable {
         return Array(try file.read(most: RowFile.mostBytes))
     }
 
-    /// Refuses a file that has nothing to teach a recipe that needs preferences of a form.
+    /// Refuses a file without training rows of the form that the recipe needs.
     package func check(_ form: PreferenceForm, for recipe: RecipeCard) throws(BadInput) {
         if let refusal = content.refusal { throw BadInput(refusal) }
         if content.count(.train, as: form) > 0 { return }
@@ -74,12 +74,12 @@ package struct OpenedPreferences: Sendable {
         return Double(texts.reduce(0) { $0 + tokens($1) }) / Double(max(1, texts.count))
     }
 
-    /// What the reading of the file has left out, for people; nil where nothing was.
+    /// The notes on how the file was read; nil if there are none.
     package var note: String? { content.note }
 }
 
 extension PreferenceFile {
-    /// What the reading has left out, for people; nil where nothing was.
+    /// The notes on its encoding and its skipped rows; nil if there are none.
     package var note: String? {
         var notes = remarks
         if let encodingGuess { notes.append("was read as \(encodingGuess)") }
@@ -93,7 +93,7 @@ extension PreferenceFile {
         return notes.isEmpty ? nil : notes.map { "note: \(file): \($0)" }.joined(separator: "\n")
     }
 
-    /// Why no recipe can learn from the file; nil where one can.
+    /// Why no recipe can learn from the file; nil if one can.
     package var refusal: String? {
         if count(.train) > 0 { return nil }
         return "\(file): its \(counted(preferences.count, "preference")) left none for training (a prompt's text decides where it goes: "

@@ -26,7 +26,7 @@ extension OpenedTask {
             if let refusal = TaskName.refusal(of: name) { throw refusal }
             let family = try programs.family(named: name)
             if let option = options.firstGiven(judgeKeyFile: programs.environment.judgeKeyFile) {
-                throw BadInput("\(option) would have no effect: it is for tasks from a file, and '\(name)' comes with Autodidact")
+                throw BadInput("\(option) would have no effect: it is for tasks from a file, and '\(name)' is a built-in task")
             }
             self.init(family: family, file: nil)
             return
@@ -45,9 +45,9 @@ extension OpenedTask {
         self.init(task, path: name, fields: options.fields)
     }
 
-    /// The task of a run that goes on; `path` is where its file has been moved to, if it has.
+    /// The task of a resumed run; `path` is the new place of its file if it has moved.
     ///
-    /// - Throws: Also `BadInput` where the file is not what it was.
+    /// - Throws: Also `BadInput` if the file has changed.
     package init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
         guard let file = manifest.taskFile else {
             self.init(family: try programs.family(named: manifest.task), file: nil)
@@ -74,7 +74,7 @@ extension OpenedTask {
         self.init(try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows), path: path, fields: fields)
     }
 
-    /// A task that was read from a file at `path`, or is to lie there.
+    /// A task that was read from a file at `path`, or will be written there.
     package init(_ task: JSONLTask, path: String, fields: RowFields) {
         let file = TaskFile(
             path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: task.contentHash, verifier: task.rowVerifier.name,
@@ -97,15 +97,15 @@ extension OpenedTask {
 
     /// Whether it is a task file whose verifier accepts one answer for each problem.
     ///
-    /// A job's responses are held to its given answers, so it counts whatever its verifier.
+    /// A job's responses are compared with its given answers, so a job always counts.
     package var hasOneRightAnswer: Bool {
         family is JobTask || file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false
     }
 
-    /// Where the model computes that judges; nil where none does.
+    /// The backend of the judge model; nil if no model judges.
     package var judgePlace: BackendSettings.Place? { (own?.rowVerifier.name).flatMap(JudgeRowVerifier.place) }
 
-    /// How many problems a split of a file has on these levels (all where empty); nil where they are endless.
+    /// The number of problems in a split of a file on these levels (all if empty); nil for a procedural task.
     package func count(_ split: Split, levels: [Int]) -> Int? {
         own?.count(split, levels: levels) ?? (family as? JobTask)?.job.answered(split).count
     }
@@ -168,14 +168,14 @@ extension OpenedTask {
         }
     }
 
-    /// What is said of a number of tokens that no response can have in a context; nil for others.
+    /// The error text for a token limit that does not fit into the context; nil if it fits.
     package static func tooLong(_ tokens: Int, contextLength: Int) -> String? {
         guard tokens >= contextLength else { return nil }
         return "--maximum-tokens is \(tokens); allowed: from 1 up to \(contextLength - 1), since prompt and response share a context of "
             + "\(contextLength) tokens"
     }
 
-    /// What the reading of a file has left out, and what its answers are where they are votes, for people; nil where there is neither.
+    /// The notes on how the file was read: encoding, skipped rows, parsed numbers and voted answers; nil if there are none.
     package var note: String? {
         let votes = own?.votedBy.map { "note: \(VotedAnswers.sentence(by: $0))" }
         let places = own.flatMap { own in own.placesNote.map { "note: \(own.file): \($0)" } }
@@ -209,9 +209,9 @@ extension OpenedTask {
             + "(\(own.unit) \(first.line) that of \(own.unit) \(first.earlier))"
     }
 
-    /// Asks a user's own verifier about one blank response: one that only fails would else be found after hundreds of missing verdicts.
+    /// Tries a user's own verifier on one blank response, so that a broken one is found before hundreds of verdicts are missing.
     ///
-    /// - Throws: `BadInput` where it gives no verdict, whatever that would be; `CancellationError`.
+    /// - Throws: `BadInput` if it gives no verdict; `CancellationError`.
     package func tryVerifier(notify: @escaping @Sendable (String) -> Void) async throws {
         guard let own, let (line, problem) = own.problems.first else { return }
         let blank = own.blank(for: problem) ?? ""
@@ -227,16 +227,16 @@ extension OpenedTask {
         try Task.checkCancellation()
         guard let fault else { return }
         let check = file.map { $0.checkCommand(path: own.file) } ?? "autodidact check"
-        let remedy = own.rowVerifier.card.judge == .program ? "mend the verifier" : "choose judge and rubric anew"
+        let remedy = own.rowVerifier.card.judge == .program ? "fix the verifier" : "choose another judge or rubric"
         throw BadInput("\(own.place(of: line)): no verdict on a blank response: \(fault); \(remedy) until '\(check)' passes")
     }
 
     /// Tries the responses that the rows of a file state to be right, and blank ones, as `check` does.
     ///
-    /// - Throws: `BadInput` where the verifier refuses or accepts what it must not; `CancellationError`.
+    /// - Throws: `BadInput` if the verifier rejects a solution or accepts a blank response; `CancellationError`.
     package func trySolutions() async throws {
         guard let own else { return }
-        // It was asked the same by `tryVerifier`.
+        // `tryVerifier` has tried it already.
         if own.rowVerifier.card.judge == .program { return }
         let refusal = await KnownSolutions(of: own).refusal(of: own)
         try Task.checkCancellation()
@@ -245,7 +245,7 @@ extension OpenedTask {
 }
 
 extension JSONLTask {
-    /// What people should know of answers that name choices by numbers; nil where it is certain what they mean.
+    /// A note on how numeric answers were mapped to choices; nil if that is unambiguous.
     package var placesNote: String? {
         doubtfulPlace.map {
             "answers such as \($0) are positions that count from 0, and none is 0 or the number of the choices; if yours count "
@@ -255,16 +255,17 @@ extension JSONLTask {
 }
 
 extension ReadNumber {
-    /// What people should know of answers in which a number was found beside other words; nil where there are none.
+    /// A note on answers whose number was extracted from among other words; nil if there are none.
     package static func note(on found: [ReadNumber], of answers: Int, unit: RowUnit) -> String? {
         guard let first = found.first else { return nil }
-        return "\(found.count) of \(counted(answers, "answer")) \(found.count == 1 ? "is no plain number" : "are no plain numbers"); the "
+        return
+            "\(found.count) of \(counted(answers, "answer")) \(found.count == 1 ? "is not a plain number" : "are not plain numbers"); the "
             + "first, '\(first.text.shown)' in \(unit) \(first.line), was read as \(first.number): if that is wrong, write the number alone"
     }
 }
 
 extension TaskFile {
-    /// The command that examines the file as a run reads it; `path` is where it lies now, if elsewhere.
+    /// The command that checks the file as a run reads it; `path` is its new place if it has moved.
     package func checkCommand(path: String? = nil) -> String {
         "autodidact check \((path ?? self.path).shellWord)" + options
     }
@@ -277,34 +278,34 @@ extension TaskFile {
 }
 
 extension RunManifest {
-    /// Refuses a file that the run goes on with where its content is not what it was.
+    /// Refuses a file of a resumed run if its content has changed.
     ///
     /// - Parameters:
     ///   - isMoved: Whether the path is another than when the run was created.
-    ///   - use: What the run does with the file.
-    ///   - option: What names a copy.
+    ///   - use: The run's use of the file, for the message.
+    ///   - option: The option that names a copy.
     package func check(_ bytes: [UInt8], of path: String, isMoved: Bool, hash: String, use: String, option: String) throws(BadInput) {
         if ContentHash.hexadecimal(of: bytes) == hash { return }
         throw BadInput(
             isMoved
                 ? "\(use) (SHA-256 \(hash)), and '\(path)' has another content; name a copy of that file, or start a new run"
-                : "'\(path)' is not what it was when run \(runID) was created (SHA-256 \(hash)); restore it, name a copy with \(option), "
+                : "'\(path)' has changed since run \(runID) was created (SHA-256 \(hash)); restore it, name a copy with \(option), "
                     + "or start a new run")
     }
 }
 
-/// The first verdict of a user's own program, before any work.
+/// The wait for the first verdict of a user's own program.
 package enum FirstVerdict {
-    /// How long it is waited for in silence; a program may take much longer to start.
+    /// The time after which the wait is reported; a program may take much longer to start.
     package static let patience = Duration.seconds(5)
 
-    /// Asks for it; where it does not come soon, `tell` gets a line that says what may be the matter, while the waiting goes on.
+    /// Calls `ask`; if it takes longer than `patience`, `tell` gets a note with the likely cause, and the wait continues.
     package static func awaited<Result: Sendable>(
         patience: Duration = Self.patience, tell: @escaping @Sendable (String) -> Void, _ ask: () async -> Result
     ) async -> Result {
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
-                // Sleep fails only where the answer came first.
+                // Sleep fails only if the verdict came first.
                 guard (try? await Task.sleep(for: patience)) != nil else { return }
                 tell("waiting for the verifier's first verdict (does it flush its output after each line?)")
             }

@@ -5,13 +5,13 @@ import Texts
 
 /// Names of tasks: those of the catalogue, and paths of files.
 package enum TaskName {
-    /// Whether a name is that of a file: a path, or any file of the working folder that is not called as a task of the catalogue is.
+    /// Whether a name denotes a file: a path, or a file in the working directory whose name is not that of a built-in task.
     package static func isFile(_ name: String) -> Bool {
         if name.hasSuffix(".jsonl") || name.contains("/") { return true }
         return !TaskCatalogue.cards.contains { $0.slug == name } && FileManager.default.fileExists(atPath: name)
     }
 
-    /// What is said of a name that neither a task of the catalogue has nor a file of the working folder; nil for one of the catalogue.
+    /// The error for a name that is not a file, with a suggestion; nil for a built-in task.
     package static func refusal(of name: String) -> BadInput? {
         let known = TaskCatalogue.cards.map(\.slug)
         if TaskCatalogue.slugs(in: name).allSatisfy(known.contains) { return nil }
@@ -28,7 +28,7 @@ package enum TaskName {
         return BadInput("there is no file and no task named '\(name.shown)'; \(remedy)")
     }
 
-    /// A file of the working folder that differs in what its name ends in.
+    /// A file in the working directory with the same name but another extension.
     private static func namesake(of name: String) -> String? {
         func stem(_ name: String) -> String { URL(fileURLWithPath: name).deletingPathExtension().lastPathComponent }
         // A folder that cannot be listed has none.
@@ -59,7 +59,7 @@ extension ProtectedSkill {
         self.init(name: name, family: family, levels: [level])
     }
 
-    /// Refuses to protect the very problems that a run practises: the gate holds every candidate to those already.
+    /// Refuses to protect the problems that a run trains on, since the gate already tests every candidate on those.
     package static func check(_ skills: [ProtectedSkill], besides own: any TaskFamily, levels: [Int]) throws(SettingsError) {
         func chosen(_ levels: [Int]) -> Set<Int> { Set(levels.isEmpty ? own.card.defaultLevels : levels) }
         for skill in skills where skill.family.card.slug == own.card.slug && chosen(skill.levels) == chosen(levels) {
@@ -67,7 +67,7 @@ extension ProtectedSkill {
             let example = others.first.map { ", or another of its levels, such as \(own.card.slug):\($0)" } ?? ""
             throw .noEffect(
                 key: Self.key,
-                because: "'\(skill.name)' is what the run practises, and its gate asks for more than no loss there; name another task"
+                because: "'\(skill.name)' is the run's own task, on which the gate already requires a gain; name another task"
                     + example)
         }
     }

@@ -52,7 +52,7 @@ public struct TaskRequest: Sendable, Hashable, Codable {
 }
 
 extension TaskRequest {
-    /// The first option that only a file could use; nil where none was given.
+    /// The first option that only a file could use; nil if none was given.
     package func firstGiven(judgeKeyFile: String?) -> String? {
         [
             ("--verifier", verifier != nil), ("--prompt-field", fields.prompt != nil), ("--answer-field", fields.answer != nil),
@@ -62,9 +62,9 @@ extension TaskRequest {
         ].first { $0.1 }?.0
     }
 
-    /// The rule of `vote:RULE`, by which the answers are to be found before a run; nil for other verifiers.
+    /// The rule of `vote:RULE`, by which a vote labels the file before a run; nil for other verifiers.
     ///
-    /// - Throws: `BadInput` where there is no such rule.
+    /// - Throws: `BadInput` if there is no such rule.
     package var votingRule: AnswerRule? {
         get throws(BadInput) {
             guard let verifier, verifier.hasPrefix(AnswerRule.voteMark) else { return nil }
@@ -72,9 +72,9 @@ extension TaskRequest {
         }
     }
 
-    /// The verifier that was named; nil where none was.
+    /// The verifier that was named; nil if none was.
     ///
-    /// - Throws: `BadInput` where there is none of that name, or a field is named that it does not read; `CommandVerifierError`.
+    /// - Throws: `BadInput` if no verifier has that name, or a field is named that it does not read; `CommandVerifierError`.
     package func rowVerifier(programs: ProgramHost) throws -> (any RowVerifier)? {
         let name = try verifier.map(VerifierName.init(word:))
         if name?.kind != SQLVerifier.self && fields.setup != nil {
@@ -95,16 +95,16 @@ extension TaskRequest {
 
     private static let mostRubricBytes = 1 << 16
 
-    /// Where the model computes that was named as the judge; nil where none was.
+    /// The backend of the judge model; nil if none is named.
     package var judgePlace: BackendSettings.Place? { verifier.flatMap(JudgeRowVerifier.place) }
 
-    /// Whether a model of this machine judges; so is one that is named wrongly, which is told when it is opened.
+    /// Whether the judge is a local model; a misspelt judge counts too, and is reported when it is opened.
     package var judgesHere: Bool {
         guard let verifier else { return false }
         return (verifier + ":" == JudgeRowVerifier.mark || verifier.hasPrefix(JudgeRowVerifier.mark)) && judgePlace != .endpoint
     }
 
-    /// The rubric in the file that was named; nil where none was.
+    /// The rubric in the file that was named; nil if none was.
     package func readRubric() throws(BadInput) -> TaskRubric? {
         guard let rubric else { return nil }
         let text = try InputFile(rubric, kind: "rubric").text(most: Self.mostRubricBytes).withoutOuterSpace
@@ -114,7 +114,7 @@ extension TaskRequest {
         return TaskRubric(path: URL(fileURLWithPath: rubric).standardizedFileURL.path, text: text)
     }
 
-    /// Refuses options that only a judge could use, or only one that computes elsewhere.
+    /// Refuses options that need a judge, or a remote judge, if there is none.
     package func checkJudge(_ verifier: String?, keyFile: String?) throws(BadInput) {
         let place = verifier.flatMap(JudgeRowVerifier.place)
         if rubric != nil && place == nil { throw BadInput("--rubric would have no effect: it is for verifier judge:MODEL") }
@@ -123,7 +123,7 @@ extension TaskRequest {
         }
     }
 
-    /// Refuses another rubric, for a run that goes on, than the one that it was created with.
+    /// Refuses a rubric that differs from the one that a resumed run was created with.
     package func checkRubric(of manifest: RunManifest, judgeKeyFile: String?) throws(BadInput) {
         try checkJudge(manifest.taskFile?.verifier, keyFile: judgeKeyFile)
         // Earlier releases stored a rubric with its byte order mark and its line ends.
@@ -136,14 +136,14 @@ extension TaskRequest {
 }
 
 extension JSONLTask {
-    /// Refuses a common rubric that judges nothing.
+    /// Refuses a common rubric if every row overrides it.
     package func checkRubric() throws(BadInput) {
         if isRubricUnread { throw BadInput("--rubric would have no effect: each row of \(file) has a rubric of its own") }
     }
 }
 
 extension JudgeRowVerifier {
-    /// Where the model computes that a verifier's name states; nil where it states none.
+    /// The backend of the judge model in a verifier's name; nil if the name has none.
     package static func place(in name: String) -> BackendSettings.Place? {
         guard let model = model(in: name) else { return nil }
         return !ModelName.isRemote(model) ? .here : model.hasPrefix(OpenAIAddress.prefix) ? .endpoint : .service
@@ -151,12 +151,12 @@ extension JudgeRowVerifier {
 }
 
 extension AnswerRule {
-    /// What stands before a rule where the answers are to be found by vote.
+    /// The prefix of a verifier whose answers are found by vote.
     package static let voteMark = "vote:"
 
-    /// The rule by which answers are voted on; `option` is what names it on the command line.
+    /// The voting rule of that name; `option` is the argument that messages quote.
     ///
-    /// - Throws: `BadInput` where there is none of that name, or one that states no answers to vote on.
+    /// - Throws: `BadInput` if no rule has that name.
     package init(voting word: String, option: String) throws(BadInput) {
         guard let rule = AnswerRule(rawValue: word) else {
             let names = AnswerRule.allCases.map(\.rawValue).joined(separator: ", ")
@@ -167,9 +167,9 @@ extension AnswerRule {
 }
 
 extension VerifierName {
-    /// The verifier that a word of the command line names; an executable's path is made one from any working directory.
+    /// The verifier that an argument names; an executable's path is made absolute.
     ///
-    /// - Throws: `BadInput` with the nearest name where there is none.
+    /// - Throws: `BadInput` with the closest match if there is no such verifier.
     package init(word: String) throws(BadInput) {
         if word.hasPrefix(AnswerRule.voteMark), !word.contains("/") {
             let rule = try AnswerRule(voting: String(word.dropFirst(AnswerRule.voteMark.count)), option: "--verifier \(word)")
@@ -198,7 +198,7 @@ extension VerifierName {
         self = name.kind == CommandRowVerifier.self ? Self(command: URL(fileURLWithPath: word).standardizedFileURL.path) : name
     }
 
-    /// The name as records have it: that of a judge states the exact model.
+    /// The name for a manifest; that of a judge pins the exact model.
     package func recorded(on shelf: ModelShelf) throws(BadInput) -> String {
         guard let model = JudgeRowVerifier.model(in: description) else { return description }
         return JudgeRowVerifier.mark + (try ModelName(model, on: shelf).exactName)

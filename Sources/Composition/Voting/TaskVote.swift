@@ -7,9 +7,9 @@ package import RunStore
 package import TaskLibrary
 import Texts
 
-/// A file of prompts whose answers are to be found by a model's majority vote.
+/// A file of prompts that a model's majority vote will label.
 package struct TaskVote: Sendable {
-    /// As it was named.
+    /// The path as the caller gave it.
     package let path: String
     package let rule: AnswerRule
     package let file: PromptFile
@@ -23,7 +23,7 @@ package struct TaskVote: Sendable {
 
     /// Reads the file at a path.
     ///
-    /// - Throws: `TaskFileError`, or `BadInput` where it cannot be read.
+    /// - Throws: `TaskFileError`, or `BadInput` if it cannot be read.
     package init(
         _ path: String, rule: AnswerRule, fields: RowFields, samples: Int = defaultSamples, agreement: Double = defaultAgreement,
         maximumTokens: Int?
@@ -33,7 +33,7 @@ package struct TaskVote: Sendable {
         vote = MajorityVote(samples: samples, maximumTokens: maximumTokens ?? JSONLTask.defaultMaximumTokens)
     }
 
-    /// Refuses rows that have an answer already, of which a vote would make another.
+    /// Refuses rows that already have an answer, which the vote would replace.
     package func checkIsUnanswered() throws(BadInput) {
         guard let row = file.rows.first(where: { $0.answer != nil }) else { return }
         throw BadInput(
@@ -42,13 +42,13 @@ package struct TaskVote: Sendable {
                 + "'autodidact vote \(path.shellWord) --by \(rule.rawValue)' without --output")
     }
 
-    /// The task with answers that nobody gave: whatever else can be refused is, before the vote.
+    /// The task with placeholder answers, so that all other checks can be made before the vote.
     package func draft() throws(TaskFileError) -> OpenedTask {
         // A row may state its own answer elsewhere.
         try task(file.draft, at: path, answer: RowFields.defaultAnswer, unit: file.unit)
     }
 
-    /// What the reading of the file has left out, for people; nil where nothing was.
+    /// A note on skipped duplicates; nil if there are none.
     package var note: String? {
         file.repetitions.first.map {
             "note: \(path): \(counted(file.repetitions.count, "row")) left out, each with an earlier one's prompt "
@@ -58,12 +58,12 @@ package struct TaskVote: Sendable {
 
     /// Lets a model vote, and reports the progress to the environment.
     ///
-    /// - Parameter budget: The tokens that it may take; where they are spent, the rows that were voted on count, and the others are told.
-    /// - Throws: `CancellationError`, or what the policy throws.
+    /// - Parameter budget: The token budget; if it runs out, the finished rows count, and the skipped ones are reported.
+    /// - Throws: `CancellationError`, or the policy's errors.
     package func outcome(
         by policy: any Policy, within budget: EvaluationBudget? = nil, environment: RunEnvironment
     ) async throws -> VoteOutcome {
-        // A folder's name without those above it, since the file may go anywhere; an address is the name of what lies there.
+        // The labelled file may be shared, so it names a local model without its path; a remote model keeps its address.
         let voter = ModelName.isRemote(policy.name) ? policy.name : shortName(policy.name)
         let view = environment.display(titled: "\(voter) votes on \(path)")
         defer { view.close() }
@@ -79,21 +79,21 @@ package struct TaskVote: Sendable {
         return VoteOutcome(self, counts, by: voter)
     }
 
-    /// Says what a spent budget has left out, and how to vote on that alone.
+    /// A note on the rows that a spent budget has skipped, and on how to vote on them.
     private func note(from next: PromptRow, after voted: Int, budget: EvaluationBudget) -> String {
         let (all, rest) = (file.rows.count, file.rows.count - voted)
         let needed = budget.needed(for: rest, after: voted)
         return
             "note: the budget of \(budget.tokens) tokens was spent, and \(rest) of \(counted(all, "prompt")) are left out; they would take "
-            + "some \(needed) tokens. To vote on them too, "
+            + "about \(needed) tokens. To vote on them too, "
             + (file.isCutByLine
                 ? "put them into a file of their own: tail -n +\(next.line) \(path.shellWord) > rest.jsonl"
-                : "begin anew with --set backend.tokenBudget=\(budget.tokens + needed)")
+                : "start again with --set backend.tokenBudget=\(budget.tokens + needed)")
     }
 
     /// The task with the answers of a run's own model.
     ///
-    /// - Throws: Also `TaskFileError`, or `BadInput` where no row has an answer.
+    /// - Throws: Also `TaskFileError`, or `BadInput` if no row gets a label.
     package func voted(by policy: any Policy, in store: RunStore, environment: RunEnvironment) async throws -> VotedTask {
         if let note { environment.notify(note) }
         let outcome = try await environment.interruptible(notice: "stopping") {
@@ -119,10 +119,10 @@ package struct TaskVote: Sendable {
 package struct VotedTask: Sendable {
     package let task: OpenedTask
     fileprivate let content: [UInt8]
-    /// In the folder of its own digest.
+    /// The file in the store, in a folder named by its digest.
     fileprivate let url: URL
 
-    /// Writes the file: once nothing else can refuse the run, or it would belong to none.
+    /// Writes the file; call this after all checks of the run, or the file may belong to no run.
     package func keep(in environment: RunEnvironment) throws {
         let disk = environment.world.disk
         try disk.createDirectory(url.deletingLastPathComponent())

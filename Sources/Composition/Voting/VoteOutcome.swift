@@ -30,7 +30,7 @@ public struct VoteOutcome: Sendable, Encodable {
     public let accuracy: Estimate?
     /// The path of the labelled file; nil if none was written.
     public internal(set) var output: String?
-    /// What to go on with; absent where no file was written.
+    /// The command that trains on the labels; only the command line sets it.
     package var next: String?
     /// The labelled rows as JSON lines.
     public let content: [UInt8]
@@ -51,7 +51,7 @@ public struct VoteOutcome: Sendable, Encodable {
         case file, model, rule, prompts, leftOut, samples, leastAgreement, labelled, unanswered, tied, agreement, accuracy, output, next
     }
 
-    /// What the counts of a vote's rows, in their order, come to.
+    /// Summarises the vote counts, which are in the order of the rows.
     package init(_ vote: TaskVote, _ counts: [VoteCount?], by voter: String) {
         (file, model, rule) = (vote.path, voter, vote.rule.rawValue)
         (prompts, samples, leastAgreement) = (counts.count, vote.vote.samples, vote.leastAgreement)
@@ -77,7 +77,7 @@ public struct VoteOutcome: Sendable, Encodable {
         accuracy = known == 0 ? nil : Estimate(Double(right) / Double(known), low: interval.low, high: interval.high)
     }
 
-    /// What is said where no row has a label.
+    /// The error text if no row has a label.
     package var nothing: String {
         let best = agreement.first { $0.rows > 0 }
         return "\(file): no row has a label: "

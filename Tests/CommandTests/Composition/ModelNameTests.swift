@@ -43,6 +43,6 @@ struct ModelNameTests {
     @Test("of models elsewhere name no weights of this machine")
     func weights() {
         let error = #expect(throws: BadInput.self) { try shelf.get().place("openai+http://h/v1#m") }
-        #expect(error?.description.contains("computes elsewhere") == true)
+        #expect(error?.description.contains("is remote") == true)
     }
 }

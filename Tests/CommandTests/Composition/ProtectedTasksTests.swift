@@ -20,7 +20,7 @@ struct ProtectedTasksTests {
             #expect {
                 try check(levels, practising: practised)
             } throws: { error in
-                "\(error)".contains("'retention.tasks' would have no effect") && "\(error)".contains("what the run practises")
+                "\(error)".contains("'retention.tasks' would have no effect") && "\(error)".contains("the run's own task")
             }
         }
         try check([other], practising: [])

@@ -1,7 +1,7 @@
 import Autodidact
 import Testing
 
-@testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Differences between runs")
 struct RunDifferencesTests {

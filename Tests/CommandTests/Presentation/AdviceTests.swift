@@ -4,6 +4,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("Advice where a model was not taught what a run asks")
 struct AdviceTests {

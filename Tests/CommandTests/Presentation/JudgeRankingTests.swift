@@ -3,6 +3,7 @@ import TaskLibrary
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("How well a judge ranks, as check tells it")
 struct JudgeRankingTests {

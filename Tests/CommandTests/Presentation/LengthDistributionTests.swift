@@ -1,6 +1,7 @@
 import Testing
 
 @testable import AutodidactCLI
+@testable import Composition
 
 @Suite("How long the texts of a file are")
 struct LengthDistributionTests {
