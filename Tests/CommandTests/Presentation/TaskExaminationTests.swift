@@ -84,7 +84,7 @@ struct TaskExaminationTests {
             return try await TaskExamination(task, faults: [], reader: nil, taught: []) { _ in }.text(color: .none)
         }
         let found = try await text(["7", "about 5", "5 apples"])
-        #expect(found.contains("note: 200 of 300 answers are no plain numbers; the first, 'about 5' in line 2, was read as 5"), "\(found)")
+        #expect(found.contains("note: 200 of 300 answers are not plain numbers; the first, 'about 5' in line 2, was read as 5"), "\(found)")
         #expect(try await !text(["7", "-1,234.5", "3/4", "6e-3", "3 + 4 = 7 #### 7"]).contains("plain number"))
     }
 
