@@ -24,28 +24,28 @@ struct ImproveCommand: AsyncParsableCommand {
     var test: String?
     @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
     var database: String?
-    @Option(help: ArgumentHelp("Says what the task is; it becomes the system message.", valueName: "text"))
+    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
     var instruction: String?
-    @Option(help: ArgumentHelp("The kind of job, if the rows were taken for another: \(kinds).", valueName: "kind"), transform: kind)
+    @Option(help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(kinds).", valueName: "kind"), transform: kind)
     var kind: JobKind?
     @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
     var promptField: String?
     @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
     var answerField: String?
-    @Option(help: "Root of all random draws. (default: 1)", transform: WholeNumber.seed)
+    @Option(help: "The random seed. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp("Replace a planned setting in each stage that has it.", valueName: "key=value"))
     var assignments: [String] = []
-    @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, the beginning of it, or 'last'.", valueName: "id"))
+    @Option(help: ArgumentHelp("Continue an improvement that was stopped: its id, a prefix of it, or 'last'.", valueName: "id"))
     var resume: String?
     @Option(help: ArgumentHelp("Write the figures of each stage into this folder, for TensorBoard.", valueName: "dir"))
     var tensorboard: String?
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var programs: ProgramOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -90,7 +90,7 @@ struct ImproveCommand: AsyncParsableCommand {
         environment.tensorBoardFolder = tensorboard
         let options = CommandPlaces.option("--api-key-file", remote.keyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
-            console.note(id.value.map { "stopped; go on with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
+            console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
         }
         do {
             let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
@@ -118,56 +118,5 @@ private final class ImprovementName: Sendable {
     var value: String? {
         get { name.withLock { $0 } }
         set { name.withLock { $0 = newValue } }
-    }
-}
-
-struct ApplyCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "apply", abstract: "Answer the rows of a file with the model that a run or an improvement made.",
-        discussion: """
-            Each row is written as it was, with 'response' and 'confidence', the chance that the response is right. If it is interrupted, \
-            the same command continues.
-            """)
-
-    @Argument(help: ArgumentHelp("The id of a run or an improvement, the beginning of one, or 'last'.", valueName: "run"))
-    var name: String
-    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
-    var file: String
-    @Option(name: .customLong("output"), help: ArgumentHelp("A new file that ends in .jsonl, .csv or .tsv.", valueName: "file"))
-    var path: String
-    @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
-    var promptField: String?
-    @OptionGroup var remote: RemoteOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
-    @OptionGroup(title: "This machine") var engine: EngineOptions
-    @OptionGroup(title: "Output") var output: OutputOptions
-
-    mutating func run() async throws {
-        let (console, store) = (output.console, try store.openExisting())
-        let request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
-        let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
-        do {
-            let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
-                try await request.run(in: store, environment: environment)
-            }
-            let unanswered =
-                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
-            try console.show(
-                summary, text: "\(counted(summary.rows, "row")) written to \(summary.output), answered by run \(summary.runID)\(unanswered)"
-            )
-        } catch is CancellationError {
-            tellOfEnd()
-            throw ExitCode(Ending.interrupted)
-        }
-    }
-}
-
-extension RunEnvironment {
-    /// The environment that a command's options describe.
-    init(_ console: Console, models: ModelsOptions, engine: EngineOptions, remote: RemoteOptions) {
-        self.init(console)
-        (modelsFolder, cores, keyFile) = (models.folder, engine.cores, remote.keyFile)
     }
 }

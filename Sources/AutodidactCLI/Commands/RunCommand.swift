@@ -9,26 +9,26 @@ import Texts
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Let a model teach itself a task, and prove what it gained.",
-        discussion: "Ctrl-C ends it within two seconds; what was committed stays and goes on with --resume.")
+        discussion: "Ctrl-C stops it within two seconds; committed generations are kept, and --resume continues from them.")
 
     @OptionGroup(title: "The run") var options: RunOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
-    @OptionGroup(title: "For machines") var log: LogOptions
-    @OptionGroup(title: "For machines") var metrics: MetricsOptions
+    @OptionGroup(title: "Monitoring") var log: LogOptions
+    @OptionGroup(title: "Monitoring") var metrics: MetricsOptions
 
     @Option(help: ArgumentHelp("Write the figures of each generation into this folder, for TensorBoard.", valueName: "dir"))
     var tensorboard: String?
 
-    @Option(help: ArgumentHelp("Go on with an unfinished run: its id, the beginning of it, or 'last'.", valueName: "run"))
+    @Option(help: ArgumentHelp("Resume an unfinished run: its id, a prefix of it, or 'last'.", valueName: "run"))
     var resume: String?
 
     @Option(help: ArgumentHelp("Write the HTML report here. (default: reports/RUN.html in the store)", valueName: "file"))
     var report: String?
 
-    @Flag(help: "Print a line on stderr for each progress, for scripts, instead of the live display.")
+    @Flag(help: "Print a line on stderr for each progress event, for scripts, instead of the live display.")
     var progress = false
 
     mutating func run() async throws {
@@ -48,9 +48,9 @@ struct RunCommand: AsyncParsableCommand {
         if let resume {
             let store = try store.openExisting(in: world)
             let run = try store.run(resume)
-            let file = URL(fileURLWithPath: report ?? reportFile(of: run.id, in: store))
+            let file = URL(fileURLWithPath: report ?? store.reportFile(of: run.id))
             if run.state == .finished, !SystemDisk().exists(file) {
-                // The program was ended between the last commit and the report. Nobody else writes it while the run's lock is held.
+                // The program was killed between the last commit and the report. The run's lock keeps other processes from writing it.
                 return try withExtendedLifetime(try store.ledger(run.id)) {
                     let summary = try store.summary(of: run.id)
                     try removeTorn(file)
@@ -59,7 +59,7 @@ struct RunCommand: AsyncParsableCommand {
             }
             begun = (run, store)
         }
-        let confinement = try begun.map { try options.programs.confinement(of: $0.run.manifest) } ?? options.programs.confinement
+        let confinement = try begun.map { try options.request.confinement(resuming: $0.run.manifest) } ?? options.programs.confinement
         var environment = try await options.own.environment(
             models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
         (environment.world, environment.tensorBoardFolder) = (world, tensorboard)
@@ -85,7 +85,7 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    /// Removes what was written of a report when the program was ended: files of its name with a dot before and a suffix.
+    /// Removes the temporary files of an interrupted write of the report, named `.NAME.SUFFIX`.
     private func removeTorn(_ file: URL) throws(DiskError) {
         let (disk, folder) = (SystemDisk(), file.deletingLastPathComponent())
         guard disk.exists(folder) else { return }
@@ -94,18 +94,15 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    /// Says what people should know before the work.
+    /// Prints the notes and warnings before the run.
     private func tell(of run: RunSetup) {
         let console = output.console
-        if let note = run.verifierNote { console.note(note) }
-        if !run.changedVersions.isEmpty {
-            console.note("note: begun with \(run.changedVersions.joined(separator: ", ")); the result may differ in the last bits")
-        }
+        for case let note? in [run.verifierNote, run.versionsNote] { console.note(note) }
         if let note = run.composed.notes(model: run.manifest.model, taught: run.trained.taughtTasks) { console.note(note) }
         if let expected = run.expected {
             console.note(
                 "note: this run takes \(Figures.seconds(expected.least)) to \(Figures.seconds(expected.most)) on this machine; "
-                    + "'autodidact plan' with the same options says for what"
+                    + "'autodidact plan' with the same options shows the breakdown"
                     + (Advice.timeLimit(for: run.manifest, seconds: expected.total) ?? ""))
         }
     }
@@ -114,7 +111,7 @@ struct RunCommand: AsyncParsableCommand {
     private func show(_ summary: RunSummary, of manifest: RunManifest, in store: RunStore) throws {
         let console = output.console
         let places = CommandPlaces(store: self.store.repeated, models: models.repeated)
-        let path = try writeReport(of: manifest.runID, in: store, to: report, places: places)
+        let path = try store.writeReport(of: manifest.runID, to: report, places: places)
         let (records, lineage) = (try store.generations(of: manifest.runID), try store.lineage(of: manifest.runID))
         try console.show(
             RunResultJSON(summary: summary, records: records, manifest: manifest, report: path),
@@ -123,7 +120,7 @@ struct RunCommand: AsyncParsableCommand {
                 advice: Advice.nothingLearned(summary, records, manifest), lineage: lineage, color: console.color))
     }
 
-    /// Runs to the end, or to where a signal stops it.
+    /// Runs to the end, or until a signal stops it.
     private func perform(
         _ run: RunSetup, clock: any WorldClock, observe: (@Sendable (LoopEvent) -> Void)?
     ) async throws -> RunSummary {
@@ -137,12 +134,12 @@ struct RunCommand: AsyncParsableCommand {
             + CommandPlaces.option("--judge-key-file", options.own.judgeKeyFile)
         let resumption = "autodidact run --resume \(run.manifest.runID)\(moved)\(keys)\(store.repeated)\(models.repeated)"
         let tellOfEnd: @Sendable () -> Void = {
-            console.note(run.isCommitted ? "stopped; go on with: \(resumption)" : "stopped before anything was committed")
+            console.note(run.isCommitted ? "stopped; resume with: \(resumption)" : "stopped before anything was committed")
         }
         do {
             return try await Interruption.shared.stopping {
                 view.close()
-                console.note("stopping; what was committed stays")
+                console.note("stopping; committed generations are kept")
             } lastWords: {
                 tellOfEnd()
             } perform: {

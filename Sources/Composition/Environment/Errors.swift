@@ -1,0 +1,42 @@
+package import Remote
+
+/// An error in the caller's arguments or input files, for which no more specific type exists.
+public struct BadInput: Error, Hashable, CustomStringConvertible {
+    /// One sentence with the cause and the remedy.
+    public let description: String
+
+    /// An error with this message.
+    public init(_ description: String) {
+        self.description = description
+    }
+}
+
+/// A failure during the work, for which no more specific type exists.
+public struct WorkFailed: Error, Hashable, CustomStringConvertible {
+    /// One sentence with the cause and the remedy.
+    public let description: String
+
+    /// An error with this message.
+    public init(_ description: String) {
+        self.description = description
+    }
+}
+
+extension OpenAIError {
+    /// Whether the arguments or settings caused the error.
+    package var isOfInput: Bool {
+        switch self {
+        case .unsupported, .keyInClear, .request, .refused(_, 404, _), .unauthorized: true
+        default: false
+        }
+    }
+}
+
+extension BadInput {
+    /// Refuses the first option whose value is outside its range.
+    package static func checkRanges(_ options: [(name: String, number: Int?, range: ClosedRange<Int>)]) throws(BadInput) {
+        for case (let name, let number?, let range) in options where !range.contains(number) {
+            throw BadInput("--\(name) is \(number); allowed: from \(range.lowerBound) up to \(range.upperBound)")
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package import Autodidact
+import Remote
+import RunStore
+import Synchronization
+import TaskLibrary
+import Texts
+
+/// The result of evaluating one policy, with its notes.
+package struct AccuracyMeasurement: Sendable {
+    package let result: EvaluationResult
+    /// The greedy response to each problem; empty if an endpoint accepts no temperature.
+    let greedy: [Episode]
+    /// The problems that were skipped because the token budget ran out or the endpoint failed.
+    let leftOut: Int
+    /// The parameters that the endpoint does not support; they were reported when it was probed.
+    let conditions: [String]
+    /// Further notes and advice on the result, one sentence each.
+    let notes: [String]
+    /// The endpoint's error, if one ended the evaluation early.
+    let failure: OpenAIError?
+
+    /// The notes as lines of text; nil if there are none.
+    var note: String? { notes.isEmpty ? nil : notes.map { "note: " + $0 }.joined(separator: "\n") }
+
+    /// The greedy responses as JSON lines in the `kto` format, with the verifier's feedback.
+    var listing: String {
+        greedy.map { episode in
+            let verdict = episode.verdict
+            var row: [String: JSONNode] = ["prompt": .string(episode.problem.prompt), "completion": .string(episode.response)]
+            row["label"] = verdict.reward == nil ? .null : .bool(verdict.isCorrect)
+            if !verdict.feedback.isEmpty { row["feedback"] = .string(verdict.feedback) }
+            return JSONNode.object(row).text + "\n"
+        }.joined()
+    }
+}
+
+/// Evaluates a policy on a task's held-out problems.
+///
+/// - Parameter maximumTokens: The most tokens of a response; nil for the task's limit.
+package func evaluation(
+    of measured: MeasuredPolicy, on family: any TaskFamily, levels: [Int], settings: EvaluationSettings, maximumTokens: Int? = nil,
+    clock: any WorldClock, events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+) async throws -> AccuracyMeasurement {
+    try settings.validate(prefix: "")
+    let room = maximumTokens ?? family.card.maximumResponseTokens
+    let evaluator = Evaluator(
+        family: family, levels: levels, settings: settings, maximumTokens: room + 1, meter: PhaseMeter(clock: clock), events: events)
+    let problems = try evaluator.problems(.heldOut)
+    let end = EarlyEnd()
+    let evaluation = try await evaluator.evaluate(
+        measured.policy, on: problems, split: .heldOut, weightsHash: measured.weightsHash, isGrowing: measured.budget == nil,
+        endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
+    let (result, total) = (evaluation.result, problems.count)
+    let count = result.outcomes.count
+    var notes: [String] = []
+    if count < total {
+        let spent = end.failure == nil ? measured.budget?.note(measured: count, of: total) : nil
+        notes.append(spent ?? "the result is that of the first \(count) of \(counted(total, "problem"))")
+    }
+    if let reason = evaluation.unanswered.min(by: { $0.key < $1.key })?.value {
+        notes.append("\(evaluation.unanswered.count) of \(counted(count, "problem")) got no response, one because \(reason.shown)")
+    }
+    let takesLimit = family is JSONLTask || measured.endpoint != nil
+    if let advice = Advice.cutOff(result, at: room, takesLimit: takesLimit) { notes.append(advice) }
+    if let example = Advice.wrongExample(result, evaluation.greedy, of: family) { notes.append(example) }
+    return AccuracyMeasurement(
+        result: result, greedy: evaluation.greedy, leftOut: total - count,
+        conditions: measured.endpoint?.losses.map { "the endpoint \($0)" } ?? [], notes: notes,
+        failure: end.failure)
+}
+
+/// The handler of endpoint errors that end an evaluation early; the problems finished until then count.
+final class EarlyEnd: Sendable {
+    private let state = Mutex<OpenAIError?>(nil)
+
+    /// The error that ended it; nil if the budget did, or it ran to its end.
+    var failure: OpenAIError? { state.withLock { $0 } }
+
+    /// Whether an error ends the evaluation with a partial result.
+    @Sendable func isPlanned(_ error: any Error) -> Bool {
+        guard let error = error as? OpenAIError else { return false }
+        if !EvaluationBudget.isSpent(error) { state.withLock { $0 = error } }
+        return true
+    }
+}

@@ -1,0 +1,112 @@
+package import Autodidact
+import Foundation
+import LanguageModel
+import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+extension RunRequest {
+    /// The changes to the default settings.
+    package var changes: SettingsChanges {
+        SettingsChanges(file: settingsFile, assignments: (task.maximumTokens.map { ["maximumTokens=\($0)"] } ?? []) + settings)
+    }
+
+    /// The vote that labels the task's file before the run; nil if the verifier is not `vote:RULE`.
+    package func vote() throws -> TaskVote? {
+        guard let rule = try task.votingRule else { return nil }
+        let name = task.name ?? Self.defaultTask
+        guard TaskName.isFile(name) else {
+            if let refusal = TaskName.refusal(of: name) { throw refusal }
+            throw BadInput("--verifier \(task.verifier ?? "") would have no effect: it is for tasks from files, and '\(name)' is none")
+        }
+        if task.fields.answer != nil { throw BadInput("--answer-field would have no effect: the vote is to find the answers") }
+        if task.fields.setup != nil { throw BadInput("--setup-field would have no effect: it is for verifier sql") }
+        let vote = try TaskVote(name, rule: rule, fields: task.fields, maximumTokens: task.maximumTokens)
+        try vote.checkIsUnanswered()
+        return vote
+    }
+
+    /// A new run, whose programs run in `host`.
+    ///
+    /// - Parameters:
+    ///   - opened, read: The task and the preferences, if they are open already.
+    ///   - parent: The run that model settings are inherited from.
+    ///   - defaults: Assignments that hold unless the user chose otherwise.
+    package func composed(
+        programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, parent: RunManifest? = nil,
+        defaults: [String] = []
+    ) throws -> ComposedRun {
+        if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
+            throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        if let recipe, TaskName.isFile(recipe) {
+            throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        // An unknown recipe is reported before any file is read.
+        let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
+        let given = try read ?? preferences.map { try OpenedPreferences($0, for: type) }
+        let opened = try opened ?? OpenedTask(task, programs: host)
+        var changes = changes
+        changes.defaults = defaults
+        // A caller who names a file of preferences wants to learn from it.
+        if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
+        return try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+    }
+
+    /// The resumed run; an option may repeat a recorded value, but not change it.
+    ///
+    /// A training service may have moved: the same base model is the same at another address.
+    package func composed(resuming manifest: RunManifest, shelf: ModelShelf, programs host: ProgramHost, task given: OpenedTask? = nil)
+        throws -> ComposedRun
+    {
+        // A run that let its model vote records the labelled file; the original arguments still match it.
+        let vote = try task.votingRule
+        let verifier = try task.verifier.map { word in
+            if let vote { manifest.votedBy == nil ? word : vote.rawValue } else { try VerifierName(word: word).recorded(on: shelf) }
+        }
+        let named = [
+            ("recipe", recipe, manifest.recipe), ("task", manifest.taskFile == nil ? task.name : nil, manifest.task),
+            ("verifier", verifier, manifest.taskFile?.verifier ?? "that of the task"),
+            ("prompt field", task.fields.prompt, manifest.taskFile?.promptField ?? RowFields.defaultPrompt),
+            ("answer field", task.fields.answer, manifest.taskFile?.answerField ?? RowFields.defaultAnswer),
+            ("choices field", task.fields.choices, manifest.taskFile?.choicesField ?? RowFields.defaultChoices),
+            ("level field", task.fields.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
+            ("setup field", task.fields.setup, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
+            ("model", try model.map { try manifest.recordedName(of: $0, on: shelf) }, manifest.model),
+        ]
+        for case (let what, let value?, let recorded) in named where value != recorded {
+            throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
+        }
+        if let parentRun, manifest.parentRun?.hasPrefix(parentRun) != true {
+            let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"
+            throw BadInput("run \(manifest.runID) was created \(base); --resume cannot change it to '\(parentRun)': leave --from out")
+        }
+        // The labelled file is in the store under the name of the file of prompts, which may be gone.
+        if vote != nil, let task = task.name, let file = manifest.taskFile {
+            let recorded = URL(fileURLWithPath: file.path).lastPathComponent
+            if URL(fileURLWithPath: task).lastPathComponent != recorded {
+                throw BadInput("run \(manifest.runID) was created with task '\(recorded)'; --resume cannot change it to '\(task)'")
+            }
+        }
+        try task.checkRubric(of: manifest, judgeKeyFile: host.environment.judgeKeyFile)
+        if let given, given.file?.contentHash != manifest.taskFile?.contentHash {
+            throw BadInput("the task file has changed since run \(manifest.runID) was created; restore it, or start a new run")
+        }
+        let opened = try given ?? OpenedTask(of: manifest, movedTo: vote == nil ? task.name : nil, programs: host)
+        let type = try RecipeCatalogue.recipe(named: manifest.recipe)
+        let read = try OpenedPreferences(of: manifest, movedTo: preferences)
+        return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: changes, programs: host)
+    }
+
+}
+
+extension RunManifest {
+    /// The name that this run would have recorded for a model.
+    func recordedName(of name: String, on shelf: ModelShelf) throws(BadInput) -> String {
+        if name == exactModel { return model }
+        // A hub model is recorded as it is named, and need not be in the cache.
+        return shelf.hubName(name) == nil ? try ModelName(name, on: shelf).recorded(as: model) : name
+    }
+
+}
