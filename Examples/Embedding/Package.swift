@@ -9,5 +9,5 @@ let package = Package(
         // In a package of your own: .package(url: "URL of this repository", branch: "main")
         .package(name: "autodidact", path: "../..")
     ],
-    targets: [.executableTarget(name: "teach", dependencies: [.product(name: "AutodidactCore", package: "autodidact")])]
+    targets: [.executableTarget(name: "teach", dependencies: [.product(name: "AutodidactTraining", package: "autodidact")])]
 )

@@ -1,0 +1,78 @@
+import ArgumentParser
+import Autodidact
+import Composition
+import Foundation
+import Learning
+import Systems
+
+/// Whether and how a served model learns from its use.
+struct LearningOptions: ParsableArguments {
+    @Flag(
+        name: .customLong("learn"),
+        help: "Keep answers and feedback, remember correct answers, and train on them in the background; see docs/LEARNING.md.")
+    var isOn = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Judge answers by this task, and test new weights on it: one of 'autodidact tasks', or a file. (default: users' feedback)"
+        ))
+    var task: String?
+
+    @OptionGroup var own: OwnTaskOptions
+
+    @OptionGroup var programs: ProgramOptions
+
+    @Option(
+        parsing: .upToNextOption,
+        help: ArgumentHelp(
+            "Tasks that learning must not make the model forget, such as arithmetic or countdown:1. (default: those of its card)",
+            valueName: "task[:level]"))
+    var retain: [String] = []
+
+    @Option(
+        name: .customLong("learn-after"),
+        help: ArgumentHelp("New lessons that start a training run. (default: \(defaults.lessonsPerRound))", valueName: "lessons"),
+        transform: WholeNumber.reader(1...CountLimits.items))
+    var after: Int?
+
+    @Option(
+        name: .customLong("learn-from"),
+        help: ArgumentHelp(
+            "How many of the newest lessons a run trains on. (default: \(defaults.window))", valueName: "lessons"),
+        transform: WholeNumber.reader(1...CountLimits.items))
+    var window: Int?
+
+    @Flag(name: .customLong("no-memory"), help: "Do not use remembered answers for equal or similar questions.")
+    var isWithoutMemory = false
+
+    @Option(
+        name: .customLong("learn-set"), parsing: .upToNextOption,
+        help: ArgumentHelp("Change a setting of the training runs, as --set does for 'run \(FromUse.card.slug)'.", valueName: "key=value")
+    )
+    var assignments: [String] = []
+
+    private static let defaults = LearningRequest()
+
+    func validate() throws {
+        try WholeNumber.check([("learn-after", after, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)])
+    }
+
+    /// Returns the request, or nil without `--learn`.
+    ///
+    /// - Throws: `BadInput` for an option that would have no effect without `--learn`.
+    func request() throws -> LearningRequest? {
+        guard isOn else {
+            let given = [
+                ("--task", task != nil), ("--retain", !retain.isEmpty), ("--learn-after", after != nil), ("--learn-from", window != nil),
+                ("--no-memory", isWithoutMemory), ("--learn-set", !assignments.isEmpty), ("--unsafe-exec", programs.isUnconfined),
+            ]
+            guard let option = given.first(where: \.1)?.0 ?? own.firstGiven else { return nil }
+            throw BadInput("\(option) would have no effect without --learn")
+        }
+        guard let program = Bundle.main.executableURL else { throw WorkFailed("cannot find the path of this program") }
+        return LearningRequest(
+            task: own.request(task), retain: retain, lessonsPerRound: after ?? Self.defaults.lessonsPerRound,
+            window: window ?? Self.defaults.window, usesMemory: !isWithoutMemory, settings: assignments,
+            isUnconfined: programs.isUnconfined, runner: .childProcess(program))
+    }
+}

@@ -1,0 +1,86 @@
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import LanguageModel
+import RunStore
+import TaskLibrary
+import Tensors
+import Texts
+
+/// A served model with its journal, its learner, and the switch that routes requests to promoted weights.
+struct LearningServer: Sendable {
+    /// The model to serve first: the one that this store served last.
+    let model: ServedModel
+    let engine: EngineSwitch
+    let journal: LiveJournal
+    private let learner: Learner
+    private let notify: @Sendable (String) -> Void
+
+    /// Restores the state of the last server that used the store.
+    ///
+    /// - Parameter openStore: Called after all other checks, so that a refused request creates no store.
+    /// - Throws: `BadInput` if the store has learned for another model; `StoreError.learnsAlready` if another server learns in it.
+    init(
+        _ request: ServeRequest, learning: LearningRequest, serving opened: ServedModel, programs: ProgramHost,
+        store openStore: () throws -> RunStore
+    ) async throws {
+        let environment = programs.environment
+        let (clock, cores) = (environment.world.clock, environment.cores)
+        notify = environment.notify
+        let task = learning.task.name == nil ? nil : try OpenedTask(learning.task, programs: programs)
+        try await programs.prepare(judging: task)
+        if let note = task?.note { notify(note) }
+        // A served run may have its own conversation format, which further training must keep.
+        let usual = opened.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
+        let format = request.conversation ?? (opened.conversation.format.name == usual ? nil : opened.conversation.format.name)
+        let plan = LearningPlan(
+            learning, conversation: format, instruction: opened.conversation.instruction,
+            taught: try ModelCardFile.tasks(in: opened.origin))
+        try plan.check(for: task, programs: programs)
+        let runs = try openStore()
+        let (lock, use) = (try LearningRight(in: runs), try UseStore(folder: runs.folder))
+        let firstWeights = await opened.weightsHash(cores: cores)
+        let serving = try use.serving(first: firstWeights, at: clock.secondsSince1970())
+        guard try use.firstServed() == firstWeights else {
+            throw BadInput(
+                "the store '\(runs.folder.path)' has learned for a model other than '\(opened.name)'; name a separate store with --store")
+        }
+        let limits = try request.limits.engineLimits(for: opened, cores: cores)
+        let folders = ServedFolders(
+            in: runs.folder, first: (opened, firstWeights), conversation: format, shelf: try environment.shelf(),
+            makeEngine: { $0.engine(limits, cores: cores, weights: "fp_" + $1.prefix(16)) })
+        model = try folders.model(of: serving.weights)
+        engine = EngineSwitch(try folders.engine(over: model, serving.weights))
+        folders.attach(engine, serving: serving.weights)
+        let throttle = TrainingThrottle()
+        journal = LiveJournal(
+            use, model: request.name ?? opened.name, recalls: learning.usesMemory, throttle: throttle, clock: clock,
+            answers: { response, question in
+                task?.family.answer(in: response, to: question) ?? JudgedResponse.said(in: response)
+            }
+        ) { response, question in
+            guard let family = task?.family, let problem = family.problem(asking: question) else { return nil }
+            // A question matches without the line end that its task has, so the response may begin with that line end.
+            return await family.verifier.verdict(on: response.withoutOuterSpace, for: problem).reward.map { $0 >= 1 }
+        }
+        learner = Learner(
+            journal, runs: runs, lock: lock, served: folders, plan: plan, throttle: throttle,
+            trial: learning.usesMemory ? MemoryTrial(use, engine: engine) : nil, environment: environment)
+        // The learner holds the journal, and a reference cycle would keep the store open.
+        journal.rollBack { [weak learner] in try await learner?.rollBack() }
+    }
+
+    /// Writes the journal and learns until `work` returns.
+    func during<Result: Sendable>(_ work: () async throws -> Result) async throws -> Result {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { [journal, notify] in await journal.run(notify: notify) }
+            group.addTask { [learner] in await learner.run() }
+            defer { group.cancelAll() }
+            let result = try await work()
+            // Stores the last answers.
+            try await journal.flush()
+            return result
+        }
+    }
+}

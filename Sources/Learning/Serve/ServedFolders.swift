@@ -1,0 +1,88 @@
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import LanguageModel
+import RunStore
+import Synchronization
+
+/// The model folders of all weights that a server has served, and the switch that routes requests to one of them.
+final class ServedFolders: Sendable {
+    /// Creates an engine for a model whose weights have this hash.
+    typealias Engine = @Sendable (_ model: ServedModel, _ weights: String) throws -> EmbeddedEngine
+
+    private let folder: URL
+    private let shelf: ModelShelf
+    private let conversation: String?
+    private let makeEngine: Engine
+    /// The model that was served first, with the hash of its weights.
+    private let first: (model: ServedModel, weights: String)
+    private let state = Mutex<(engine: EngineSwitch?, weights: String)>((nil, ""))
+
+    init(
+        in store: URL, first: (model: ServedModel, weights: String), conversation: String?, shelf: ModelShelf,
+        makeEngine: @escaping Engine
+    ) {
+        folder = store.appendingPathComponent("served")
+        (self.first, self.conversation, self.shelf, self.makeEngine) = (first, conversation, shelf, makeEngine)
+    }
+
+    /// The name under which a run opens the model that is served now.
+    var current: String {
+        get throws {
+            let weights = state.withLock { $0.weights }, place = place(of: weights)
+            guard weights == first.weights else { return place.path }
+            if let name = first.model.trainedAs { return name }
+            if !isThere(place) { try write(to: place, from: first.model.origin, first.model.save) }
+            return place.path
+        }
+    }
+
+    /// Returns the model whose weights have this hash.
+    func model(of weights: String) throws -> ServedModel {
+        if weights == first.weights { return first.model }
+        var model = try ServedModel(place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen)
+        (model.name, model.longName) = (first.model.name, first.model.longName)
+        model.conversation = model.conversation.instructed(first.model.conversation.instruction ?? "")
+        return model
+    }
+
+    /// Returns an engine for the model whose weights have this hash.
+    func engine(over model: ServedModel, _ weights: String) throws -> EmbeddedEngine { try makeEngine(model, weights) }
+
+    /// Sets the switch that `serve` changes, and the hash of the weights behind it.
+    func attach(_ engine: EngineSwitch, serving weights: String) { state.withLock { $0 = (engine, weights) } }
+
+    /// Routes new requests to these weights.
+    func serve(_ weights: String) throws {
+        let next = try engine(over: try model(of: weights), weights)
+        state.withLock { state in
+            state.engine?.replace(by: next)
+            state.weights = weights
+        }
+    }
+
+    /// Writes the incumbent of a run into a folder, for `serve`.
+    func add(_ run: RunOverview, from store: RunStore) throws {
+        let place = place(of: run.weightsHash)
+        if isThere(place) { return }
+        let stored = try StoredWeights(of: run, in: store, on: shelf)
+        try write(to: place, from: stored.opened.place.folder, stored.saveModel)
+    }
+
+    /// Writes a model to a temporary folder and renames that.
+    private func write(to place: URL, from origin: URL, _ write: (URL) throws -> Void) throws {
+        let disk = SystemDisk(), part = folder.appendingPathComponent(".\(place.lastPathComponent)")
+        try disk.createDirectory(folder)
+        if disk.exists(part) { try disk.remove(part) }
+        try write(part)
+        // The card lists the model's tasks, which later runs protect.
+        let card = origin.appendingPathComponent(ModelCardFile.fileName)
+        if disk.exists(card) { try disk.writeAtomically(try disk.read(card), to: part.appendingPathComponent(ModelCardFile.fileName)) }
+        try FileManager.default.moveItem(at: part, to: place)
+    }
+
+    private func isThere(_ place: URL) -> Bool { FileManager.default.fileExists(atPath: place.path) }
+
+    private func place(of weights: String) -> URL { folder.appendingPathComponent(String(weights.prefix(16))) }
+}

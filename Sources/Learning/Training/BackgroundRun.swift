@@ -1,0 +1,88 @@
+import Autodidact
+import Composition
+import Foundation
+import RunStore
+import Synchronization
+import Tensors
+
+/// A training run that works beside the server.
+protocol BackgroundRun: Sendable {
+    /// Nil while it runs.
+    var outcome: RunOutcome? { get }
+    /// Suspends the run, if it can be suspended.
+    func pause()
+    /// Continues after `pause()`.
+    func resume()
+    /// Asks the run to stop. Its committed generations stay.
+    func interrupt()
+    /// Interrupts the run and waits for its end, even if the calling task is cancelled.
+    func end() async
+}
+
+/// The way in which a background run ended.
+struct RunOutcome: Sendable {
+    /// The error message; nil if the run finished, or was interrupted and can be resumed.
+    let failure: String?
+    /// Whether a signal killed it, as the system does if memory is short. Such a run can be resumed.
+    var wasKilled = false
+}
+
+/// A new run, or an interrupted one to resume.
+enum TrainingWork: Sendable {
+    case start(RunRequest)
+    case resume(String)
+
+    /// Returns the arguments with which the program `autodidact` does this work.
+    func arguments(in store: RunStore, environment: RunEnvironment) -> [String] {
+        var arguments: [String]
+        switch self {
+        case .start(let request): arguments = ["run"] + request.arguments
+        case .resume(let run): arguments = ["run", "--resume", run]
+        }
+        if let folder = environment.modelsFolder { arguments += ["--models", folder] }
+        if environment.cores.count < Cores.all.count { arguments += ["--cores", "\(environment.cores.count)"] }
+        if let file = environment.judgeKeyFile { arguments += ["--judge-key-file", file] }
+        return arguments + ["--store", store.folder.path, "--json"]
+    }
+}
+
+/// A run in a task of the server's process. It cannot be paused, so it shares the cores with requests.
+final class InProcessRun: BackgroundRun {
+    private let ending = RunEnding()
+    private let task: Task<Void, Never>
+
+    init(_ work: TrainingWork, in store: RunStore, environment: RunEnvironment) {
+        task = Task(priority: .background) { [ending] in
+            do {
+                switch work {
+                case .start(let request): _ = try await request.run(in: store, environment: environment)
+                case .resume(let run): _ = try await RunRequest().resume(run, in: store, environment: environment)
+                }
+                ending.outcome = RunOutcome(failure: nil)
+            } catch {
+                ending.outcome = RunOutcome(failure: Task.isCancelled ? nil : errorMessage(for: error))
+            }
+        }
+    }
+
+    var outcome: RunOutcome? { ending.outcome }
+
+    func pause() {}
+    func resume() {}
+    func interrupt() { task.cancel() }
+
+    func end() async {
+        interrupt()
+        await task.value
+    }
+}
+
+/// The outcome of a run, which its task writes and the learner polls.
+final class RunEnding: Sendable {
+    private let value = Mutex<RunOutcome?>(nil)
+
+    var outcome: RunOutcome? {
+        get { value.withLock { $0 } }
+        set { value.withLock { $0 = newValue } }
+    }
+}

@@ -1,0 +1,126 @@
+import Autodidact
+import Composition
+import Foundation
+import Learning
+import RunStore
+import Serving
+import TestSupport
+import Testing
+
+@Suite("Serving and learning from a Swift program")
+struct ServeRequestTests {
+    private static func request(learning: LearningRequest? = nil) -> ServeRequest {
+        ServeRequest(
+            .model("seedling"), address: ListenAddress(host: "127.0.0.1", port: 0), limits: ServeLimits(context: 128, sequences: 2),
+            learning: learning)
+    }
+
+    /// One lesson starts a run, whose weights are kept without a gate.
+    private static func eager(epochs: Int) -> LearningRequest {
+        LearningRequest(
+            task: TaskRequest("arithmetic"), retain: ["choice:1"], lessonsPerRound: 1,
+            settings: [
+                "gate.enabled=false", "levels=1", "recipe.problems=40", "recipe.samplesPerProblem=2", "recipe.epochs=\(epochs)",
+                "evaluation.problems=10", "evaluation.samplesPerProblem=1", "evaluation.sealedProblems=10", "recipe.protectedProblems=1",
+                "retention.problems=6",
+            ])
+    }
+
+    @Test("a model is served without a store, until the closure returns")
+    func serves() async throws {
+        let (server, reply) = try await Self.request().run { ($0, try await $0.ask("arithmetic 2+3")) }
+        #expect(server.model == "seedling" && server.context == 128 && server.sequences == 2)
+        #expect(reply.choices[0].message.content.hasSuffix("=5"))
+    }
+
+    @Test("an error of the closure shuts the server down and reaches the caller")
+    func failing() async throws {
+        await #expect(throws: WorkFailed("mine")) { try await Self.request().run { _ -> Int in throw WorkFailed("mine") } }
+    }
+
+    @Test("a run in this process learns a correction, and its weights are served, also by the next server")
+    func learns() async throws {
+        try await withTemporaryFolder { folder in
+            let (request, store) = (Self.request(learning: Self.eager(epochs: 1)), try RunStore(folder: folder))
+            let (before, after) = try await request.run(in: store) { server in
+                let before = try await server.report()
+                try await server.correct("When do you close?", to: "We close at 6.")
+                return (before, try await server.report { !$0.decisions.isEmpty })
+            }
+            #expect(after.decisions.map(\.outcome) == ["promoted"] && after.weights != before.weights, "\(after.decisions)")
+            #expect(try store.runs().map(\.weightsHash) == [after.weights])
+            #expect(try await request.run(in: store) { try await $0.report().weights } == after.weights)
+        }
+    }
+
+    @Test("a run in this process that the shutdown interrupts is finished by the next server")
+    func resumes() async throws {
+        try await withTemporaryFolder { folder in
+            let (request, store) = (Self.request(learning: Self.eager(epochs: 30)), try RunStore(folder: folder))
+            let run = try await request.run(in: store) { server in
+                try await server.correct("When do you close?", to: "We close at 6.")
+                return try await eventually { try store.runs().first?.id }
+            }
+            let report = try await request.run(in: store) { try await $0.report { !$0.decisions.isEmpty } }
+            #expect(report.decisions.map(\.run) == [run] && report.decisions.map(\.outcome) == ["promoted"], "\(report.decisions)")
+        }
+    }
+
+    @Test("bad values are refused with the name of their option, before the server listens")
+    func refused() async throws {
+        func message(_ change: (inout ServeRequest) -> Void) async -> String {
+            var changed = Self.request()
+            change(&changed)
+            let request = changed
+            let error = await #expect(throws: BadInput.self) { try await request.run { $0.context } }
+            return error?.description ?? ""
+        }
+        #expect(await message { $0.limits.connections = 0 }.hasPrefix("--connections is 0"))
+        #expect(await message { $0.limits.context = 5000 }.contains("1024 positions"))
+        #expect(await message { $0.source = .run("last") }.contains("run store"))
+        #expect(await message { $0.learning = LearningRequest() }.contains("run store"))
+        #expect(await message { $0.learning = LearningRequest(lessonsPerRound: 0) }.hasPrefix("--learn-after is 0"))
+        #expect(await message { $0.learning = LearningRequest(task: TaskRequest(verifier: "exact")) }.contains("without --task"))
+        #expect(await message { $0.learning = LearningRequest(runner: .childProcess(URL(fileURLWithPath: "/none"))) }.contains("/none"))
+    }
+}
+
+private struct Reply: Decodable {
+    struct Choice: Decodable {
+        struct Message: Decodable { let content: String }
+        let message: Message
+    }
+
+    let id: String
+    let choices: [Choice]
+}
+
+extension RunningServer {
+    fileprivate func ask(_ question: String) async throws -> Reply {
+        let body = #"{"model": "\#(model)", "messages": [{"role": "user", "content": "\#(question)"}], "temperature": 0, "max_tokens": 20}"#
+        return try JSONDecoder().decode(Reply.self, from: try await send("POST /v1/chat/completions", body))
+    }
+
+    fileprivate func correct(_ question: String, to correction: String) async throws {
+        _ = try await send("POST /v1/feedback", #"{"id": "\#(try await ask(question).id)", "correction": "\#(correction)"}"#)
+    }
+
+    /// Returns the first report that meets a condition.
+    fileprivate func report(until isReached: (UseReport) -> Bool = { _ in true }) async throws -> UseReport {
+        try await eventually {
+            let report = try JSONDecoder().decode(UseReport.self, from: try await send("GET /v1/learning", ""))
+            return isReached(report) ? report : nil
+        }
+    }
+
+    private func send(_ line: String, _ body: String) async throws -> Data {
+        let connection = try ClientConnection(port: try #require(URL(string: address)?.port))
+        defer { connection.close() }
+        try await connection.send(
+            "\(line) HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: \(body.utf8.count)\r\n"
+                + "Connection: close\r\n\r\n\(body)")
+        let response = try await connection.answer()
+        try #require(response.hasPrefix("HTTP/1.1 200"), "\(response)")
+        return Data(try #require(response.components(separatedBy: "\r\n\r\n").last).utf8)
+    }
+}
