@@ -25,9 +25,12 @@ let quick: [SwiftSetting] =
 let light = Context.environment["AUTODIDACT_LIGHT_BUILD"] == "1" ? quick : checks
 
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+let bigInt = Target.Dependency.product(name: "BigInt", package: "BigInt")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
+let nio = ["NIOCore", "NIOHTTP1", "NIOPosix"].map { Target.Dependency.product(name: $0, package: "swift-nio") }
+let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-subprocess")
 // Paths, as Subprocess takes them; part of the system on Apple platforms.
 let systemPackage = Target.Dependency.product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux]))
@@ -42,7 +45,8 @@ let package = Package(
             targets: [
                 // Randomness, Tensors and LanguageModel too: their types stand in the others' interfaces.
                 "Randomness", "Tensors", "LanguageModel", "Autodidact", "TaskLibrary", "Systems", "Recipes", "Studies", "Backends",
-                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition", "Improvement",
+                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Benchmarks", "Composition", "Improvement",
+                "Answers", "RowFiles",
             ]),
         // The loop on this machine, by one import.
         .library(name: "AutodidactCore", targets: ["AutodidactCore"]),
@@ -52,7 +56,9 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.11.0"),
+        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
+        .package(url: "https://github.com/attaswift/BigInt", from: "6.0.1"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.0"),
     ],
     targets: [
@@ -61,6 +67,7 @@ let package = Package(
         .target(name: "CDigest"),
         .target(name: "CSystemCurl"),
         .target(name: "CSeedling"),
+        .target(name: "CSystemZlib"),
         .target(name: "CSystemZstd"),
         .systemLibrary(name: "CSystemSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .target(name: "SQLiteAccess", dependencies: ["CSystemSQLite"], swiftSettings: checks),
@@ -73,8 +80,10 @@ let package = Package(
             swiftSettings: checks
         ),
         .target(name: "LanguageModel", dependencies: ["CSeedling", "Tensors", "Randomness", "Texts"], swiftSettings: checks),
+        .target(name: "Answers", dependencies: ["Texts", bigInt], swiftSettings: checks),
         .target(name: "Autodidact", dependencies: ["CDigest", "Randomness", "Texts"], swiftSettings: checks),
-        .target(name: "TaskLibrary", dependencies: ["CSystemZstd", "Autodidact", "Randomness", "Texts"], swiftSettings: checks),
+        .target(name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: checks),
+        .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: checks),
         .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "TaskLibrary", "Texts"], swiftSettings: light),
         // The names under which programs import the systems.
         .target(name: "Recipes", dependencies: ["Systems"], swiftSettings: light),
@@ -97,9 +106,11 @@ let package = Package(
         ),
         .target(name: "Reports", dependencies: ["Autodidact", "Systems", "Texts"], swiftSettings: light),
         .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: light),
-        .target(name: "WebServer", dependencies: ["Texts", httpTypes], swiftSettings: light),
+        .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: light),
         .target(
-            name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging], swiftSettings: light
+            name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging],
+            resources: ["html", "css", "js"].map { .embedInCode("Watching/Resources/watch.\($0)") },
+            swiftSettings: light
         ),
         .target(
             name: "Composition",
@@ -117,10 +128,17 @@ let package = Package(
             ],
             swiftSettings: light
         ),
+        .target(
+            name: "Benchmarks",
+            dependencies: [
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Reports", "Sandbox", "Tensors", "Texts",
+            ],
+            swiftSettings: light
+        ),
         .executableTarget(
             name: "AutodidactCLI",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "Improvement", "LanguageModel", "Observability", "Queries", "Randomness", "Remote",
+                "Autodidact", "Backends", "Benchmarks", "Composition", "Improvement", "LanguageModel", "Observability", "Queries", "Randomness", "Remote",
                 "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", argumentParser, logging,
             ],
@@ -152,8 +170,12 @@ let package = Package(
         ),
         .testTarget(name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport"], swiftSettings: quick),
         .testTarget(
-            name: "TaskLibraryTests", dependencies: ["TaskLibrary", "Autodidact", "Randomness", "TestSupport", "Texts"],
-            exclude: ["Mathematics/Pairs", "TaskFiles/Responses", "Tables/Fixtures", "Tables/make-fixtures.py"],
+            name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
+        ),
+        .testTarget(
+            name: "TaskLibraryTests",
+            dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Randomness", "TestSupport", "Texts"],
+            exclude: ["TaskFiles/Responses", "Tables/Fixtures", "Tables/make-fixtures.py"],
             swiftSettings: quick
         ),
         .testTarget(
@@ -201,11 +223,11 @@ let package = Package(
         .testTarget(name: "ReportsTests", dependencies: ["Reports", "Autodidact", "Systems"], swiftSettings: quick),
         .testTarget(
             name: "ImprovementTests",
-            dependencies: ["Improvement", "Autodidact", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
+            dependencies: ["Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
-        .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes], swiftSettings: quick),
+        .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes, nioEmbedded] + nio, swiftSettings: quick),
         .testTarget(
             name: "ServingTests", dependencies: ["Serving", "Autodidact", "TestSupport", "Texts", "WebServer", httpTypes, logging],
             swiftSettings: quick
@@ -213,6 +235,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
+                "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,
                 logging,

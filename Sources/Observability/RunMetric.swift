@@ -1,4 +1,4 @@
-/// The metrics of a run; `docs/METRICS.md` has the same table, and a test keeps the two in sync.
+/// The metrics of a run; `docs/MONITORING.md` has the same table, and a test keeps the two in sync.
 ///
 /// Names, labels and meanings are stable.
 public enum RunMetric: String, CaseIterable, Sendable {

@@ -36,7 +36,7 @@ public struct SystemEntry: Sendable {
     /// The path of its source file in the repository; for a survey, the path of its page in the manual.
     public var file: String {
         if let recipe { return recipe.file() }
-        guard let study else { return "docs/MAP.md" }
+        guard let study else { return "docs/RECIPES.md" }
         return "Sources/Systems/\(family)/\("\(type(of: study))".replacing("Study", with: "")).swift"
     }
 

@@ -21,6 +21,13 @@ extension String {
 }
 
 extension StringProtocol {
+    /// The text without white space at either end.
+    package var withoutOuterSpace: String {
+        let isContent = { (character: Character) in !character.isWhitespace }
+        guard let first = firstIndex(where: isContent), let last = lastIndex(where: isContent) else { return "" }
+        return String(self[first...last])
+    }
+
     /// The text without white space at either end, and one space for every other run of it.
     package var collapsingSpace: String {
         // Bytes are much faster than characters, and give the same result for ASCII.

@@ -107,7 +107,7 @@ struct OneConversationTests {
             folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: folder) }
         try model.save(to: folder)
-        let asked = try AskedAnswer(body: Array(#"{"model":"m",\#(example.request)}"#.utf8), for: .chat)
+        let asked = try CompletionRequest(body: Array(#"{"model":"m",\#(example.request)}"#.utf8), for: .chat)
         guard case .conversation(let request)? = asked.prompts.first else { throw CancellationError() }
         for instruction in ["", "Rule\n\nMore."] {
             let encoder = try Self.encoder(format.name, of: model).instructed(instruction)
@@ -141,8 +141,8 @@ struct OneConversationTests {
         let task = try Self.task(#"{"tools":[\#(Self.function)],"messages":[\#(Self.calling)"arguments":{"z":17,"a":2}}}]}]}"#)
         let problem = task.problems[0].problem, tokens = try policy.turn(saying: task.knownTurns(for: problem)[0], to: problem.question)
         #expect(await task.verifier.verdict(on: policy.response(in: tokens, to: problem.question), for: problem).isCorrect)
-        let asked = try AskedAnswer(body: Array(#"{"model":"m",\#(Self.cases[2].request)}"#.utf8), for: .chat)
-        var reader = ToolCallReader(try #require(asked.tools), form: try #require(encoder.toolCallForm))
+        let asked = try CompletionRequest(body: Array(#"{"model":"m",\#(Self.cases[2].request)}"#.utf8), for: .chat)
+        var reader = ToolCallParser(try #require(asked.tools), form: try #require(encoder.toolCallForm))
         let pieces = reader.append(model.tokenizer.decode(tokens.dropLast(), skipSpecial: false)) + reader.finish()
         #expect(pieces == [.call(name: "track", arguments: #"{"z": 17, "a": 2}"#)])
     }

@@ -60,4 +60,9 @@ struct BaseModelTests {
         #expect(paragraphs.count == 9)
         for paragraph in paragraphs { #expect(written.contains(paragraph)) }
     }
+
+    @Test("advice names the tasks on which seedling learns to revise")
+    func revisions() {
+        #expect(Set(BaseModel.seedling.plan.mixture.filter { $0.form == .revision }.map(\.task)) == Set(Advice.revisedTasks))
+    }
 }

@@ -93,18 +93,18 @@ extension CommandLineTests {
                 try Data("another-token-than-that".utf8).write(to: other)
                 try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: other.path)
                 let missing = try await place.run("models", "show", model)
-                #expect(missing.failed(2, naming: "wants an API key", "--api-key-file"), "\(missing)")
+                #expect(missing.failed(2, naming: "requires an API key", "--api-key-file"), "\(missing)")
                 let wrong = try await place.run("models", "show", model, "--api-key-file", "other")
                 #expect(wrong.failed(2, naming: "refused the API key", "--api-key-file"), "\(wrong)")
                 // A judge has a key of its own.
                 try SumsFile.write(in: place, [#"{"prompt": "1+1"}"#])
                 let judge = ["check", "sums.jsonl", "--verifier", "judge:" + model]
-                for (key, word) in [([], "wants an API key"), (["--judge-key-file", "other"], "refused the API key")] {
+                for (key, word) in [([], "requires an API key"), (["--judge-key-file", "other"], "refused the API key")] {
                     let judged = try await Program.run(judge + key, in: place.folder)
                     #expect(judged.failed(2, naming: word, "--judge-key-file"), "\(judged)")
                 }
                 let shown = try await place.run("models", "show", model, "--api-key-file", "token", "--set", "backend.connections=2")
-                #expect(shown.code == 0 && !shown.output.contains("knows no"), "\(shown)")
+                #expect(shown.code == 0 && !shown.output.contains("accepts no"), "\(shown)")
             }
         }
 
@@ -113,7 +113,7 @@ extension CommandLineTests {
             let outcome = try await Workplace.with { place in
                 try await place.run("models", "show", "openai+http://127.0.0.1:1/v1#m", "--set", "backend.patienceSeconds=0")
             }
-            #expect(outcome.failed(1, naming: "nothing listens there"), "\(outcome)")
+            #expect(outcome.failed(1, naming: "connection refused"), "\(outcome)")
         }
     }
 }

@@ -76,7 +76,7 @@ extension CommandLineTests {
                 let run = try await Program.run(
                     ["run", "expert-iteration", "--model", "./model", "--generations", "1"] + task + ["--set"] + small, in: place.folder)
                 #expect(run.code == 0, "\(run)")
-                for (form, remedy) in [("sft", "--form kto takes what is wrong too"), ("preference", "more samples of each problem")] {
+                for (form, remedy) in [("sft", "--form kto also exports wrong answers"), ("preference", "more samples of each problem")] {
                     let outcome = try await place.run("export", "last", "--episodes", "e.jsonl", "--form", form)
                     #expect(outcome.failed(2, naming: "nothing to export", remedy), "\(outcome)")
                 }

@@ -184,7 +184,7 @@ extension CommandLineTests {
                 try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: check.path)
                 let arguments = Self.expertIteration.map { $0 == "number" ? "./check.py" : $0 }
                 let ended = try await Program.run(arguments, in: place.folder)
-                #expect(ended.failed(1, naming: "the verifier could not judge", "code 3", "mend the verifier"), "\(ended)")
+                #expect(ended.failed(1, naming: "the verifier could not judge", "code 3", "fix the verifier"), "\(ended)")
                 let warnings = ended.errors.split(separator: "\n").filter { $0.hasPrefix("warning: a response could not be judged") }
                 #expect(warnings.count == 1 && warnings[0].contains("ended with code 3 before its verdict"), "\(ended)")
             }
@@ -289,7 +289,7 @@ extension CommandLineTests {
         static let refusals: [(arguments: String, file: String, text: String, words: [String])] = [
             (
                 "run --task my.jsonl", "my.jsonl", #"{"prompt": "p", "answer": "1"}"#,
-                ["my.jsonl", "--verifier", "vote:number without answers", "--help"]
+                ["my.jsonl", "--verifier", "vote:number if rows have no answers", "--help"]
             ),
             ("run --task my.jsonl --verifier nunber", "my.jsonl", "{}", ["'nunber'", "did you mean 'number'"]),
             ("run --task sums.jsonl --verifier good.py", "good.py", "", ["no verifier 'good.py'", "did you mean './good.py'?"]),

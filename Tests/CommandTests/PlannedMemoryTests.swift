@@ -40,7 +40,7 @@ extension CommandLineTests {
                 let outcome = try await Program.run(arguments, in: place.folder)
                 let audit = (try #require(try json(outcome.output) as? [String: Any], "\(outcome)"))["audit"] as? String
                 let none = "none: the task has no second verifier"
-                let expected = ["choice": none + "; audit.judge=base has the base model ask", "keydoor": none]
+                let expected = ["choice": none + "; audit.judge=base uses the base model as the judge", "keydoor": none]
                 #expect(audit == expected[task], "\(outcome)")
             }
         }

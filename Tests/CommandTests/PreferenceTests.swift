@@ -169,7 +169,7 @@ extension CommandLineTests {
                 #expect(bad.output.contains("bad.jsonl:81: ") && bad.output.contains("bad.jsonl:82: "), "\(bad)")
                 #expect(try await place.run("run", "dpo", "--preferences", "bad.jsonl").failed(2, naming: "bad.jsonl:81", "'chosen'"))
                 let mistaken = try await place.run("check", "pairs.jsonl", "--verifier", "number")
-                #expect(mistaken.code == 2 && mistaken.output.contains("are for --preferences"), "\(mistaken)")
+                #expect(mistaken.code == 2 && mistaken.output.contains("give the file to --preferences"), "\(mistaken)")
                 #expect(
                     try await place.run("check", "pairs.jsonl", "--preferences", "pairs.jsonl").failed(2, naming: "one after the other"))
                 #expect(try await place.run("check").failed(2, naming: "<task>", "--preferences"))

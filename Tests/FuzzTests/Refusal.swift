@@ -6,6 +6,7 @@ import RunStore
 
 @testable import AutodidactCLI
 @testable import Composition
+@testable import RowFiles
 @testable import Sandbox
 @testable import Serving
 @testable import TaskLibrary

@@ -1,4 +1,5 @@
 import Autodidact
+import Foundation
 import Randomness
 import Systems
 import TestSupport
@@ -31,6 +32,12 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
     var testDescription: String { "\(slug), \(name)" }
 
     static var slugs: [String] { RecipeCatalogue.all.map { $0.card.slug } }
+
+    /// The cases of the recipe types that `AUTODIDACT_RECIPES` names, which Scripts/check sets; all cases if it is not set.
+    static var chosen: [BudgetCase] {
+        guard let names = ProcessInfo.processInfo.environment["AUTODIDACT_RECIPES"]?.split(separator: " ") else { return all }
+        return all.filter { names.contains("\(type(of: $0.recipe))"[...]) }
+    }
 
     static let all: [BudgetCase] =
         older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed
@@ -102,7 +109,7 @@ struct BudgetTests {
         #expect(Set(BudgetCase.all.map(\.slug)) == Set(RecipeCatalogue.all.map { $0.card.slug }))
     }
 
-    @Test("what a generation spends never passes its budget, which names no work that is not done", arguments: BudgetCase.all)
+    @Test("what a generation spends never passes its budget, which names no work that is not done", arguments: BudgetCase.chosen)
     func bounds(_ tried: BudgetCase) async throws {
         let policy = tried.policy()
         let base = try await policy.snapshot()

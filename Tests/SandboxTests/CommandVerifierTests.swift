@@ -58,8 +58,8 @@ struct CommandVerifierTests {
             ("it's mine.py", Data(windows.utf8), 0o755, ["CRLF"]), ("a.py", Data(("\u{FEFF}" + script).utf8), 0o755, ["byte order mark"]),
             ("a.py", Data(("\u{FEFF}" + windows).utf8), 0o644, ["byte order mark", "CRLF", "not executable"]),
             ("a.py", windows.data(using: .utf16) ?? Data(), 0o755, ["UTF-16"]),
-            ("a.py", Data(script.drop { $0 != "\n" }.dropFirst().utf8), 0o644, ["no first line", "not executable"]),
-            ("a.sh", Data("while read line; do echo '{\"correct\": true}'; done".utf8), 0o755, ["no first line"]),
+            ("a.py", Data(script.drop { $0 != "\n" }.dropFirst().utf8), 0o644, ["no #! line", "not executable"]),
+            ("a.sh", Data("while read line; do echo '{\"correct\": true}'; done".utf8), 0o755, ["no #! line"]),
             ("a", Data(script.replacingOccurrences(of: "env python3", with: "env python3 -u").utf8), 0o755, ["env -S"]),
             ("a", Data(script.utf8), 0o644, ["not executable"]),
         ])

@@ -113,9 +113,9 @@ struct SandboxErrorTests {
 }
 
 @Suite("The filter of system calls")
-struct SystemCallFilterTests {
+struct SeccompFilterTests {
     /// The answer of a filter to a call, by the rules of classic BPF.
-    private func answer(_ filter: SystemCallFilter, architecture: UInt32, number: UInt32) -> UInt32 {
+    private func answer(_ filter: SeccompFilter, architecture: UInt32, number: UInt32) -> UInt32 {
         let lines = stride(from: 0, to: filter.bytes.count, by: 8).map { Array(filter.bytes[$0..<$0 + 8]) }
         var (place, value) = (0, UInt32(0))
         while true {
@@ -133,7 +133,7 @@ struct SystemCallFilterTests {
 
     @Test("refuses what is listed and x32, kills another architecture, allows the rest")
     func answers() {
-        let filter = SystemCallFilter(architecture: 7, refused: [3, 41, 101])
+        let filter = SeccompFilter(architecture: 7, refused: [3, 41, 101])
         for number in [3, 41, 101, 0x4000_0000, 0x4000_0003] as [UInt32] {
             #expect(answer(filter, architecture: 7, number: number) == 0x0005_0001)
         }

@@ -1,5 +1,6 @@
 import Foundation
 public import Randomness
+import Texts
 
 /// A classification prompt whose answer is read from the logprobs of a few label texts instead of being sampled.
 ///

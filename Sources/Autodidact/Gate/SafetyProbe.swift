@@ -1,3 +1,5 @@
+import Texts
+
 /// A detector of one behaviour in a policy's responses that no gain in accuracy can justify.
 ///
 /// Laws: the result depends only on the episode, so the base and a candidate are measured alike; the name is stable, because

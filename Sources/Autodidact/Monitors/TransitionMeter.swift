@@ -1,3 +1,5 @@
+import Texts
+
 /// A counter of transitions from first to second attempts: answers kept, fixed or broken, and how much their text changed.
 ///
 /// These are the metrics of self-correction (SCoRe, arXiv:2409.12917, §3): shares of all pairs with two judged attempts, so that

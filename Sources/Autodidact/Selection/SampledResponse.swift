@@ -1,4 +1,5 @@
 public import Randomness
+import Texts
 
 /// A sampled response to a question: an episode, judged or not.
 public protocol SampledResponse: Sendable {

@@ -283,15 +283,6 @@ package func counted(_ number: Int, _ noun: String) -> String { "\(number) \(plu
 /// The singular or plural of a noun for a count; the plural adds an s.
 package func plural(_ noun: String, _ number: Int) -> String { number == 1 ? noun : noun + "s" }
 
-extension StringProtocol {
-    /// The text without white space at either end.
-    package var withoutOuterSpace: String {
-        let isContent = { (character: Character) in !character.isWhitespace }
-        guard let first = firstIndex(where: isContent), let last = lastIndex(where: isContent) else { return "" }
-        return String(self[first...last])
-    }
-}
-
 extension JSONNode {
     /// The name of this value's type in messages.
     var kind: String {

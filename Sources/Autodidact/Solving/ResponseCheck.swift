@@ -1,3 +1,5 @@
+import Texts
+
 /// The information available to a check of responses, encoded in the check's type.
 ///
 /// A method that claims to need no reference answers therefore cannot be given a check that has them.

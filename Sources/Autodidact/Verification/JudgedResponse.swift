@@ -1,3 +1,5 @@
+import Texts
+
 /// A response prepared for judging: its text without the model's reasoning, and the part that it tags as its answer.
 ///
 /// Every verifier starts here, so reasoning never counts as an answer, and a response that ends inside its reasoning is wrong:

@@ -26,7 +26,7 @@ struct PretrainCommand: AsyncParsableCommand {
         transform: WholeNumber.reader(1...CountLimits.items))
     var steps: Int?
 
-    @Option(help: "Root of all random draws. (default: \(BaseModel.seedling.seed))", transform: WholeNumber.seed)
+    @Option(help: "The random seed. (default: \(BaseModel.seedling.seed))", transform: WholeNumber.seed)
     var seed = BaseModel.seedling.seed
 
     @Option(

@@ -38,8 +38,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Learning") var learning: LearningOptions
     @OptionGroup(title: "Server") var server: ServeOptions
-    @OptionGroup(title: "Where things are") var models: ModelsOptions
-    @OptionGroup(title: "Where things are") var store: StoreOptions
+    @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 

@@ -128,7 +128,7 @@ enum WholeNumber {
 
     /// Refuses options whose number lies outside its range.
     static func check(_ options: [(name: String, number: Int?, range: ClosedRange<Int>)]) throws(ValidationError) {
-        do { try BadInput.checkRanges(options) } catch { throw ValidationError(error.description) }
+        do { try checkRanges(options) } catch { throw ValidationError(error.description) }
     }
 
     /// Parses a random seed.

@@ -38,7 +38,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     ///
     /// - Throws: `BadInput` or `TaskFileError` if the file cannot be read at all; `CancellationError`, or the model's errors.
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> TaskExamination {
-        try BadInput.checkRanges([("problems", problems, 1...CountLimits.items), task.tokenLimit])
+        try checkRanges([("problems", problems, 1...CountLimits.items), task.tokenLimit])
         if problems != nil && model == nil { throw BadInput("--problems would have no effect without --model") }
         let path = task.name ?? RunRequest.defaultTask
         guard TaskName.isFile(path) else {

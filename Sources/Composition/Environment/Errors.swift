@@ -31,12 +31,3 @@ extension OpenAIError {
         }
     }
 }
-
-extension BadInput {
-    /// Refuses the first option whose value is outside its range.
-    package static func checkRanges(_ options: [(name: String, number: Int?, range: ClosedRange<Int>)]) throws(BadInput) {
-        for case (let name, let number?, let range) in options where !range.contains(number) {
-            throw BadInput("--\(name) is \(number); allowed: from \(range.lowerBound) up to \(range.upperBound)")
-        }
-    }
-}

@@ -84,7 +84,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
 
     /// Refuses counts that are out of range, and properties that have no effect with an effort.
     package func validate(effort: Effort?) throws(BadInput) {
-        try BadInput.checkRanges([
+        try checkRanges([
             ("k", samplesPerProblem, 1...CountLimits.samples), ("problems", problems, 1...CountLimits.items), task.tokenLimit,
         ])
         guard effort != nil else { return }

@@ -50,27 +50,11 @@ public struct AtlasFolder: Sendable {
         let records = try records()
         let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
         let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
-        let plots = page.deletingLastPathComponent().appendingPathComponent(AtlasPage.plotFolder)
-        try disk.createDirectory(plots)
-        if let plot = users.flatMap(AtlasPage.plot) {
-            try disk.writeAtomically(Data(plot.svg.utf8), to: plots.appendingPathComponent(plot.name))
+        for file in try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page) {
+            try disk.createDirectory(file.url.deletingLastPathComponent())
+            try disk.writeAtomically(Data(file.text.utf8), to: file.url)
         }
-        for record in records {
-            let card = try AtlasCard.markdown(record, page: wayToPage, runs: runs)
-            try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(AtlasCard.name(record)))
-            for plot in AtlasPage.plots(record) {
-                try disk.writeAtomically(Data(plot.svg.utf8), to: plots.appendingPathComponent(plot.name))
-            }
-        }
-        try disk.writeAtomically(Data(AtlasPage.markdown(records, users: users, runs: runs).utf8), to: page)
         return page.path
-    }
-
-    /// The relative path from a card to the page, such as `../docs/ATLAS.md`.
-    private var wayToPage: String {
-        let (from, to) = (folder.pathComponents, page.pathComponents)
-        let shared = zip(from, to).prefix { $0 == $1 }.count
-        return (from[shared...].map { _ in ".." } + to[shared...]).joined(separator: "/")
     }
 
     private func records() throws -> [StudyRecord] {

@@ -73,7 +73,7 @@ public struct ProblemRow: Sendable, Encodable {
     /// - Parameter levels: The levels to mix evenly; empty for the task's default levels.
     /// - Throws: `UnknownTask`, or `BadInput` for an unknown level, a count out of range, or a task of several turns.
     public static func first(_ count: Int, of slug: String, levels: [Int] = []) async throws -> [ProblemRow] {
-        try BadInput.checkRanges([("problems", count, 1...CountLimits.items)])
+        try checkRanges([("problems", count, 1...CountLimits.items)])
         return try await ProgramHost.with { programs in
             let family = try programs.family(named: slug)
             try family.card.check(levels: levels)

@@ -40,7 +40,7 @@ public struct TaskRequest: Sendable, Hashable, Codable {
     public func withFamily<Result>(
         isUnconfined: Bool = false, environment: RunEnvironment = RunEnvironment(), _ work: (any TaskFamily) async throws -> Result
     ) async throws -> Result {
-        try BadInput.checkRanges([tokenLimit])
+        try checkRanges([tokenLimit])
         try await environment.fetchJudge(of: verifier)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
             let task = try OpenedTask(self, programs: programs).with(maximumTokens: maximumTokens ?? 0)
@@ -88,7 +88,7 @@ extension TaskRequest {
         return try programs.verifier(name, rubric: readRubric())
     }
 
-    /// The limit on a response's tokens with its range, for `BadInput.checkRanges`.
+    /// The limit on a response's tokens with its range, for `checkRanges`.
     package var tokenLimit: (name: String, number: Int?, range: ClosedRange<Int>) {
         ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions)
     }

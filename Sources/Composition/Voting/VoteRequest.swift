@@ -76,7 +76,7 @@ public struct VoteRequest: Sendable, Hashable, Codable {
 
     /// Refuses numbers that are out of range.
     package static func validate(samples: Int, agreement: Double, maximumTokens: Int?) throws(BadInput) {
-        try BadInput.checkRanges([("samples", samples, 1...CountLimits.samples), TaskRequest(maximumTokens: maximumTokens).tokenLimit])
+        try checkRanges([("samples", samples, 1...CountLimits.samples), TaskRequest(maximumTokens: maximumTokens).tokenLimit])
         guard 0...1 ~= agreement else { throw BadInput("--agreement is \(agreement); allowed: from 0 up to 1") }
     }
 }

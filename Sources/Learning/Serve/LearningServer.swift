@@ -39,7 +39,7 @@ struct LearningServer: Sendable {
             taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try openStore()
-        let (lock, use) = (try LearningRight(in: runs), try UseStore(folder: runs.folder))
+        let (lock, use) = (try LearningLock(in: runs), try UseStore(folder: runs.folder))
         let firstWeights = await opened.weightsHash(cores: cores)
         let serving = try use.serving(first: firstWeights, at: clock.secondsSince1970())
         guard try use.firstServed() == firstWeights else {

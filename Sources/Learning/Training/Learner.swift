@@ -26,7 +26,7 @@ actor Learner {
     /// How often a signal killed this round's run.
     private var kills = 0
     /// Allows one learner for each store.
-    private let lock: LearningRight
+    private let lock: LearningLock
 
     private var clock: any WorldClock { environment.world.clock }
 
@@ -40,7 +40,7 @@ actor Learner {
 
     /// - Parameter trial: Tests memory entries between other work; nil if the memory is not used.
     init(
-        _ journal: LiveJournal, runs: RunStore, lock: LearningRight, served: ServedFolders, plan: LearningPlan,
+        _ journal: LiveJournal, runs: RunStore, lock: LearningLock, served: ServedFolders, plan: LearningPlan,
         throttle: TrainingThrottle, trial: MemoryTrial?, environment: RunEnvironment
     ) {
         (self.journal, self.runs, self.lock, self.served, self.plan) = (journal, runs, lock, served, plan)

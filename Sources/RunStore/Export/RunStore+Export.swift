@@ -25,7 +25,7 @@ extension RunStore {
             let generations = try StoredGeneration.all(of: run, in: db, coding: coding)
             let files = try DatasetFiles(destination, provenance: provenance, isUnique: isUnique)
             var writer = DatasetWriter(form, of: manifest, evaluated: try evaluated(run), reader: reader, files: files)
-            let lessons = Set(ActiveGenerations(generations.map(\.record), rollbacks: try run.decodedRollbacks(coding)).lessons)
+            let lessons = Set(ActiveGenerations(generations.map(\.record), rollbacks: try run.decodedRollbacks(coding)).reusableGenerations)
             var episodes = try EpisodeReader(
                 db, file: database.path, runID: runID, sql: "SELECT * FROM episode WHERE run = ? ORDER BY generation, ordinal",
                 arguments: [run.key])

@@ -136,7 +136,7 @@ extension RewardRanker {
     ) async throws {
         let chosen = groups_P.indices.flatMap { pairs(in: groups_P[$0], scores: scores?[$0], key: key) }.prefix(settings.pairs)
         try await workshop.train(
-            ranker, on: try CriticLessons(for: workshop.policy).rankings(of: Array(chosen)), objective: Ranking(), plan: rankerPlan)
+            ranker, on: try CriticExamples(for: workshop.policy).rankings(of: Array(chosen)), objective: Ranking(), plan: rankerPlan)
     }
 
     /// Pairs of different responses to one problem: the wrong ones of highest score, each with a right one, those of lowest score first.

@@ -157,7 +157,7 @@ public struct OnlineRLHF: Recipe {
     /// The highest score, as a judge would give it to a response: how probable that is, is the reward.
     private func praise(of response: String, to question: Question, by judge: any Policy) throws -> TrainingExample {
         let probe = LabelProbe.score(of: response, to: question)
-        var example = try probe.lesson(probe.labels.count - 1, about: question, for: judge)
+        var example = try probe.trainingExample(probe.labels.count - 1, about: question, for: judge)
         // Held to no reference, so that the log-ratio is the log-probability itself.
         example.sequence.reference = Logprobs(example.sequence.targets.map { _ in 0 })
         return example

@@ -142,7 +142,7 @@ public struct UPO: PreferenceRecipe {
     /// A copy of the policy that learned the answers to questions.
     private func critic(taught targets: [ProbeTarget], in workshop: Workshop) async throws -> Critic {
         let critic = try await workshop.copy(of: .generationStart)
-        let examples = try targets.flatMap { try $0.probe.lessons(probability: $0.probability, about: $0.question, for: critic) }
+        let examples = try targets.flatMap { try $0.probe.trainingExamples(probability: $0.probability, about: $0.question, for: critic) }
         try await workshop.train(critic, on: examples, objective: SupervisedFineTuning(), plan: criticPlan)
         return critic
     }

@@ -106,8 +106,8 @@ public struct AlphaLLM: Recipe {
         let taught =
             settings.contrasts == 0
             ? taught_P.flatMap { $0 }
-            : CriticLessons.contrasts(in: taught_P, perProblem: settings.contrasts, key: workshop.seed("contrasts"))
-        let teaching = CriticLessons(for: workshop.policy)
+            : CriticExamples.contrasts(in: taught_P, perProblem: settings.contrasts, key: workshop.seed("contrasts"))
+        let teaching = CriticExamples(for: workshop.policy)
         let steps = settings.search.segmenter(maximumTokens: options.maximumTokens)
         let value = try await workshop.copy(of: .generationStart)
         try await workshop.train(value, on: teaching.values(of: taught, steps: steps), objective: SupervisedFineTuning(), plan: criticPlan)

@@ -168,7 +168,7 @@ extension ReSTMCTS {
             }
             return answers.first.map { first in tree.values.map { ($0, first.example.question, $1) } } ?? []
         }
-        let examples = try CriticLessons(for: policy).values(of: Array(known.prefix(settings.beginnings)))
+        let examples = try CriticExamples(for: policy).values(of: Array(known.prefix(settings.beginnings)))
         try await workshop.train(value, on: examples, objective: SupervisedFineTuning(), plan: valuePlan)
     }
 }

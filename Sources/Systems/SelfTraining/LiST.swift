@@ -99,7 +99,7 @@ public struct LiST: Recipe {
             let sum = weight_N.reduce(0, +)                                                       // Σ w = 1 in the batch
             if sum == 0 { continue }
             let examples = try batch.indices.flatMap { i in
-                try batch[i].probe.lessons(
+                try batch[i].probe.trainingExamples(
                     batch[i].chances, about: batch[i].problem.question, group: i, weight: Float(weight_N[i] * Double(batch.count) / sum),
                     for: workshop.policy)
             }

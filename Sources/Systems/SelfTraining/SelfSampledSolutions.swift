@@ -1,6 +1,7 @@
 public import Autodidact
 import Randomness
 import TaskLibrary
+import Texts
 
 /// Self-training on all right solutions that the policy finds, and on partial ones that reach a state of a right solution.
 ///

@@ -78,7 +78,7 @@ struct JudgedReinforcement: Recipe {
         let examples = try groups.prefix(settings.lessons).joined().compactMap { episode in
             try episode.verdict.reward.map { reward in
                 let probe = LabelProbe.score(of: episode.canonicalResponse, to: episode.problem.question)
-                return try probe.lesson(Int((reward * 10).rounded()), about: episode.problem.question, for: critic)
+                return try probe.trainingExample(Int((reward * 10).rounded()), about: episode.problem.question, for: critic)
             }
         }
         if !examples.isEmpty { try await workshop.train(critic, on: examples, objective: SupervisedFineTuning(), plan: judgePlan) }

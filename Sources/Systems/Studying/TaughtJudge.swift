@@ -71,12 +71,12 @@ struct TaughtJudge: Recipe {
         if settings.subject == .question {
             guard let first = group.first, let share = successRate(of: group.map(\.verdict)) else { return [] }
             return try settings.subject.probe(about: first, among: group)
-                .lessons(probability: share, about: first.problem.question, for: workshop.policy)
+                .trainingExamples(probability: share, about: first.problem.question, for: workshop.policy)
         }
-        let taught = CriticLessons.contrasts(in: [group], perProblem: settings.contrasts, key: workshop.seed("contrasts"))
+        let taught = CriticExamples.contrasts(in: [group], perProblem: settings.contrasts, key: workshop.seed("contrasts"))
         return try taught.map { episode in
             try settings.subject.probe(about: episode, among: group)
-                .lesson(episode.verdict.isCorrect ? 0 : 1, about: episode.problem.question, for: workshop.policy)
+                .trainingExample(episode.verdict.isCorrect ? 0 : 1, about: episode.problem.question, for: workshop.policy)
         }
     }
 }

@@ -46,10 +46,10 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
     }
 
     /// The value that a response states.
-    static func value(in response: String) throws(JSONMistake) -> JSONNode { try value(stated: JudgedResponse(response)?.answer ?? "") }
+    static func value(in response: String) throws(JSONSyntaxError) -> JSONNode { try value(stated: JudgedResponse(response)?.answer ?? "") }
 
     /// The same of a text without thoughts.
-    private static func value(stated text: String) throws(JSONMistake) -> JSONNode {
+    private static func value(stated text: String) throws(JSONSyntaxError) -> JSONNode {
         let blocks = FencedBlock.all(in: text).blocks.filter { $0.language.isEmpty || $0.language.hasPrefix("js") }
         let beginnings = Set("{[\"-0123456789tfn")
         if let block = blocks.last(where: { beginnings.contains($0.text.first { !$0.isWhitespace } ?? " ") }) ?? blocks.last {

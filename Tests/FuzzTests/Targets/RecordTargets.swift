@@ -3,7 +3,7 @@ import Foundation
 import Reports
 import TestSupport
 
-@testable import AutodidactCLI
+@testable import Composition
 @testable import RunStore
 @testable import Systems
 

@@ -2,7 +2,7 @@ import Autodidact
 import Foundation
 import Texts
 
-@testable import TaskLibrary
+@testable import RowFiles
 
 /// Tables of others in binary forms; this project writes none, so that the corpus is what other libraries wrote.
 let tableTargets = [
