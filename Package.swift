@@ -1,5 +1,5 @@
 // swift-tools-version: 6.2
-// Targets stand in dependency order: each imports only targets above it.
+// Targets are in dependency order: each imports only targets above it.
 
 import PackageDescription
 
@@ -14,14 +14,13 @@ let checks: [SwiftSetting] =
         .strictMemorySafety(),
     ] + (Context.environment["AUTODIDACT_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : [])
 
-/// For targets that compute little and that no library has: without optimisation they compile in a third of the time, and in one pass
-/// where the compiler would read each file a second time for the module's interface.
+/// For targets that compute little: without optimisation, and in one pass, they compile in a quarter of the time.
 ///
-/// A package that depends on a library of ours never meets the flags, which SwiftPM would refuse.
+/// Since tools version 6.2, SwiftPM accepts these flags in a dependency.
 let quick: [SwiftSetting] =
     checks + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
-/// For modules that compute little but stand in libraries: as `quick` where tests alone are built (`Scripts/test`), else as all others.
+/// For targets whose speed matters to users but not to tests: `quick` in `Scripts/test`, else optimised.
 let light = Context.environment["AUTODIDACT_LIGHT_BUILD"] == "1" ? quick : checks
 
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
@@ -40,14 +39,16 @@ let package = Package(
     platforms: [.macOS(.v15)],
     products: [
         .executable(name: "autodidact", targets: ["AutodidactCLI"]),
+        // Everything. The modules at the start of the list appear in the interfaces of the others.
         .library(
             name: "Autodidact",
             targets: [
-                // Randomness, Tensors and LanguageModel too: their types stand in the others' interfaces.
-                "Randomness", "Tensors", "LanguageModel", "Autodidact", "TaskLibrary", "Systems", "Recipes", "Studies", "Backends",
-                "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Benchmarks", "Composition", "Improvement",
-                "Answers", "RowFiles",
+                "Randomness", "Tensors", "LanguageModel", "Answers", "RowFiles", "Autodidact", "TaskLibrary", "Systems", "Recipes",
+                "Studies", "Backends", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition",
+                "Improvement", "BaseModels", "Benchmarks", "Learning",
             ]),
+        // Models and tasks by name, runs, `improve` and exports; no server, and so no SwiftNIO.
+        .library(name: "AutodidactTraining", targets: ["AutodidactCore", "Composition", "Improvement"]),
         // The loop on this machine, by one import.
         .library(name: "AutodidactCore", targets: ["AutodidactCore"]),
     ],
@@ -104,7 +105,7 @@ let package = Package(
             dependencies: ["Autodidact", "Backends", "LanguageModel", "Randomness", "Recipes", "RunStore", "TaskLibrary"],
             swiftSettings: light
         ),
-        .target(name: "Reports", dependencies: ["Autodidact", "Systems", "Texts"], swiftSettings: light),
+        .target(name: "Reports", dependencies: ["Autodidact", "Systems", "Texts"], swiftSettings: quick),
         .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: light),
         .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: light),
         .target(
@@ -133,14 +134,30 @@ let package = Package(
             dependencies: [
                 "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Reports", "Sandbox", "Tensors", "Texts",
             ],
-            swiftSettings: light
+            swiftSettings: quick
+        ),
+        .target(
+            name: "BaseModels",
+            dependencies: [
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Reports", "RunStore", "TaskLibrary", "Tensors",
+                "Texts",
+            ],
+            swiftSettings: quick
+        ),
+        .target(
+            name: "Learning",
+            dependencies: [
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Remote", "Reports", "RunStore", "Serving", "Systems",
+                "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
+            ],
+            swiftSettings: quick
         ),
         .executableTarget(
             name: "AutodidactCLI",
             dependencies: [
-                "Autodidact", "Backends", "Benchmarks", "Composition", "Improvement", "LanguageModel", "Observability", "Queries", "Randomness", "Remote",
-                "Reports",
-                "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", argumentParser, logging,
+                "Autodidact", "Backends", "BaseModels", "Benchmarks", "Composition", "Improvement", "LanguageModel", "Learning",
+                "Observability", "Remote", "Reports", "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts",
+                argumentParser, logging,
             ],
             swiftSettings: quick
         ),
@@ -226,6 +243,18 @@ let package = Package(
             dependencies: ["Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
+        .testTarget(
+            name: "BaseModelsTests",
+            dependencies: [
+                "BaseModels", "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "TaskLibrary", "Tensors",
+                "TestSupport",
+            ],
+            swiftSettings: quick
+        ),
+        .testTarget(
+            name: "LearningTests", dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "TestSupport"],
+            swiftSettings: quick
+        ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
         .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes, nioEmbedded] + nio, swiftSettings: quick),
         .testTarget(
@@ -245,7 +274,7 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Randomness", "Remote", "RunStore", "Systems",
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Remote", "Reports", "RunStore", "Systems",
                 "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess, systemPackage,
             ],
             exclude: ["Fixtures"], swiftSettings: quick

@@ -11,11 +11,6 @@ public enum BaseModel: String, Sendable, CaseIterable, Codable {
     /// The default seed of its weights and demonstrations.
     package var seed: UInt64 { plan.seed }
 
-    /// The tasks whose revision prompts it is trained on.
-    package var revisedTasks: [String] {
-        plan.mixture.filter { $0.form == .revision }.reduce(into: []) { if !$0.contains($1.task) { $0.append($1.task) } }
-    }
-
     /// Its architecture, data and schedule.
     var plan: PretrainingPlan {
         switch self {

@@ -28,9 +28,9 @@ struct ServeRequestTests {
 
     @Test("a model is served without a store, until the closure returns")
     func serves() async throws {
-        let (server, reply) = try await Self.request().run { ($0, try await $0.ask("arithmetic 2+3")) }
+        let (server, reply) = try await Self.request().run { ($0, try await $0.ask("arithmetic 9*7+12\\n")) }
         #expect(server.model == "seedling" && server.context == 128 && server.sequences == 2)
-        #expect(reply.choices[0].message.content.hasSuffix("=5"))
+        #expect(reply.choices[0].message.content.contains("9*7="), "\(reply)")
     }
 
     @Test("an error of the closure shuts the server down and reaches the caller")

@@ -1,6 +1,6 @@
-import ArgumentParser
+public import ArgumentParser
 import Autodidact
-import BaseModels
+public import BaseModels
 import Composition
 import Foundation
 import Reports
@@ -50,9 +50,7 @@ struct PretrainCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let console = output.console
-        var environment = RunEnvironment(console)
-        environment.cores = engine.cores
-        let (folder, card) = try await request.run(environment: environment)
+        let (folder, card) = try await request.run(environment: RunEnvironment(console, engine: engine))
         try console.show(card, text: (["model \(folder.path)"] + card.tables(color: console.color)).joined(separator: "\n\n"))
     }
 }

@@ -58,8 +58,7 @@ struct ServeCommand: AsyncParsableCommand {
         let request = ServeRequest(
             source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
             limits: server.limits, learning: try learning.request())
-        var environment = RunEnvironment(console)
-        (environment.modelsFolder, environment.cores, environment.judgeKeyFile) = (models.folder, engine.cores, learning.own.judgeKeyFile)
+        let environment = RunEnvironment(console, models: models, engine: engine, own: learning.own)
         do {
             try await request.run(environment: environment, storeOption: store.repeated) { server in
                 try await Self.announce(server, learns: request.learning != nil, untilInterruptedOn: console)

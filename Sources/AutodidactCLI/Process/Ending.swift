@@ -25,13 +25,13 @@ struct Ending {
             (code, text) = (Self.interrupted, Self.interruption)
         } else if let own = Self.code(of: error) {
             let remedy = ConversationHelp.remedy(for: error, words: arguments).map { " " + $0 } ?? ""
-            (code, text) = (own, "error: " + Self.inSameStore(Self.sentence(of: error), arguments: arguments) + remedy)
+            (code, text) = (own, "error: " + Self.inSameStore(errorMessage(for: error), arguments: arguments) + remedy)
         } else if AutodidactCommand.exitCode(for: error) == .success {
             (code, text) = (0, AutodidactCommand.fullMessage(for: error))
         } else if AutodidactCommand.exitCode(for: error) == .validationFailure {
             (code, text) = (Self.badInput, "error: " + Self.usageSentence(of: error, arguments: arguments))
         } else {
-            (code, text) = (Self.workFailed, "error: " + Self.sentence(of: error))
+            (code, text) = (Self.workFailed, "error: " + errorMessage(for: error))
         }
     }
 
@@ -79,11 +79,6 @@ struct Ending {
         }
     }
 
-    /// The error's message on one line.
-    static func sentence(of error: any Error) -> String {
-        oneLine(error is CocoaError || error is POSIXError ? ParserMessage.lowercased(error.localizedDescription) : "\(error)")
-    }
-
     /// The text with the command line's `--store` added to the `run` and `runs` commands that it quotes.
     private static func inSameStore(_ text: String, arguments: [String]) -> String {
         let option = "--store"
@@ -100,7 +95,7 @@ struct Ending {
         let words = CommandLineWords(arguments)
         let command = words.commands.map { " " + $0 }.joined()
         var message = ParserMessage.explained(
-            ParserMessage.text(oneLine(AutodidactCommand.message(for: error))), by: AutodidactCommand.fullMessage(for: error))
+            ParserMessage.text(AutodidactCommand.message(for: error).onOneLine), by: AutodidactCommand.fullMessage(for: error))
         // Some commands take their task as an argument, others as an option.
         if let word = message.wholeMatch(of: /unexpected argument '([^']+)'/).map({ String($0.1) }), words.takes("--task"),
             TaskName.isFile(word) || TaskName.refusal(of: word) == nil
@@ -108,10 +103,6 @@ struct Ending {
             message += "; did you mean '--task \(word.shellWord)'?"
         }
         return message + (message.hasSuffix("?") || message.hasSuffix(".") ? " See" : "; see") + " 'autodidact\(command) --help'"
-    }
-
-    private static func oneLine(_ text: String) -> String {
-        text.split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.joined(separator: " ")
     }
 }
 
@@ -163,10 +154,10 @@ enum ParserMessage {
     /// A message of the argument parser; its suggestion is kept only if it is close, which the parser does not check for short options.
     static func text(_ message: String) -> String {
         let parts = message.components(separatedBy: suggestion)
-        guard parts.count == 2, parts[0].hasPrefix(unknownOption), parts[1].hasSuffix("'?") else { return lowercased(message) }
+        guard parts.count == 2, parts[0].hasPrefix(unknownOption), parts[1].hasSuffix("'?") else { return message.asClause }
         let option = parts[0].dropFirst(unknownOption.count), known = parts[1].dropLast(2)
         let isNear = nearestName(to: bare(option), among: [bare(known)]) != nil
-        return lowercased(parts[0]) + (isNear ? "'; did you mean '\(known)'?" : "'")
+        return parts[0].asClause + (isNear ? "'; did you mean '\(known)'?" : "'")
     }
 
     /// A message about a missing argument, extended by that argument's help from the parser's full text.
@@ -176,15 +167,7 @@ enum ParserMessage {
             let name = help.range(of: ">  ")
         else { return message }
         let meaning = help[name.upperBound...].trimmingCharacters(in: .whitespaces)
-        return meaning.isEmpty ? message : message + ", " + lowercased(meaning.hasSuffix(".") ? String(meaning.dropLast()) : meaning)
-    }
-
-    /// The sentence with a small first letter if it begins with an ordinary word; not for texts that may begin with a name or a path.
-    static func lowercased(_ sentence: String) -> String {
-        guard let first = sentence.first, let second = sentence.dropFirst().first, second.isLowercase || second == " " else {
-            return sentence
-        }
-        return first.lowercased() + sentence.dropFirst()
+        return meaning.isEmpty ? message : message + ", " + (meaning.hasSuffix(".") ? String(meaning.dropLast()) : meaning).asClause
     }
 
     /// An option without its dashes, which all options share.

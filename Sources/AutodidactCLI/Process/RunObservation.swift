@@ -46,9 +46,9 @@ final class RunObservation: Sendable {
             if Ending.isInterruption(error) {
                 log?.stopped()
             } else if let log {
-                log.failed(Ending.sentence(of: error))
+                log.failed(errorMessage(for: error))
             } else {
-                logger?.error("run failed", metadata: ["error": "\(Ending.sentence(of: error))"])
+                logger?.error("run failed", metadata: ["error": "\(errorMessage(for: error))"])
             }
             throw error
         }

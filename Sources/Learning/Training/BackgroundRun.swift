@@ -56,7 +56,7 @@ final class InProcessRun: BackgroundRun {
             do {
                 switch work {
                 case .start(let request): _ = try await request.run(in: store, environment: environment)
-                case .resume(let run): _ = try await RunRequest().resume(run, in: store, environment: environment)
+                case .resume(let run): _ = try await RunRequest.resume(run, in: store, environment: environment)
                 }
                 ending.outcome = RunOutcome(failure: nil)
             } catch {
