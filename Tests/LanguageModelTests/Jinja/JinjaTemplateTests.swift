@@ -86,11 +86,11 @@ struct JinjaTemplateTests {
             ("{{ a", 1, "}}"),
             ("{{ 'a }}", 1, "string"), ("a\n{{ ) }}", 2, ")"), ("{% for a in b recursive %}{% endfor %}", 1, "recursive"),
             ("{{ 1 is nothing }}", 1, "nothing"),
-            ("{% set a = 1 %}\n{{ missing.part }}", 2, "missing"), ("{{ 'a' + 1 }}", 1, "a text + a number"),
+            ("{% set a = 1 %}\n{{ missing.part }}", 2, "missing"), ("{{ 'a' + 1 }}", 1, "a string + a number"),
             ("{{ numbers.append(1) }}", 1, "append"),
             ("{{ ''.__class__.x }}", 1, "__class__"), ("{{ 1 // 0 }}", 1, "zero"), ("{{ none|length }}", 1, "none"),
             ("{{ missing() }}", 1, "missing"),
-            ("{{ 9223372036854775807 + 1 }}", 1, "large"), ("{% set person.x = 1 %}", 1, "namespace"), ("{{ '%d' % 1 }}", 1, "%"),
+            ("{{ 9223372036854775807 + 1 }}", 1, "overflow"), ("{% set person.x = 1 %}", 1, "namespace"), ("{{ '%d' % 1 }}", 1, "%"),
         ])
     func faults(template: String, line: Int, word: String) {
         let fault = #expect(throws: JinjaFault.self) { _ = try Self.text(template) }

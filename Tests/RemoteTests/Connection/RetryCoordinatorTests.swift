@@ -5,7 +5,7 @@ import Testing
 
 @testable import Remote
 
-@Suite("A place that is waited for")
+@Suite("Retries of a server that is waited for")
 struct RetryCoordinatorTests {
     /// A coordinator on a clock that jumps, with all that it reports.
     private final class Told: Sendable {

@@ -28,12 +28,12 @@ extension FakeService {
             let id = "model_\(state.modelCount)"
             state.models[id] = FakeModel()
             _ = try load(LoadWeights(modelID: id, path: request.path, optimizer: request.optimizer, seqID: 1), &state)
-            return try .fake(future(.fake(200, ["type": "load_weights", "model_id": id]), &state))
+            return try .fake(issue(.fake(200, ["type": "load_weights", "model_id": id]), &state))
         case SaveWeightsForSampler.path:
             let request: OpenSampler = try read(body)
             let id = "session_1:sample:\(request.samplerSeqID)"
             state.pushed[id] = try model(request.modelID, &state).state
-            return try .fake(future(.fake(200, ["sampling_session_id": id]), &state))
+            return try .fake(issue(.fake(200, ["sampling_session_id": id]), &state))
         case Sample.path:
             var request: Sample = try read(body)
             guard let id = request.samplingSessionID, request.seqID != nil else { throw FakeRefusal(status: 422, detail: "no session") }

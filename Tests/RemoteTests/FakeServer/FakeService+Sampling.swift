@@ -21,7 +21,7 @@ extension FakeService {
                 tokens: completion.tokens, logprobs: logprobs.map { $0 + traits.samplerShift },
                 stopReason: completion.stopReason == .length ? "length" : "stop")
         }
-        return try .fake(future(try .fake(Sample.Outcome(sequences: sequences, promptLogprobs: logprobs(of: request, by: table))), &state))
+        return try .fake(issue(try .fake(Sample.Outcome(sequences: sequences, promptLogprobs: logprobs(of: request, by: table))), &state))
     }
 
     private func logprobs(of request: Sample, by table: BigramTable) -> [Float?]? {

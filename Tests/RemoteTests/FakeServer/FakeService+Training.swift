@@ -9,18 +9,18 @@ extension FakeService {
         state.modelCount += 1
         let id = "model_\(state.modelCount)"
         state.models[id] = FakeModel()
-        return try .fake(future(try .fake(CreateModel.Outcome(modelID: id)), model: id, &state))
+        return try .fake(issue(try .fake(CreateModel.Outcome(modelID: id)), model: id, &state))
     }
 
     func unload(_ request: UnloadModel, _ state: inout State) throws -> Reply {
         state.models[request.modelID] = nil
         state.unloaded.append(request.modelID)
-        return try .fake(future(.fake(200, ["type": "unload_model"]), &state))
+        return try .fake(issue(.fake(200, ["type": "unload_model"]), &state))
     }
 
     func forward(_ request: Forward, _ state: inout State) throws -> Reply {
         let model = try model(request.modelID, &state)
-        return try .fake(future(try .fake(try outcome(of: request.input, by: model)), &state))
+        return try .fake(issue(try .fake(try outcome(of: request.input, by: model)), &state))
     }
 
     func forwardBackward(_ request: ForwardBackward, _ body: Data, _ state: inout State) throws -> Reply {
@@ -46,14 +46,14 @@ extension FakeService {
         _ model: String, _ number: Int, _ body: Data, _ state: inout State, _ work: (inout State) throws -> Reply
     ) throws -> Reply {
         let key = Numbered(model: model, number: number)
-        if traits.deduplicatesRequests, let known = state.futures[key] {
+        if traits.deduplicatesRequests, let known = state.issued[key] {
             guard Self.fields(known.body) == Self.fields(body) else {
                 throw FakeRefusal(status: 409, detail: "Training request sequence number was reused")
             }
             return try .fake(known.future)
         }
-        let future = future(try work(&state), &state)
-        state.futures[key] = (future, body)
+        let future = issue(try work(&state), &state)
+        state.issued[key] = (future, body)
         return try .fake(future)
     }
 

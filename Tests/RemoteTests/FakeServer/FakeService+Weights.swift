@@ -7,7 +7,7 @@ extension FakeService {
         let path = "tinker://\(request.modelID)/weights/\(request.name)"
         guard state.saved[path] == nil else { throw FakeRefusal(status: 409, detail: "Checkpoint '\(request.name)' already exists") }
         state.saved[path] = try model(request.modelID, &state).state
-        return try .fake(future(try .fake(SaveWeights.Outcome(path: path)), &state))
+        return try .fake(issue(try .fake(SaveWeights.Outcome(path: path)), &state))
     }
 
     func push(_ request: SaveWeightsForSampler, _ state: inout State) throws -> Reply {
@@ -17,7 +17,7 @@ extension FakeService {
         // The probe's own push is not the one that goes stale.
         if request.name != "probe", state.firstPush == nil { state.firstPush = weights }
         state.pushed[path] = traits.servesFirstPush && request.name != "probe" ? state.firstPush : weights
-        return try .fake(future(try .fake(SaveWeightsForSampler.Outcome(path: path)), &state))
+        return try .fake(issue(try .fake(SaveWeightsForSampler.Outcome(path: path)), &state))
     }
 
     func load(_ request: LoadWeights, _ state: inout State) throws -> Reply {
@@ -30,13 +30,13 @@ extension FakeService {
         if !request.optimizer && traits.loadsWeightsAlone {
             state.models[request.modelID]?.state.optimizer = FakeModel.State().optimizer
         }
-        return try .fake(future(.fake(200, ["type": "load_weights"]), &state))
+        return try .fake(issue(.fake(200, ["type": "load_weights"]), &state))
     }
 
     func saveExternal(_ request: SaveWeightsExternal, _ state: inout State) throws -> Reply {
         _ = try model(request.modelID, &state)
         let path = "tinker://\(request.modelID)/external_weights/\(request.name)"
-        return try .fake(future(try .fake(SaveWeightsExternal.Outcome(path: path)), &state))
+        return try .fake(issue(try .fake(SaveWeightsExternal.Outcome(path: path)), &state))
     }
 
     /// What lies at a path of its files, or leads to them.

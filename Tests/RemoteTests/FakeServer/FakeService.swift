@@ -12,7 +12,7 @@ final class FakeService: Sendable {
         var unloaded: [String] = []
         var futures: [String: (reply: Reply, looks: Int)] = [:]
         /// The futures of numbered requests.
-        var futures: [Numbered: (future: APIFuture, body: Data)] = [:]
+        var issued: [Numbered: (future: APIFuture, body: Data)] = [:]
         var saved: [String: FakeModel.State] = [:]
         var pushed: [String: FakeModel.State] = [:]
         var firstPush: FakeModel.State?
@@ -51,7 +51,7 @@ final class FakeService: Sendable {
         state.withLock { state in
             state.models = [:]
             state.futures = [:]
-            state.futures = [:]
+            state.issued = [:]
             state.isSessionKnown = false
         }
     }
@@ -105,7 +105,7 @@ final class FakeService: Sendable {
     func read<Request: Decodable>(_ body: Data) throws -> Request { try JSONDecoder().decode(Request.self, from: body) }
 
     /// Keeps a result and returns its future.
-    func future(_ outcome: Reply, model: String? = nil, _ state: inout State) -> APIFuture {
+    func issue(_ outcome: Reply, model: String? = nil, _ state: inout State) -> APIFuture {
         let future = APIFuture(requestID: "\(state.futures.count + 1)", modelID: model)
         state.futures[future.requestID] = (outcome, traits.looks)
         return future

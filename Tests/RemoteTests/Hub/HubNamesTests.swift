@@ -45,7 +45,7 @@ struct HubNamesTests {
             environment: ["HF_ENDPOINT": "https://mirror.example/hf/", "HF_HUB_OFFLINE": "true", "HF_TOKEN": "t", "HOME": "/nowhere"])
         #expect(other.endpoint == "https://mirror.example/hf" && other.isOffline && other.token?.matches("t") == true)
         let error = #expect(throws: HubError.self) { try HubSettings(environment: ["HF_ENDPOINT": "mirror", "HOME": "/nowhere"]) }
-        #expect(error?.description.contains("HF_ENDPOINT is 'mirror', no address") == true)
+        #expect(error?.description.contains("HF_ENDPOINT is 'mirror', which is not a URL") == true)
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("hub-token-\(UUID().uuidString)")
         try Data("kept\n".utf8).write(to: file)
         defer { try? FileManager.default.removeItem(at: file) }

@@ -47,7 +47,7 @@ struct EndpointProbeTests {
         fake.isStrict = true
         let policy = try await EndpointWorld(fake).policy()
         #expect(policy.connection.dialect.now.neutral == [field])
-        let isMentioned = policy.findings.contains { $0.contains("knows no min_p") }
+        let isMentioned = policy.findings.contains { $0.contains("accepts no min_p") }
         #expect(isMentioned == (field != .minP))
     }
 

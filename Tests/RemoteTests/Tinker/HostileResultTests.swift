@@ -31,7 +31,7 @@ private func eachPass(_ change: @escaping @Sendable ([Float?]) -> [Float?]) -> @
 private typealias Drawn = Sample.Outcome.Sequence
 
 private let wrongSamples: [(word: String, change: @Sendable (Sample.Outcome) -> Sample.Outcome)] = [
-    ("came", { Sample.Outcome(sequences: Array($0.sequences.dropLast()), promptLogprobs: $0.promptLogprobs) }),
+    ("were returned", { Sample.Outcome(sequences: Array($0.sequences.dropLast()), promptLogprobs: $0.promptLogprobs) }),
     ("each token", each { Drawn(tokens: $0.tokens, logprobs: nil, stopReason: $0.stopReason) }),
     ("each token", each { Drawn(tokens: $0.tokens, logprobs: $0.logprobs.map { Array($0.dropLast()) }, stopReason: $0.stopReason) }),
     ("not finite", each { Drawn(tokens: $0.tokens, logprobs: $0.tokens.map { _ in nil }, stopReason: $0.stopReason) }),

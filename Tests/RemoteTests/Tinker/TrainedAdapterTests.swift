@@ -60,7 +60,7 @@ struct TrainedAdapterTests {
         let error = await #expect(throws: TinkerError.self) {
             try await fetched([FakeAdapter.names[0]: FakeAdapter.configuration], from: traits)
         }
-        #expect(error?.description.contains("there is no adapter_model.safetensors") == true)
+        #expect(error?.description.contains("adapter_model.safetensors is missing") == true)
     }
 
     @Test("with the layers that the service named")

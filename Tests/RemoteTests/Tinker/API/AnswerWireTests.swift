@@ -5,7 +5,7 @@ import Testing
 @Suite("Answers on the wire")
 struct AnswerWireTests {
     @Test("a queued request is known by a number, with or without its model")
-    func futures() throws {
+    func futureHandles() throws {
         let skyRL = #"{"future_id":"3","status":"pending","request_id":"3"}"#
         #expect(try WireJSON.read(APIFuture.self, skyRL) == APIFuture(requestID: "3", modelID: nil))
         let created = #"""

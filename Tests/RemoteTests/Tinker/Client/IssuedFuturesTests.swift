@@ -4,7 +4,7 @@ import Testing
 
 @testable import Remote
 
-@Suite("Promises of results")
+@Suite("Futures of results")
 struct IssuedFuturesTests {
     /// Promises the same result to everybody.
     private struct OnePromise: Transport {
@@ -23,7 +23,7 @@ struct IssuedFuturesTests {
         let error = await #expect(throws: TinkerError.self) {
             try await connection.queue(SaveWeights(modelID: "m", name: "a", seqID: 2))
         }
-        #expect(error?.isUncertain == true && error?.description.contains("request 1") == true)
+        #expect(error?.isUncertain == true && error?.description.contains("request id 1") == true)
     }
 
     @Test("are remembered as long as their results may be waited for, and not for ever")
