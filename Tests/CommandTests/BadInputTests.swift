@@ -87,7 +87,7 @@ extension CommandLineTests {
             ("eval --model openai+http://host:1/v1", ["names no model", "openai+http://HOST:PORT/v1#MODEL"]),
             ("eval --model openai+ftp://host/v1#m", ["has an unknown URL scheme"]),
             ("eval --model openai+http://127.0.0.1:1/v1#m --conversation chatml", ["conversation", "chatml", "plain"]),
-            ("eval --model openai+http://127.0.0.1:1/v1#m --adapter nowhere", ["--adapter", "this machine"]),
+            ("eval --model openai+http://127.0.0.1:1/v1#m --adapter nowhere", ["--adapter", "for local models"]),
             ("eval --model seedling --set backend.connections=2", ["backend.connections", "no effect", "endpoint"]),
             ("eval --model seedling --set recipe.rank=2", ["recipe.rank"]),
             ("run --set backend.rank=8", ["backend.rank", "no effect", "service"]),

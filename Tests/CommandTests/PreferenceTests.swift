@@ -80,7 +80,7 @@ struct PreferenceOptionTests {
                 // Whether the file is there does not matter to a recipe that would not read it.
                 (["grpo", "--preferences", "nowhere.jsonl"], ["'grpo' learns from no preferences", "dpo, kto"]),
                 (["dpo", "--preferences", "nowhere.jsonl"], ["file of preferences 'nowhere.jsonl'", "no such file"]),
-                (["dpo", "--set", "recipe.pairs=given"], ["recipe.pairs is given", "--preferences"]),
+                (["dpo", "--set", "recipe.pairs=given"], ["recipe.pairs=given needs preferences", "--preferences"]),
                 (["dpo", "--preferences", file, "--set", "recipe.pairs=sampled"], ["--preferences would have no effect", "recipe.pairs"]),
                 (
                     ["dpo", "--preferences", file, "--set", "recipe.samplesPerProblem=4"],
