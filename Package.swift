@@ -240,7 +240,10 @@ let package = Package(
         .testTarget(name: "ReportsTests", dependencies: ["Reports", "Autodidact", "Systems"], swiftSettings: quick),
         .testTarget(
             name: "ImprovementTests",
-            dependencies: ["Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports", "RunStore", "SQLiteAccess", "TaskLibrary"],
+            dependencies: [
+                "Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
+                "RunStore", "SQLiteAccess", "TaskLibrary",
+            ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
         .testTarget(
@@ -256,7 +259,8 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
-        .testTarget(name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes, nioEmbedded] + nio, swiftSettings: quick),
+        .testTarget(
+            name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes, nioEmbedded] + nio, swiftSettings: quick),
         .testTarget(
             name: "ServingTests", dependencies: ["Serving", "Autodidact", "TestSupport", "Texts", "WebServer", httpTypes, logging],
             swiftSettings: quick

@@ -15,10 +15,10 @@ struct LiveJournalTests {
     /// A journal whose verifier knows one question alone.
     private static func with(recalls: Bool = true, _ body: (LiveJournal) async throws -> Void) async throws {
         try await withTemporaryFolder { folder in
-        let journal = LiveJournal(
-            try UseStore(folder: folder), model: "m", recalls: recalls, clock: ManualClock(), answers: { response, _ in response },
-            judge: { response, question in question == "2+2?" ? response == "4" : nil })
-        try await body(journal)
+            let journal = LiveJournal(
+                try UseStore(folder: folder), model: "m", recalls: recalls, clock: ManualClock(), answers: { response, _ in response },
+                judge: { response, question in question == "2+2?" ? response == "4" : nil })
+            try await body(journal)
         }
     }
 

@@ -24,7 +24,8 @@ struct ServeOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The most tokens of a prompt and its answer. (default: the model's context, at most \(ServeLimits.defaultContext))", valueName: "tokens"),
+            "The most tokens of a prompt and its answer. (default: the model's context, at most \(ServeLimits.defaultContext))",
+            valueName: "tokens"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var context: Int?
 
@@ -34,12 +35,14 @@ struct ServeOptions: ParsableArguments {
     var sequences: Int?
 
     @Option(
-        help: ArgumentHelp("Sequences that may be queued; further requests are told to retry. (default: \(defaults.waiting))", valueName: "count"),
+        help: ArgumentHelp(
+            "Sequences that may be queued; further requests are told to retry. (default: \(defaults.waiting))", valueName: "count"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var waiting = defaults.waiting
 
     @Option(
-        help: ArgumentHelp("Connections that may be open at once; idle ones give way to new ones. (default: \(defaults.connections))", valueName: "count"),
+        help: ArgumentHelp(
+            "Connections that may be open at once; idle ones give way to new ones. (default: \(defaults.connections))", valueName: "count"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var connections = defaults.connections
 
