@@ -269,7 +269,8 @@ let package = Package(
             name: "FuzzTests",
             dependencies: [
                 "RowFiles",
-                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "Queries", "Randomness", "Remote", "Reports",
+                "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
+                "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,
                 logging,
             ],

@@ -76,7 +76,9 @@ enum DemonstrationPart: Sendable, Hashable {
     case written(String)
 }
 
-/// A tokenized demonstration. Turns end as sampled ones do, and the text after them is encoded separately, as in `Policy.followUp`.
+/// A tokenized demonstration.
+///
+/// Turns end as sampled ones do, and the text after them is encoded separately, as in `Policy.followUp`.
 struct DemonstrationSequence: Sendable {
     let scoring: ScoringSequence
     /// [T], the loss weight of each scored token: 0 if it is only shown, else 1, or more in short turns.

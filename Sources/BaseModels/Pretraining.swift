@@ -55,7 +55,9 @@ struct Pretraining {
             transformer: transformer)
     }
 
-    /// Trains a tokenizer on demonstrations of all forms. Answers count three times, because sampled text should be short.
+    /// Trains a tokenizer on demonstrations of all forms.
+    ///
+    /// Answers count three times, because sampled text should be short.
     private func tokenizer(key: SeedTree) async throws -> BPETokenizer {
         let kinds = plan.mixture.map { share in
             PretrainingPlan.Share(share.form, task: share.task, level: share.level, weight: share.form == .answer ? 3 : 1)

@@ -41,7 +41,9 @@ public struct PretrainingRequest: Sendable, Hashable, Codable {
         [("steps", steps, 1...CountLimits.items), ("problems", problems, 1...CountLimits.items)]
     }
 
-    /// Trains, saves and measures the model. Progress goes to `environment.notify`.
+    /// Trains, saves and measures the model.
+    ///
+    /// Progress goes to `environment.notify`.
     ///
     /// - Throws: `BadInput` before any training; later `CancellationError` or the errors of the disk.
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> (folder: URL, card: ModelCard) {

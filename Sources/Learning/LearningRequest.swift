@@ -12,7 +12,9 @@ public struct LearningRequest: Sendable, Hashable {
         case childProcess(URL)
     }
 
-    /// The task that judges answers and tests new weights. Without a name, held-out lessons are the test.
+    /// The task that judges answers and tests new weights.
+    ///
+    /// Without a name, held-out lessons are the test.
     public var task: TaskRequest
     /// The tasks that the model must not forget, as `task[:level]`; if empty, those of its model card.
     public var retain: [String]

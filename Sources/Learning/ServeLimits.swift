@@ -11,7 +11,9 @@ public struct ServeLimits: Sendable, Hashable {
     public var context: Int?
     /// The sequences in one batch; nil for as many as increase throughput and fit a KV cache of 2 GiB.
     public var sequences: Int?
-    /// The sequences that may be queued. Further requests are told to retry.
+    /// The sequences that may be queued.
+    ///
+    /// Further requests are told to retry.
     public var waiting: Int
     /// The connections that may be open at once.
     public var connections: Int

@@ -35,9 +35,13 @@ public struct ServeRequest: Sendable {
     public var name: String?
     /// The conversation format; nil for the run's own, or else `auto`.
     public var conversation: String?
-    /// The address to listen at. Port 0 selects a free port.
+    /// The address to listen at.
+    ///
+    /// Port 0 selects a free port.
     public var address: ListenAddress
-    /// The bearer token that clients must send. It is required for any address but loopback.
+    /// The bearer token that clients must send.
+    ///
+    /// It is required for any address but loopback.
     public var token: Secret?
     /// The limits of engine and connections.
     public var limits: ServeLimits

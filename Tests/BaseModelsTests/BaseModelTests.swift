@@ -12,7 +12,9 @@ struct BaseModelTests {
         mixture.map { "\($0.form.rawValue) \($0.task) \($0.level) \($0.weight)" }
     }
 
-    /// The plan of `Models/seedling`. If it changes, the model must be trained again.
+    /// The plan of `Models/seedling`.
+    ///
+    /// If it changes, the model must be trained again.
     @Test("seedling's is what the embedded model was made by")
     func seedling() {
         let plan = BaseModel.seedling.plan

@@ -8,7 +8,9 @@ func withTemporaryFolder<Result>(_ work: (URL) async throws -> Result) async thr
     return try await work(folder)
 }
 
-/// Polls until `value` is not nil. The test runner's time limit ends a wait that never succeeds.
+/// Polls until `value` is not nil.
+///
+/// The test runner's time limit ends a wait that never succeeds.
 func eventually<Value>(_ value: () async throws -> Value?) async throws -> Value {
     while true {
         if let value = try await value() { return value }

@@ -22,7 +22,7 @@ struct Sums: TaskFamily, Verifier {
     }
 }
 
-/// Lets the model in a folder teach itself `Sums` by GRPO. The run is kept in the store, and can be resumed.
+/// Lets the model in a folder teach itself `Sums` by GRPO, in a run that the store keeps.
 func teachSums(toModelIn folder: URL, store: RunStore) async throws {
     let name = "sums-\(Int(Date().timeIntervalSince1970))"
     let loop = ImprovementLoop(

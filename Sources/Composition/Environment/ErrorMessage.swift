@@ -14,7 +14,9 @@ package func checkRanges(_ options: [(name: String, number: Int?, range: ClosedR
 }
 
 extension String {
-    /// The sentence with a small first letter, unless it begins with an abbreviation. Not for sentences that begin with a name or path.
+    /// The sentence with a small first letter, unless it begins with an abbreviation.
+    ///
+    /// Not for sentences that begin with a name or path.
     package var asClause: String {
         guard let first, let second = dropFirst().first, second.isLowercase || second == " " else { return self }
         return first.lowercased() + dropFirst()

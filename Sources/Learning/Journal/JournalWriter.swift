@@ -14,7 +14,9 @@ actor JournalWriter {
     private var weighed: [UseReport.Lesson]?
     /// The questions on which users disagreed at the latest weighing.
     private(set) var disputes: [String] = []
-    /// The answers last written to the memory, by question. A change of a user's reliability can change them too.
+    /// The answers last written to the memory, by question.
+    ///
+    /// A change of a user's reliability can change them too.
     private var remembered: [String: String] = [:]
 
     init(store: UseStore, judge: @escaping LiveJournal.Judge) { (self.store, self.judge) = (store, judge) }

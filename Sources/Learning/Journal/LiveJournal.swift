@@ -52,7 +52,9 @@ final class LiveJournal: UseJournal {
     private static let calibration = (fewest: 50, most: 2000, renewed: 100, awaited: 5)
     /// The judged answers in the plot, and its points.
     private static let plotted = (answers: 20_000, points: 40)
-    /// The growth after which the plot is computed again. Every open page requests it each second.
+    /// The growth after which the plot is computed again.
+    ///
+    /// Every open page requests it each second.
     private static let visibleShare = 0.005
 
     /// - Parameters:
@@ -194,7 +196,9 @@ final class LiveJournal: UseJournal {
     /// Sets the learner's status, which reports show.
     func setActivity(_ activity: String) { state.withLock { $0.activity = activity } }
 
-    /// Sets the action that rolls back. It returns the hash of the weights that are served afterwards.
+    /// Sets the action that rolls back.
+    ///
+    /// It returns the hash of the weights that are served afterwards.
     func rollBack(by action: @escaping @Sendable () async throws -> String?) { rollingBack.withLock { $0 = action } }
 
     func rollBack() async throws(FeedbackRefusal) -> String? {

@@ -23,7 +23,9 @@ protocol BackgroundRun: Sendable {
 struct RunOutcome: Sendable {
     /// The error message; nil if the run finished, or was interrupted and can be resumed.
     let failure: String?
-    /// Whether a signal killed it, as the system does if memory is short. Such a run can be resumed.
+    /// Whether a signal killed it, as the system does if memory is short.
+    ///
+    /// Such a run can be resumed.
     var wasKilled = false
 }
 
@@ -46,7 +48,9 @@ enum TrainingWork: Sendable {
     }
 }
 
-/// A run in a task of the server's process. It cannot be paused, so it shares the cores with requests.
+/// A run in a task of the server's process.
+///
+/// It cannot be paused, so it shares the cores with requests.
 final class InProcessRun: BackgroundRun {
     private let ending = RunEnding()
     private let task: Task<Void, Never>

@@ -21,7 +21,9 @@ actor Learner {
     }
     /// The round that `training` belongs to.
     private var learning: LearningRound?
-    /// The number of new lessons when a run failed. The next attempt waits for more, or for a restart of the server.
+    /// The number of new lessons when a run failed.
+    ///
+    /// The next attempt waits for more, or for a restart of the server.
     private var failedWith = 0
     /// How often a signal killed this round's run.
     private var kills = 0
@@ -47,7 +49,9 @@ actor Learner {
         (self.throttle, self.trial, self.environment) = (throttle, trial, environment)
     }
 
-    /// Learns until the task is cancelled. That interrupts the current run, which the next server resumes.
+    /// Learns until the task is cancelled.
+    ///
+    /// That interrupts the current run, which the next server resumes.
     func run() async {
         await withTaskCancellationHandler {
             var waited = 0
@@ -187,7 +191,9 @@ actor Learner {
         environment.notify("\(isBetter ? "now serving" : "rejected") the weights of run \(run.id): \(reason)")
     }
 
-    /// Removes the run and files of an abandoned round. The next round starts without the deleted entry.
+    /// Removes the run and files of an abandoned round.
+    ///
+    /// The next round starts without the deleted entry.
     private func abandon(_ round: LearningRound) throws {
         learning = nil
         let run = try runs.runs().first { $0.manifest.recipe == Self.recipe && $0.manifest.seed == round.seed }

@@ -6,7 +6,9 @@ import TaskLibrary
 
 /// The run that each round of learning starts, and the lessons that it waits for.
 struct LearningPlan: Sendable {
-    /// A run without its model, lessons and seed. If it names no task, the lessons are the task.
+    /// A run without its model, lessons and seed.
+    ///
+    /// If it names no task, the lessons are the task.
     var request: RunRequest
     /// The number of new lessons that start a round.
     var lessons: Int
@@ -37,7 +39,9 @@ struct LearningPlan: Sendable {
         (lessons, window, runner) = (learning.lessonsPerRound, learning.window, learning.runner)
     }
 
-    /// Returns the request of a round. It divides the gate's α by k² for the k-th attempt since the last promotion.
+    /// Returns the request of a round.
+    ///
+    /// It divides the gate's α by k² for the k-th attempt since the last promotion.
     ///
     /// Every round can promote a candidate that is no better. The user's α is spent over the rounds as a run spends it over its
     /// generations, so the chance of a false promotion stays below α for any number of rounds.

@@ -4,7 +4,9 @@ import RunStore
 import TaskLibrary
 import Texts
 
-/// The files that pass lessons to a training run. They are in the store's folder `lessons` until the round ends.
+/// The files that pass lessons to a training run.
+///
+/// They are in the store's folder `lessons` until the round ends.
 struct LessonFiles {
     private let folder: URL
 
@@ -59,7 +61,9 @@ struct LessonFiles {
         return (task.count(.heldOut, levels: []), task.count(.sealed, levels: []))
     }
 
-    /// Returns the lessons that a run can read. One unreadable answer, such as a lone symbol, would make it refuse the whole file.
+    /// Returns the lessons that a run can read.
+    ///
+    /// One unreadable answer, such as a lone symbol, would make it refuse the whole file.
     static func testable(_ lessons: some Sequence<UseReport.Lesson>) -> [UseReport.Lesson] {
         lessons.filter { lesson in
             guard lesson.right != nil else { return false }

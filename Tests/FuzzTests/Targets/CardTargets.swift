@@ -1,6 +1,6 @@
 import Foundation
 
-@testable import AutodidactCLI
+@testable import BaseModels
 @testable import Composition
 
 /// The card of a model's folder, of which the tasks that it states are read.
