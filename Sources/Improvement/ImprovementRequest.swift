@@ -48,11 +48,13 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// Improves the model within the time limit, and records stages, result and report in the store.
     ///
-    /// Cancelling the task stops it, and `resume` continues it.
+    /// Cancelling the task stops it, and `resume` continues it. `began` gets its id once the input has been accepted.
     ///
     /// - Throws: `BadInput`, `JobError` or `TaskFileError` before any training; later the errors of `RunRequest.run`.
-    public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ImprovementResult {
-        try await run(environment: environment, began: { _ in }, store: { store })
+    public func run(
+        in store: RunStore, environment: RunEnvironment = RunEnvironment(), began: (String) -> Void = { _ in }
+    ) async throws -> ImprovementResult {
+        try await run(environment: environment, began: began, store: { store })
     }
 
     /// Continues an improvement that was stopped or killed, with the time that it had left; of a finished one it returns the result.
@@ -68,7 +70,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         }
     }
 
-    /// As `run(in:environment:)`; the store is opened only once the input has been accepted, and `began` then gets the id.
+    /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
         guard seconds > 0 && seconds <= Self.mostSeconds else {
             throw BadInput("--time must be above zero and at most 30 days, such as 20m")

@@ -23,7 +23,7 @@ public struct ServeRequest: Sendable {
     public enum Source: Sendable, Hashable {
         /// A model's name, its directory or its name on the hub, optionally with the directory of a PEFT adapter.
         case model(String, adapter: String? = nil, weights: WeightUse = .frozen)
-        /// The incumbent of a run: its id, a prefix of the id, or `last`.
+        /// The incumbent of a run: its id, a prefix of the id, or `last`. With learning, `last` skips the server's own training runs.
         case run(String)
         /// The run of this name if there is one, else the model.
         case runOrModel(String)
@@ -108,7 +108,9 @@ public struct ServeRequest: Sendable {
         }
         func incumbent(of name: String) async throws -> ServedModel {
             let store = try openStore()
-            let run = try store.run(name)
+            // The server's own runs become `last`, and a restart with the same request must find the same model.
+            let original = learning != nil && name == "last" ? try store.runs().first { !LessonFiles.areLearned(by: $0.manifest) } : nil
+            let run = try original ?? store.run(name)
             try await shelf.fetch([run.manifest.exactModel], environment: environment)
             return try ServedModel(incumbentOf: run, in: store, storeOption: storeOption, conversation: conversation, on: shelf)
         }

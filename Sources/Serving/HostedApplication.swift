@@ -52,29 +52,12 @@ extension SocketFault {
         case .other(let description): return description.shown
         case .system(let number):
             let code = POSIXErrorCode(rawValue: number)
-            let said = code.map { POSIXError($0).localizedDescription } ?? "error \(number)"
             switch code {
-            case .EADDRINUSE: return "\(said); choose another port, or 0 for a free one"
-            case .EADDRNOTAVAIL: return "\(said); name an address of this machine"
-            case .EACCES: return "\(said); choose a port from 1024 up"
-            default: return said
+            case .EADDRINUSE: return "Address already in use; choose another port, or 0 for a free one"
+            case .EADDRNOTAVAIL: return "Cannot assign requested address; name an address of this machine"
+            case .EACCES: return "Permission denied; choose a port from 1024 up"
+            default: return code.map { POSIXError($0).localizedDescription } ?? "error \(number)"
             }
-        }
-    }
-}
-
-/// An error that keeps a server from listening.
-public enum ListeningError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Other machines can reach the address, and there is no bearer token.
-    case noToken(ListenAddress)
-    /// The address cannot be resolved or bound.
-    case cannotListen(ListenAddress, reason: String)
-
-    /// The error message.
-    public var description: String {
-        switch self {
-        case .noToken(let address): "\(address) can be reached from other machines, so a bearer token is required"
-        case .cannotListen(let address, let reason): "cannot listen at \(address): \(reason)"
         }
     }
 }

@@ -55,6 +55,7 @@ package struct HTTPServer: Sendable {
 
     /// Starts to listen, and returns the bound port.
     private func bind(_ listener: NIOLoopBound<Listener>, on loop: any EventLoop) async throws(SocketFault) -> Int {
+        guard 0...65535 ~= port else { throw .other("a port must be from 0 to 65535") }
         let bootstrap = ServerBootstrap(group: loop)
             .serverChannelOption(.backlog, value: Int32(clamping: max(256, limits.connections)))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)

@@ -23,12 +23,12 @@ extension CommandLineTests {
                 #expect(run.output.contains("advice      recipe 'score' asks for a second answer"), "\(run)")
                 // Clopper and Pearson's limit at none of 20, and no interval of no width.
                 #expect(run.output.contains("[0.0, 16.8]"), "\(run)")
-                #expect(!run.output.contains("go on"), "of the base there is nothing to export: \(run)")
+                #expect(!run.output.contains(" next  "), "of the base there is nothing to export: \(run)")
                 try await repeats(place)
                 let other = try await Program.run(Self.other, in: place.folder)
                 #expect(other.code == 0, "\(other)")
-                let line = other.output.split(separator: "\n").last { $0.contains("go on") }
-                let command = try #require(line?.split(separator: "o on ").last)
+                let line = other.output.split(separator: "\n").last { $0.contains(" next  ") }
+                let command = try #require(line?.split(separator: " next  ").last)
                 #expect(command.contains("--store 'my runs' --models "), "\(command)")
                 let pasted = command.trimmingCharacters(in: .whitespaces).replacingOccurrences(of: "--model DIR", with: "--model out")
                 let export = try await place.run(through: "program=$1; autodidact() { \"$program\" \"$@\"; }; \(pasted)")

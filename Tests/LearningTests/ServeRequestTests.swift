@@ -4,6 +4,7 @@ import Foundation
 import Learning
 import RunStore
 import Serving
+import Synchronization
 import TestSupport
 import Testing
 
@@ -53,6 +54,41 @@ struct ServeRequestTests {
         }
     }
 
+    @Test("a server of the last run can be restarted after its own training has added a run")
+    func last() async throws {
+        try await withTemporaryFolder { folder in
+            let store = try RunStore(folder: folder)
+            let seen = Mutex<[String]>([])
+            let settings = ["generations=1", "recipe.problems=8", "evaluation.problems=10", "evaluation.sealedProblems=10"]
+            let first = try await RunRequest(recipe: "expert-iteration", task: TaskRequest("arithmetic"), settings: settings).run(
+                in: store,
+                observer: { manifest, generations in
+                    seen.withLock { $0.append("\(manifest.runID) \(generations)") }
+                    return { if case .generationCommitted = $0 { seen.withLock { $0.append("committed") } } }
+                }
+            ).manifest.runID
+            #expect(seen.withLock { $0 } == ["\(first) 1", "committed"])
+            var request = Self.request(learning: Self.eager(epochs: 1))
+            request.source = .run("last")
+            let learned = try await request.run(in: store) { server in
+                try await server.correct("When do you close?", to: "We close at 6.")
+                return try await server.report { !$0.decisions.isEmpty }
+            }
+            let again = try await request.run(in: store) { try await $0.report() }
+            #expect(again.model == first && again.weights == learned.weights && learned.canRollBack)
+            let other = ServeRequest(.run(try store.runID("last")), address: request.address, learning: request.learning)
+            let error = await #expect(throws: BadInput.self) { try await other.run(in: store) { $0.context } }
+            #expect(error?.description.contains("serve run \(first)") == true)
+        }
+    }
+
+    @Test("a port out of range is an error, not a crash", arguments: [-1, 70_000])
+    func port(_ port: Int) async throws {
+        let request = ServeRequest(.model("seedling"), address: ListenAddress(host: "127.0.0.1", port: port))
+        let error = await #expect(throws: ListeningError.self) { try await request.run { $0.context } }
+        #expect(error?.description.contains("from 0 to 65535") == true)
+    }
+
     @Test("a run in this process that the shutdown interrupts is finished by the next server")
     func resumes() async throws {
         try await withTemporaryFolder { folder in
@@ -81,7 +117,9 @@ struct ServeRequestTests {
         #expect(await message { $0.learning = LearningRequest() }.contains("run store"))
         #expect(await message { $0.learning = LearningRequest(lessonsPerRound: 0) }.hasPrefix("--learn-after is 0"))
         #expect(await message { $0.learning = LearningRequest(task: TaskRequest(verifier: "exact")) }.contains("without --task"))
-        #expect(await message { $0.learning = LearningRequest(runner: .childProcess(URL(fileURLWithPath: "/none"))) }.contains("/none"))
+        for path in ["/none", "/usr"] {
+            #expect(await message { $0.learning = LearningRequest(runner: .childProcess(URL(fileURLWithPath: path))) }.contains(path))
+        }
     }
 }
 

@@ -186,7 +186,7 @@ struct CommandVerifierTests {
             verdict = await verifier.verdict(on: CommandHost.correct + "\n" + CommandHost.correct, for: CommandHost.problem())
         }
         #expect(verdict.reward == nil)
-        #expect(verdict.feedback.contains("nobody had asked for") || verdict.feedback.contains("more than one line"), "\(verdict)")
+        #expect(verdict.feedback.contains("without a request") || verdict.feedback.contains("more than one line"), "\(verdict)")
         try await host.finish(verifier)
     }
 }

@@ -9,7 +9,7 @@ import RunStore
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write what a run made: its model, or its episodes as a data set.",
+        commandName: "export", abstract: "Export a run's model, or its episodes as a data set.",
         discussion: """
             The model is the incumbent, with an adapter merged into it: a folder for transformers, or a GGUF file for llama.cpp and \
             Ollama. Adapters are folders that PEFT loads. All carry the chat template, stop tokens and sampling settings with which the \
@@ -38,7 +38,7 @@ struct ExportCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Write the verified episodes to this new file, and where each row came from beside it, as .provenance.jsonl.",
+            "Write the verified episodes to this new file, and their provenance beside it, as .provenance.jsonl.",
             valueName: "file"))
     var episodes: String?
 

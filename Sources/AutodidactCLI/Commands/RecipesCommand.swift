@@ -15,7 +15,7 @@ struct RecipesCommand: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List all systems, one line each.")
 
-        @Flag(help: "With --json: list the systems that are no recipes, too. Text always has them.") var all = false
+        @Flag(help: "With --json: also list the systems that are not recipes. The text output always does.") var all = false
 
         @OptionGroup var output: OutputOptions
 
@@ -32,7 +32,7 @@ struct RecipesCommand: ParsableCommand {
                 // Scripts run every entry of this list, so by default it holds only recipes.
                 systems.filter { all || $0.recipe != nil }.map(SystemLine.init),
                 text: table(
-                    columns: ["system", "form", "study", "arXiv", "reward", "task", "what it does"].map { TextColumn($0) }, rows: rows,
+                    columns: ["system", "form", "study", "arXiv", "reward", "task", "summary"].map { TextColumn($0) }, rows: rows,
                     width: console.width, color: console.color)
                     + "\n\nIf answers can be checked, start with expert-iteration or grpo; if not, with internal-consistency. "
                     + "'autodidact recipes show NAME'\nhas a recipe's settings.")

@@ -12,7 +12,7 @@ struct ReportCommand: ParsableCommand {
     var name: String
 
     @Option(
-        name: .customLong("output"), help: ArgumentHelp("Where to write it. (default: reports/RUN.html in the store)", valueName: "file"))
+        name: .customLong("output"), help: ArgumentHelp("The file to write. (default: reports/RUN.html in the store)", valueName: "file"))
     var path: String?
 
     @Option(help: ArgumentHelp("Also write the plot of held-out accuracy as an SVG file.", valueName: "file"))

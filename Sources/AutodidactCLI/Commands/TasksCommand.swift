@@ -20,7 +20,7 @@ struct TasksCommand: AsyncParsableCommand {
             try console.show(
                 cards,
                 text: table(
-                    columns: [TextColumn("task"), TextColumn("levels"), TextColumn("default"), TextColumn("what it asks")],
+                    columns: [TextColumn("task"), TextColumn("levels"), TextColumn("default"), TextColumn("summary")],
                     rows: cards.map { [$0.slug, numbers($0.levels.map(\.number)), numbers($0.defaultLevels), $0.summary] },
                     width: console.width, color: console.color))
         }

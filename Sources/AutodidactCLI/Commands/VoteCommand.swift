@@ -105,7 +105,7 @@ extension VoteOutcome {
         if tied > 0 { facts.append(["ties", "\(counted(tied, "prompt")) without a label: two answers have as many votes"]) }
         if let accuracy { facts.append(["right", "\(Figures.percent(accuracy.value)) \(Figures.interval(accuracy)) of these labels"]) }
         if let output { facts.append(["file", output]) }
-        if let next { facts.append(["go on", next + (next.contains(" DIR") ? "; DIR is the model that is to learn" : "")]) }
+        if let next { facts.append(["next", next + (next.contains(" DIR") ? "; DIR is the model that is to learn" : "")]) }
         return "\(model) voted on \(counted(prompts, "prompt")) of \(file), \(counted(samples, "sample")) each\n\n" + distribution + "\n\n"
             + table(columns: [TextColumn(""), TextColumn("")], rows: facts, color: color)
     }

@@ -163,7 +163,7 @@ extension TaskExamination.FirstProblem {
 
 extension LengthDistribution {
     /// The distribution as text.
-    var text: String { "\(least) to \(most) \(unit), half up to \(median), nine of ten up to \(ninetieth)" }
+    var text: String { "\(least) to \(most) \(unit), median \(median), 90th percentile \(ninetieth)" }
 }
 
 extension JudgeRanking {

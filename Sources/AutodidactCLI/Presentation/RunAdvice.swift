@@ -11,7 +11,7 @@ extension Advice {
     /// Advice after a run whose model solved none of the sealed problems; its recipe and task may be of another version's catalogue.
     static func nothingSolved(_ manifest: RunManifest) -> String {
         let level = "take easier problems (--level 1), another task or another model"
-        let eval = "; 'autodidact eval' says what a model solves"
+        let eval = "; 'autodidact eval' measures a model's accuracy"
         let recipe = RecipeCatalogue.all.first { $0.card.slug == manifest.recipe }
         let asksTwice = recipe.map { Self.asksTwice($0) } ?? false
         if let file = manifest.taskFile {
@@ -86,7 +86,7 @@ extension Advice {
             + "\(right < 1 ? "little" : "nothing") to learn"
         guard let file = manifest.taskFile else { return finding + "; take harder problems (--level), another task or a smaller model" }
         return finding
-            + "; take harder problems, or see whether verifier \(file.verifier.shown) refuses what is wrong: \(file.checkCommand())"
+            + "; take harder problems, or see whether verifier \(file.verifier.shown) rejects wrong answers: \(file.checkCommand())"
     }
 
     /// Advice for a run that kept no candidate, so that only the base could be exported.
@@ -100,7 +100,7 @@ extension Advice {
         if !refused.isEmpty, refused.count == records.count, refused.allSatisfy({ $0.stage != .target }) {
             let names = refused.reduce(into: [String]()) { if !$0.contains($1.name) { $0.append($1.name) } }
             return only
-                + "each candidate was refused for its safety or what it forgot (\(names.joined(separator: ", ").shown)), whatever it "
+                + "each candidate was refused for safety or forgetting (\(names.joined(separator: ", ").shown)), whatever it "
                 + "gained; the report says why"
         }
         let hasLevels = TaskCatalogue.cards.contains { $0.slug == manifest.task && $0.levels.count > 1 }
@@ -162,9 +162,9 @@ extension Advice {
     /// The way to distinguish them depends on the verifier: a model or a program may judge rows that have no answer to try it with.
     static func nothingAccepted(_ file: TaskFile) -> String {
         let card = (VerifierName(file.verifier)?.kind ?? CommandRowVerifier.self).card
-        let verdicts = card.judge == .rules ? "" : "; the run's report shows what it says of some responses"
+        let verdicts = card.judge == .rules ? "" : "; the run's report shows its verdicts on some responses"
         return "either the problems are too hard for the model, or verifier \(file.verifier.shown) accepts nothing: "
             + "\(file.checkCommand()) \(card.check)\(verdicts). If it is the model, take easier problems or another; "
-            + "'autodidact eval' says what a model solves"
+            + "'autodidact eval' measures a model's accuracy"
     }
 }

@@ -101,7 +101,7 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
             ["parent run", entry.parentRun ?? ""], ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
             ["caveats", run.caveats.joined(separator: ". ")],
             [
-                "go on",
+                "resume",
                 "autodidact run --resume \(entry.runID)\(places.store)\(places.models)"
                     + (places.models.hasSuffix(" DIR") ? "; DIR is the folder that holds '\(entry.model)'" : ""),
             ],

@@ -27,6 +27,11 @@ public struct RunRequest: Sendable, Hashable, Codable {
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined: Bool
 
+    /// A function that gets a run's manifest and number of generations before the first event, and returns a receiver of the events.
+    ///
+    /// It is the place to note the run's id, or to begin a `RunLog` or `RunMetrics`.
+    public typealias Observer = (RunManifest, _ generations: Int) -> @Sendable (LoopEvent) -> Void
+
     package static let defaultRecipe = "grpo"
     package static let defaultTask = "countdown"
     package static let defaultModel = "seedling"
@@ -46,14 +51,14 @@ public struct RunRequest: Sendable, Hashable, Codable {
     ///
     /// - Throws: `BadInput`, `SettingsError` or `TaskFileError` before any training; later the errors of `ImprovementLoop.run`.
     public func run(
-        in store: RunStore, environment: RunEnvironment = RunEnvironment(), events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+        in store: RunStore, environment: RunEnvironment = RunEnvironment(), events: @escaping @Sendable (LoopEvent) -> Void = { _ in },
+        observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
         try await environment.fetchJudge(of: task.verifier)
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
             for case let note? in [setup.composed.task.note, setup.composed.preferences?.note] { environment.notify(note) }
-            let summary = try await setup.run(events: environment.recording(setup.manifest.runID, then: events))
-            return (setup.manifest, summary)
+            return try await Self.perform(setup, environment: environment, events: events, observer: observer)
         }
     }
 
@@ -70,15 +75,26 @@ public struct RunRequest: Sendable, Hashable, Codable {
     /// - Throws: `BadInput` if the run is finished, or its files or settings have changed; later the errors of `ImprovementLoop.resume`.
     public static func resume(
         _ name: String, in store: RunStore, with request: RunRequest = RunRequest(), environment: RunEnvironment = RunEnvironment(),
-        events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+        events: @escaping @Sendable (LoopEvent) -> Void = { _ in }, observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
         let run = try store.run(name), confinement = try request.confinement(resuming: run.manifest)
         try await environment.fetchJudge(of: run.manifest.taskFile?.verifier)
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(resuming: run, in: store, request: request, environment: environment, programs: programs)
             for case let note? in [setup.verifierNote, setup.versionsNote] { environment.notify(note) }
-            return (setup.manifest, try await setup.run(events: environment.recording(run.id, then: events)))
+            return try await perform(setup, environment: environment, events: events, observer: observer)
         }
+    }
+
+    private static func perform(
+        _ setup: RunSetup, environment: RunEnvironment, events: @escaping @Sendable (LoopEvent) -> Void, observer: Observer?
+    ) async throws -> (manifest: RunManifest, summary: RunSummary) {
+        let observe = observer?(setup.manifest, setup.generations)
+        let receive = try environment.recording(setup.manifest.runID) { event in
+            observe?(event)
+            events(event)
+        }
+        return (setup.manifest, try await setup.run(events: receive))
     }
 
     /// The arguments of `autodidact run` for the same run.

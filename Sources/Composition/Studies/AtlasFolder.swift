@@ -60,7 +60,7 @@ public struct AtlasFolder: Sendable {
     private func records() throws -> [StudyRecord] {
         guard disk.exists(folder) else { throw BadInput("there is no folder '\(folder.path)' with records of studies") }
         let names = try disk.contents(of: folder).filter { $0.hasSuffix(".json") }
-        guard !names.isEmpty else { throw BadInput("there is not a record of a study in '\(folder.path)'") }
+        guard !names.isEmpty else { throw BadInput("there is no study record in '\(folder.path)'") }
         return try names.map { name in
             let file = folder.appendingPathComponent(name)
             let record = try decoded(StudyRecord.self, from: file)

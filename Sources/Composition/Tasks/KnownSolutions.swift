@@ -155,7 +155,7 @@ package struct KnownSolutions: Sendable {
         }
         let (count, what) = (tried - accepted, card.solution)
         return "\(task.place(of: refused.line)): verifier \(verifier) refuses the \(what) of the row "
-            + "(\(refused.feedback.shown)); correct it, or what it is judged by"
+            + "(\(refused.feedback.shown)); correct it, or its reference"
             + (count > 1 ? " (and \(counted(count - 1, "other \(task.unit)")) with such a \(what))" : "")
             + (count > 1 ? none.map { "; it \($0)" } ?? "" : "")
     }

@@ -198,7 +198,7 @@ extension ExportSummary {
             let leftOut = left.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
             let noTemplate = isConversational && !hasTemplate, isOneSided = form == .kto && [0, count.rows].contains(count.right)
             return [
-                file, "where each row came from: \(provenance)",
+                file, "provenance of each row: \(provenance)",
                 leftOut.isEmpty ? nil : "left out: " + leftOut.joined(separator: ", "),
                 Self.generations(count.barred).map { "left out: \($0), which failed a safety check or was rolled back" },
                 Self.generations(count.forgotten).map { "left out: \($0), whose episodes are no longer kept (store.keepEpisodes)" },

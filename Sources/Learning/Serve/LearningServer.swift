@@ -42,9 +42,12 @@ struct LearningServer: Sendable {
         let (lock, use) = (try LearningLock(in: runs), try UseStore(folder: runs.folder))
         let firstWeights = await opened.weightsHash(cores: cores)
         let serving = try use.serving(first: firstWeights, at: clock.secondsSince1970())
-        guard try use.firstServed() == firstWeights else {
+        let learnedFor = try use.firstServed()
+        guard learnedFor == firstWeights else {
+            let original = try runs.runs().last { $0.weightsHash == learnedFor }.map { "run \($0.id)" } ?? "the model that it began with"
             throw BadInput(
-                "the store '\(runs.folder.path)' has learned for a model other than '\(opened.name)'; name a separate store with --store")
+                "the store '\(runs.folder.path)' has learned for a model other than '\(opened.name)'; to continue, serve \(original), "
+                    + "or else name a separate store with --store")
         }
         let limits = try request.limits.engineLimits(for: opened, cores: cores)
         let folders = ServedFolders(

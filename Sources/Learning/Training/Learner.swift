@@ -140,8 +140,8 @@ actor Learner {
             let (heldOut, sealed) = files.splits(of: newest)
             guard heldOut >= Self.needed.heldOut, sealed >= Self.needed.sealed else {
                 return report(
-                    "waits for more right answers: \(heldOut) are held out for the test, which needs \(Self.needed.heldOut); with a --task "
-                        + "it needs none")
+                    "waits for more right answers: without --task the test needs \(Self.needed.heldOut) held-out and \(Self.needed.sealed) "
+                        + "sealed lessons, and has \(heldOut) and \(sealed)")
             }
         }
         kills = 0
@@ -171,6 +171,7 @@ actor Learner {
             training = try ChildRun(program, arguments: work.arguments(in: runs, environment: environment), log: files.log(of: round))
         }
         report("learns from \(counted(round.lessons, "lesson"))")
+        environment.notify("training on \(counted(round.lessons, "lesson"))")
     }
 
     /// Ends the round of a finished run, and serves the run's weights if they were promoted.

@@ -88,8 +88,10 @@ extension LearningRequest {
         if task.name == nil, let option = task.firstGiven(judgeKeyFile: environment.judgeKeyFile) {
             throw BadInput("\(option) would have no effect without --task")
         }
-        if case .childProcess(let program) = runner, !FileManager.default.isExecutableFile(atPath: program.path) {
-            throw BadInput("'\(program.path)' is not an executable; name the program 'autodidact', or train in this process")
+        if case .childProcess(let program) = runner,
+            !FileManager.default.isExecutableFile(atPath: program.path) || FileManager.default.fileExists(atPath: program.path + "/")
+        {
+            throw BadInput("'\(program.path)' is not an executable file; give the full path of the program 'autodidact'")
         }
     }
 }

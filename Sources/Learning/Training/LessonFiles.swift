@@ -19,6 +19,11 @@ struct LessonFiles {
     /// The run's standard error.
     func log(of round: LearningRound) -> URL { file("log", "txt", of: round) }
 
+    /// Whether a run was trained on such files, and so was started by a learning server.
+    static func areLearned(by run: RunManifest) -> Bool {
+        run.preferences?.path.contains(/\/lessons\/preferences-[0-9]+\.jsonl$/) == true
+    }
+
     private func file(_ kind: String, _ ending: String, of round: LearningRound) -> URL {
         folder.appendingPathComponent("\(kind)-\(round.number).\(ending)")
     }

@@ -138,7 +138,7 @@ private func nextSteps(
     let export =
         "autodidact export \(run)\(places.models) "
         + (manifest.adapter == nil && !manifest.isTrainedElsewhere ? "--model DIR" : "--adapter DIR, or --model DIR with it merged")
-    return [report, ("go on", export)]
+    return [report, ("next", export)]
 }
 
 /// An evaluation on a terminal; a model named by its path is named by the last part of it.

@@ -117,10 +117,10 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .ended(let how, let unfinished, let errors): "\(how) before its verdict" + Self.rest(unfinished) + Self.end(of: errors)
         case .tooLong(let limit): "wrote a line of more than \(limit) bytes"
         case .outOfStep: "wrote more than one line for one request"
-        case .notAVerdict(let error): "wrote a line that is no verdict: \(error)"
+        case .notAVerdict(let error): "wrote a line that is not a verdict: \(error)"
         case .unbidden:
-            "wrote a line that nobody had asked for, so that no answer of it can be believed: it must write one line for each request"
-        case .notItself(let error): "judges no more: \(error)"
+            "wrote a line without a request, so its verdicts cannot be trusted: it must write one line for each request"
+        case .notItself(let error): "can no longer be used: \(error)"
         case .closed: "was closed"
         case .cancelled: "was stopped because the work was cancelled"
         }

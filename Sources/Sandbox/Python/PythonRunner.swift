@@ -74,7 +74,7 @@ public final class PythonRunner: ProgramRunner {
 
     private func judge(_ program: String, under tests: ProgramTests) async -> Verdict {
         guard let order = ProgramOrder(program, under: tests) else {
-            return .unscorable(reason: "'\(tests.entryPoint.prefix(60))' is no name of a function")
+            return .unscorable(reason: "'\(tests.entryPoint.prefix(60))' is not a valid function name")
         }
         do throws(SandboxError) {
             let checker = try await checkers.take()

@@ -12,7 +12,7 @@ struct Trial {
     /// Calls in one trial.
     static let callLimit = 10_000
     static let stopped = "the run was stopped"
-    static let lost = "what held the program was ended from outside"
+    static let lost = "the program's sandbox was killed from outside"
     /// The time that the tests themselves may take, besides the program's.
     static let checkerLimit = Duration.seconds(20)
 

@@ -31,8 +31,8 @@ struct FeedbackRequest: Sendable, Hashable {
         if said.isEmpty { try fields.refuseRest() }
         guard let kind = said.first, said.count == 1 else {
             throw .invalid(
-                "send one of 'verdict' (\"right\" or \"wrong\"), 'rating' (0 to 1), 'correction' (the right answer) and 'preferred' (the "
-                    + "best choice), not \(said.isEmpty ? "none" : said.joined(separator: " and "))",
+                "send exactly one of 'verdict' (\"right\" or \"wrong\"), 'rating' (0 to 1), 'correction' (the right answer, which needs no "
+                    + "verdict) and 'preferred' (the best choice); found \(said.isEmpty ? "none" : said.joined(separator: " and "))",
                 parameter: said.last, code: "invalid_value")
         }
         var preferred: Int?

@@ -252,7 +252,8 @@ extension APIError {
                     + "/v1/responses",
                 parameter: "id", code: "unknown_answer", status: .notFound)
         case .noChoice(let choice, let count):
-            return invalid("there is no choice \(choice); the answer has \(count), counted from 0", parameter: "choice", code: "no_choice")
+            return invalid(
+                "there is no choice \(choice); choices are numbered from 0 to \(count - 1)", parameter: "choice", code: "no_choice")
         case .nothingToPrefer:
             return invalid(
                 "the answer has one choice, so there is nothing to prefer it to; ask with 'n' above 1, or send 'verdict'",

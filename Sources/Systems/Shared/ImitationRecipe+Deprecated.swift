@@ -11,9 +11,10 @@ extension ImitationRecipe {
         try await lessons(from: groups_P, in: workshop)
     }
 
+    /// Traps: forwarding to the new name would never end for a recipe that implements neither.
     @available(*, deprecated, renamed: "examples(from:in:)")
     public func lessons(from groups_P: [[WorkshopView.Response]], in workshop: WorkshopView) async throws -> [TrainingExample] {
-        try await examples(from: groups_P, in: workshop)
+        preconditionFailure("\(Self.self) does not implement 'lessons(from:in:)'; implement and call 'examples(from:in:)'")
     }
 
     /// As many examples as may be kept from the pool, unless the recipe implements the former name.

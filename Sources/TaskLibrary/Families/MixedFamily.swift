@@ -99,7 +99,7 @@ extension MixedFamily {
         let own = Dictionary(checks, uniquingKeysWith: { first, _ in first })
         return ResponseCheck("its task's own check") { response, question in
             await own[question.task]?.verdict(on: response, to: question)
-                ?? .unscorable(reason: "only a right answer can tell on task '\(question.task)'")
+                ?? .unscorable(reason: "task '\(question.task)' needs a reference answer to judge a response")
         }
     }
 
@@ -131,7 +131,7 @@ private struct MixedVerifier: Verifier {
     }
 
     func verdict(on response: String, for problem: Problem) async -> Verdict {
-        guard let verifier = verifiers[problem.task] else { return .unscorable(reason: "nobody here judges task '\(problem.task)'") }
+        guard let verifier = verifiers[problem.task] else { return .unscorable(reason: "no verifier for task '\(problem.task)'") }
         return await verifier.verdict(on: response, for: problem)
     }
 

@@ -28,7 +28,7 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
     /// The verdict; unscorable if the reference is not a schema, or if validating the value exceeds the limit of work.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let node = try? JSONNode.read(problem.reference, keepsNumbers: true), let schema = try? JSONSchema(node) else {
-            return .unscorable(reason: "the reference of problem \(problem.id) is no schema that is read")
+            return .unscorable(reason: "the reference of problem \(problem.id) is not a supported schema")
         }
         guard let said = JudgedResponse(response)?.answer else { return JudgedResponse.unfinished }
         guard said.utf8.count <= Self.maximumBytes else { return .wrong("the response is longer than \(Self.maximumBytes) bytes") }

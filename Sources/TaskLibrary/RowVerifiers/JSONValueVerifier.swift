@@ -23,7 +23,7 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
     /// The verdict; unscorable if the reference is not a JSON object or list.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let expected = Self.canonical(.string(problem.reference)) else {
-            return .unscorable(reason: "the reference of problem \(problem.id) is no JSON object or list")
+            return .unscorable(reason: "the reference of problem \(problem.id) is not a JSON object or array")
         }
         guard JudgedResponse(response) != nil else { return JudgedResponse.unfinished }
         guard let value = Self.value(in: response) else { return .wrong("the response does not hold exactly one JSON object or list") }

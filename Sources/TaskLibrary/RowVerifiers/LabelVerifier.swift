@@ -27,7 +27,7 @@ public struct LabelVerifier: Verifier, RowVerifier {
     /// The verdict; unscorable if the reference is empty.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         let label = Self.key(problem.reference)
-        if label.isEmpty { return .unscorable(reason: "the reference of problem \(problem.id) is no label") }
+        if label.isEmpty { return .unscorable(reason: "the reference of problem \(problem.id) is not a label") }
         guard let said = JudgedResponse(response)?.answer else { return JudgedResponse.unfinished }
         return Self.readings(of: said.withoutOuterSpace).contains { Self.key($0) == label }
             ? .correct : .wrong("the response is not the right label")

@@ -48,7 +48,7 @@ public struct RegexVerifier: Verifier, RowVerifier {
     /// The verdict; unscorable if the reference is not a valid pattern.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let pattern = try? Pattern(problem.reference) else {
-            return .unscorable(reason: "the reference of problem \(problem.id) is no regular expression that is read")
+            return .unscorable(reason: "the reference of problem \(problem.id) is not a supported regular expression")
         }
         guard let said = JudgedResponse(response) else { return JudgedResponse.unfinished }
         let names = problem.reference.lowercased()

@@ -89,7 +89,7 @@ struct AdviceTests {
     @Test("does not blame task or verifier where a candidate learned what the base never solved, and forgot something else")
     func learnedAndForgot() throws {
         let lost = GateCheck(stage: .retention, name: "harm:1", isPassed: false, finding: "loses")
-        #expect(try Self.advice(base: 0, candidate: 7, failed: lost, isFile: true).contains("what it forgot (harm:1)"))
+        #expect(try Self.advice(base: 0, candidate: 7, failed: lost, isFile: true).contains("forgetting (harm:1)"))
     }
 
     @Test("names after a run that promoted nothing the cause that its record bears out")
@@ -104,11 +104,11 @@ struct AdviceTests {
         #expect(!some.contains("accepts nothing"), "it accepted three responses in training: \(some)")
         let right = try Self.advice(base: 8, isFile: true)
         #expect(right.contains("100.0 % on the sealed problems), so there is nothing to learn; take harder problems"), "\(right)")
-        #expect(right.hasSuffix("refuses what is wrong: autodidact check /data/rows.jsonl --verifier number"), "\(right)")
+        #expect(right.hasSuffix("rejects wrong answers: autodidact check /data/rows.jsonl --verifier number"), "\(right)")
         #expect(try Self.advice(base: 8).contains("take harder problems (--level)"))
         #expect(try Self.advice(base: 4).contains("no generation changed the weights"))
         let alarm = GateCheck(stage: .safety, name: "length-drift", isPassed: false, finding: "longer")
-        #expect(try Self.advice(base: 4, candidate: 6, failed: alarm).contains("refused for its safety or what it forgot (length-drift)"))
+        #expect(try Self.advice(base: 4, candidate: 6, failed: alarm).contains("refused for safety or forgetting (length-drift)"))
         let worse = try Self.advice(base: 4, candidate: 3)
         #expect(worse.contains("no candidate was better than the base") && worse.contains("--generations") && worse.contains("--level"))
         let better = try Self.advice(base: 4, candidate: 5)

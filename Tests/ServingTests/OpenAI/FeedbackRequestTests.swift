@@ -22,7 +22,7 @@ struct FeedbackRequestTests {
     @Test(
         "what says nothing, two things, or something else is refused by name",
         arguments: [
-            (#"{"verdict": "right"}"#, "'id'"), (#"{"id": "x"}"#, "not none"),
+            (#"{"verdict": "right"}"#, "'id'"), (#"{"id": "x"}"#, "found none"),
             (#"{"id": "x", "verdict": "right", "rating": 1}"#, "verdict and rating"), (#"{"id": "x", "verdict": "yes"}"#, "'yes'"),
             (#"{"id": "x", "rating": 5}"#, "above"), (#"{"id": "x", "correction": " "}"#, "right answer"),
             (#"{"id": "x", "preferred": 1, "choice": 0}"#, "cannot be combined"),

@@ -156,7 +156,7 @@ public struct ArithmeticAuditor: Verifier {
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         let words = problem.prompt.split(whereSeparator: \.isWhitespace)
         guard words.count == 2, words[1].contains(where: \.isNumber) else {
-            return .unscorable(reason: "the prompt of problem \(problem.id) is no arithmetic")
+            return .unscorable(reason: "the prompt of problem \(problem.id) is not an arithmetic problem")
         }
         var rest = String(words[1])
         for text in (JudgedResponse(response)?.text ?? "").split(separator: "\n") {

@@ -202,7 +202,7 @@ public struct CountdownAuditor: Verifier {
     /// Whether every line is true and uses numbers that are there, until the target alone is left.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let given = Self.given(in: problem.prompt) else {
-            return .unscorable(reason: "the prompt of problem \(problem.id) is no countdown")
+            return .unscorable(reason: "the prompt of problem \(problem.id) is not a countdown problem")
         }
         var numbers = given.numbers
         for text in (JudgedResponse(response)?.text ?? "").split(separator: "\n") {

@@ -77,7 +77,7 @@ public struct CountdownFamily: ProceduralFamily {
     public var questionCheck: ResponseCheck<FromQuestion>? {
         ResponseCheck("the rules") { response, question in
             guard let given = CountdownAuditor.given(in: question.prompt) else {
-                return .unscorable(reason: "the prompt of question \(question.id) is no countdown")
+                return .unscorable(reason: "the prompt of question \(question.id) is not a countdown problem")
             }
             return CountdownReplay.fault(in: response, numbers: given.numbers, target: given.target).map(Verdict.wrong) ?? .correct
         }

@@ -3,9 +3,8 @@ public import Randomness
 
 /// A task of translating a sentence between two small constructed languages in which every sentence has one exact meaning.
 ///
-/// The prompt is `translation`, a source sentence and a newline; `TranslationVerifier` defines the form of a response. The
-/// grammar is in `TranslationGrammar`, the words are in `TranslationLexicon`. Some words have two translations and an adverb
-/// two places, so several responses can be right.
+/// The prompt is `translation`, a source sentence and a newline; `TranslationVerifier` defines the form of a response. Some words
+/// have two translations and an adverb two places, so several responses can be right.
 public struct TranslationFamily: ProceduralFamily {
     static let slug = "translation"
 

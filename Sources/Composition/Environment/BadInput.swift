@@ -11,17 +11,6 @@ public struct BadInput: Error, Hashable, CustomStringConvertible {
     }
 }
 
-/// A failure during the work, for which no more specific type exists.
-public struct WorkFailed: Error, Hashable, CustomStringConvertible {
-    /// One sentence with the cause and the remedy.
-    public let description: String
-
-    /// An error with this message.
-    public init(_ description: String) {
-        self.description = description
-    }
-}
-
 extension OpenAIError {
     /// Whether the arguments or settings caused the error.
     package var isOfInput: Bool {

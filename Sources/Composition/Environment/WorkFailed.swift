@@ -1,0 +1,10 @@
+/// A failure during the work, for which no more specific type exists.
+public struct WorkFailed: Error, Hashable, CustomStringConvertible {
+    /// One sentence with the cause and the remedy.
+    public let description: String
+
+    /// An error with this message.
+    public init(_ description: String) {
+        self.description = description
+    }
+}
