@@ -179,11 +179,11 @@ def tools(client):
 def errors(client):
     asked = {"model": "model", "prompt": "x", "max_tokens": 1}
     cases = [
-        ({"frequency_penalty": 0.5}, openai.BadRequestError, "frequency_penalty", "unsupported_parameter"),
+        ({"frequency_penalty": 3}, openai.BadRequestError, "frequency_penalty", "decimal_above_max_value"),
         ({"logit_bias": {"5": 1}}, openai.BadRequestError, "logit_bias", "unsupported_parameter"),
         ({"extra_body": {"temprature": 1}}, openai.BadRequestError, "temprature", "unknown_parameter"),
         ({"temperature": 3}, openai.BadRequestError, "temperature", "decimal_above_max_value"),
-        ({"max_tokens": 1_000_000}, openai.BadRequestError, "max_tokens", "context_length_exceeded"),
+        ({"prompt": "x y " * 10_000}, openai.BadRequestError, "prompt", "context_length_exceeded"),
         ({"model": "gpt"}, openai.NotFoundError, "model", "model_not_found"),
     ]
     for change, kind, parameter, code in cases:
