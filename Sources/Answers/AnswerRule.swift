@@ -16,7 +16,7 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     case choice
     /// The number that the response states is the answer, compared exactly.
     ///
-    /// That is the marked number, else the one in the conclusion; see `StatedNumber`, and `PlainNumbers` for notations. Nothing is rounded.
+    /// A marked number takes precedence over the conclusion (`StatedNumber`). Nothing is rounded; `PlainNumbers` lists the notations.
     case number
     /// The final answer of the response is proven to be equal.
     ///

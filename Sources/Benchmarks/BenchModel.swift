@@ -12,7 +12,7 @@ struct BenchModel: Sendable {
 
     /// The default models: width, blocks and feed-forward width.
     static let sizes: [(name: String, width: Int, layers: Int, feedForward: Int)] = [("0.83M", 128, 4, 384), ("4.8M", 256, 6, 768)]
-    /// Those of the scaling table.
+    /// The model sizes of the scaling table.
     static let scalingSizes: [(name: String, width: Int, layers: Int, feedForward: Int)] = [
         ("0.3M", 64, 4, 256), ("0.83M", 128, 4, 384), ("4.8M", 256, 6, 768), ("19M", 512, 6, 1536), ("51M", 768, 7, 2304),
     ]

@@ -20,11 +20,11 @@ public struct RoundSchedule: Sendable, Hashable, Codable {
 
     /// The generations whose episodes are trained on.
     public enum Pool: Sendable, Hashable {
-        /// Those of this generation.
+        /// The episodes of this generation.
         case thisRound
-        /// Those of the given number of most recent generations, including this one.
+        /// The episodes of the given number of most recent generations, including this one.
         case window(Int)
-        /// Those of all generations so far.
+        /// The episodes of all generations so far.
         case accumulated
     }
 

@@ -54,7 +54,7 @@ struct LearningOptions: ParsableArguments {
     private static let defaults = LearningRequest()
 
     func validate() throws {
-        try WholeNumber.check([("learn-after", after, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)])
+        try WholeNumber.check(LearningRequest.ranges(lessonsPerRound: after, window: window))
     }
 
     /// Returns the request, or nil without `--learn`.

@@ -37,7 +37,7 @@ struct Ending {
 
     static let workFailed: Int32 = 1
     static let badInput: Int32 = 2
-    static let interrupted: Int32 = 130
+    static let interrupted = interruptedExitCode
     /// The default message after an interruption.
     static let interruption = "error: interrupted"
 

@@ -13,7 +13,7 @@ struct BatchScheduler {
     private let stopTokens: Set<TokenID>
     private var requests: [Int: OpenRequest] = [:]
     private var waiting: [Place] = []
-    /// Those in the batch by the ids that it knows them by.
+    /// The sequences in the batch, by their ids in it.
     private var placed: [Int: Place] = [:]
     private var nextID = 0
 

@@ -1,5 +1,8 @@
 import Foundation
 
+/// The exit code of a command that a signal interrupted.
+package let interruptedExitCode: Int32 = 130
+
 /// Returns an error's message on one line, in the form that follows `error: `.
 package func errorMessage(for error: any Error) -> String {
     let text = error is CocoaError || error is POSIXError ? error.localizedDescription.asClause : "\(error)"

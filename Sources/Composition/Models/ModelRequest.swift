@@ -84,7 +84,7 @@ public struct ModelRequest: Sendable, Hashable, Codable {
             throw BadInput("run \(run.id) was trained at a service, which keeps its weights; export the model, and open its folder")
         }
         let weights = try StoredWeights(of: run, in: store, on: try await environment.shelf(with: [manifest.exactModel]))
-        let conversation = try weights.opened.conversation(RecordedAsking(of: manifest).format).asked(asIn: manifest)
+        let conversation = try weights.conversation(asIn: manifest)
         return EmbeddedPolicy(
             weights.opened.directory, name: run.id, conversation: conversation, adapter: weights.adapter, cores: environment.cores)
     }

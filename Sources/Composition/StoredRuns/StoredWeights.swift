@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 import Backends
 package import Foundation
 package import LanguageModel
@@ -27,6 +27,11 @@ package struct StoredWeights: IncumbentWeights {
     }
 
     package var isAdapter: Bool { adapter != nil }
+
+    /// Returns the encoder that prompts the model as its run did, in the run's format unless another is named.
+    package func conversation(asIn manifest: RunManifest, format: String? = nil) throws -> ConversationEncoder {
+        try opened.conversation(format ?? RecordedAsking(of: manifest).format).asked(asIn: manifest)
+    }
 
     package var base: OpenedModel? { opened }
 

@@ -41,9 +41,9 @@ public struct VoteOutcome: Sendable, Encodable {
         public let least: Double
         /// The rows in it.
         public internal(set) var rows = 0
-        /// Those that have an answer of their own.
+        /// The rows that have an answer of their own.
         public internal(set) var known = 0
-        /// Those whose own answer won the vote.
+        /// The rows whose own answer won the vote.
         public internal(set) var right = 0
     }
 

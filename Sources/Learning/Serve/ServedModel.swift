@@ -68,8 +68,7 @@ struct ServedModel {
         }
         let weights = try StoredWeights(of: run, in: store, on: shelf, weights: .frozen)
         (directory, adapter) = (weights.opened.directory, weights.adapter)
-        conversation = try weights.opened.conversation(format ?? RecordedAsking(of: run.manifest).format)
-            .asked(asIn: run.manifest)
+        conversation = try weights.conversation(asIn: run.manifest, format: format)
         name = run.id
         fingerprint = "fp_" + run.weightsHash.prefix(16)
         (origin, trainedAs) = (weights.opened.place.folder, nil)

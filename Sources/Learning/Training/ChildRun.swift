@@ -20,8 +20,6 @@ final class ChildRun: BackgroundRun {
     ///
     /// The run cannot watch for that itself, because it may be paused.
     private static let watchdog = "read -r _; kill -s CONT \"$1\"; kill -s TERM \"$1\""
-    /// The exit code of an interrupted run.
-    private static let interrupted: TerminationStatus.Code = 130
 
     /// Starts the program with these arguments, and writes its standard error to `log`.
     init(_ program: URL, arguments: [String], log: URL) throws {
@@ -77,7 +75,7 @@ final class ChildRun: BackgroundRun {
 
     private static func outcome(of status: TerminationStatus, log: URL) throws -> RunOutcome {
         switch status {
-        case .exited(0), .exited(interrupted): return RunOutcome(failure: nil)
+        case .exited(0), .exited(interruptedExitCode): return RunOutcome(failure: nil)
         case .signaled(let signal): return RunOutcome(failure: "killed by signal \(signal)", wasKilled: true)
         case .exited(let code):
             let lastLine = String(decoding: try Data(contentsOf: log), as: UTF8.self).split(whereSeparator: \.isNewline).last

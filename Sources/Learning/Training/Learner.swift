@@ -51,7 +51,7 @@ actor Learner {
 
     /// Learns until the task is cancelled.
     ///
-    /// That interrupts the current run, which the next server resumes.
+    /// Cancellation interrupts the current run, which the next server resumes.
     func run() async {
         await withTaskCancellationHandler {
             var waited = 0

@@ -79,9 +79,14 @@ struct LearningPlan: Sendable {
 }
 
 extension LearningRequest {
+    /// Returns each count with its option's name and its allowed range.
+    package static func ranges(lessonsPerRound: Int?, window: Int?) -> [(name: String, number: Int?, range: ClosedRange<Int>)] {
+        [("learn-after", lessonsPerRound, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)]
+    }
+
     /// Throws `BadInput` for settings that are out of range or would have no effect.
     func check(in environment: RunEnvironment) throws(BadInput) {
-        try checkRanges([("learn-after", lessonsPerRound, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)])
+        try checkRanges(Self.ranges(lessonsPerRound: lessonsPerRound, window: window))
         if settings.contains(where: { SettingsChanges.key(of: $0) == "instruction" }) {
             throw BadInput("--learn-set instruction would not apply to the served model; serve a run that has the instruction")
         }

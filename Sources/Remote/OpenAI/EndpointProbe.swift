@@ -135,7 +135,7 @@ struct EndpointProbe: Sendable {
     /// Whether scoring a sample as a given text confirms its reported logprobs.
     private func isConfirmed(_ sample: EndpointChoice?, sampled room: Int) async throws -> Bool {
         guard case .text(let context) = plainest.prompt, let sample, let tokens = sample.tokens, !sample.text.isEmpty else { return false }
-        // Those of the text, without its end.
+        // The tokens of the text, without its end token.
         var (told, length) = ([EndpointToken](), 0)
         for token in tokens where length < sample.text.utf8.count {
             told.append(token)

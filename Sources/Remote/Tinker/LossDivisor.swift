@@ -24,9 +24,9 @@ struct LossDivisor: Sendable, Hashable, Codable {
 
     /// The sequences that count as the batch.
     enum Scope: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Those of one request.
+        /// The sequences of one request.
         case request
-        /// Those of all requests since the last step.
+        /// The sequences of all requests since the last step.
         case step
     }
 

@@ -89,7 +89,7 @@ struct WrittenNumber: Hashable, Sendable {
 
 /// The functions that can be called.
 enum MathFunction {
-    /// Those that take their argument with or without brackets.
+    /// The functions that take their argument with or without brackets.
     static let names: Set<String> = [
         "sin", "cos", "tan", "sec", "csc", "cot", "arcsin", "arccos", "arctan", "ln", "log", "exp",
     ]
