@@ -198,3 +198,9 @@ void ck_attend_window(long rows, long step, long n, long window, long width, con
 void ck_attend_window_backward(long n, long window, long group, long width, const float *q, const float *k, const float *v, const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale, const float *logsumexps, long logsumexp_stride, float *dq, float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
     chosen->attend_window_backward(n, window, group, width, q, k, v, out, dout, q_stride, k_stride, v_stride, out_stride, scale, logsumexps, logsumexp_stride, dq, dk, dv, dq_stride, dk_stride, dv_stride, scratch);
 }
+
+void ck_narrow(long n, const float *x, uint16_t *y, long y_step) { chosen->narrow(n, x, y, y_step); }
+
+void ck_widen(long n, const uint16_t *x, float *y) { chosen->widen(n, x, y); }
+
+void ck_round_to_half(long n, const float *x, float *y) { chosen->round_to_half(n, x, y); }

@@ -35,6 +35,8 @@ public final class Parameters: Sendable {
     public let count: Int
     /// The storage format of frozen matrices; nil if the parameters may change.
     public let frozen: FrozenForm?
+    /// The precision of products with them; parameters that may change are always exact.
+    public let precision: Precision
     /// All values; nil if they are frozen.
     private let live: Storage?
     /// The frozen arrays that are not matrices, end to end, with their positions there by the offsets of their first numbers.
@@ -45,9 +47,10 @@ public final class Parameters: Sendable {
     private let version = Atomic<Int>(0)
 
     /// Zeros for the given arrays, or frozen ones that are to be written once.
-    public init(_ specifications: [ParameterSpecification], frozen: FrozenForm? = nil) {
+    public init(_ specifications: [ParameterSpecification], frozen: FrozenForm? = nil, precision: Precision = .exact) {
         self.specifications = specifications
         self.frozen = frozen
+        self.precision = frozen == nil ? .exact : precision
         var offsets: [String: Int] = [:]
         var places: [Int: Int] = [:]
         var (offset, place) = (0, 0)
@@ -65,6 +68,9 @@ public final class Parameters: Sendable {
         count = offset
         live = frozen == nil ? Storage(count: offset) : nil
     }
+
+    /// The arithmetic of forward products with their matrices on this processor.
+    public var arithmetic: Arithmetic { frozen == .int8 ? .int8By16 : .float32 }
 
     /// All values of parameters that may change.
     public var storage: Storage {

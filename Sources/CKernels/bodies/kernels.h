@@ -15,6 +15,7 @@
 #include "layernorm.h"
 #include "gelu.h"
 #include "window.h"
+#include "half.h"
 
 #if !ROUNDED_SUMS
 #define kernel_rounded_size 0
@@ -31,4 +32,5 @@ const ck_table TABLE = {
     kernel_softmax,  kernel_selected_logprobs, kernel_selected_logprobs_backward, kernel_argmax, kernel_draw, kernel_add,
     kernel_scale,    kernel_sum_of_squares, kernel_exp, kernel_all_finite, kernel_adamw,
     kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_attend_window, kernel_attend_window_backward,
+    kernel_narrow, kernel_widen, kernel_round_to_half,
 };

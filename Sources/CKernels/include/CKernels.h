@@ -160,6 +160,17 @@ void ck_attend_window_backward(long n, long window, long group, long width, cons
                                float scale, const float *logsumexps, long logsumexp_stride, float *dq, float *dk, float *dv,
                                long dq_stride, long dk_stride, long dv_stride, float *scratch);
 
+// MARK: Half precision
+
+// y[i · y_step] = x[i] in fp16: the nearest, ties to even. Numbers beyond ±65504 become that limit; NaN stays NaN.
+void ck_narrow(long n, const float *x, uint16_t *y, long y_step);
+
+// y[i] = the fp16 number x[i], exactly.
+void ck_widen(long n, const uint16_t *x, float *y);
+
+// ck_narrow, then ck_widen; y may be x.
+void ck_round_to_half(long n, const float *x, float *y);
+
 // MARK: Softmax and logprobs
 
 // log Σ exp(x/temperature) of one row.

@@ -251,10 +251,12 @@ extension ModelDirectory {
 
 extension Transformer {
     /// The weights of a GGUF file, unpacked; names and shapes are compared before anything is allocated.
-    convenience init(_ architecture: Architecture, loading file: GGUFFile, use: WeightUse = .changing) throws(GGUFError) {
+    convenience init(
+        _ architecture: Architecture, loading file: GGUFFile, use: WeightUse = .changing, precision: Precision = .exact
+    ) throws(GGUFError) {
         let sources = try Self.sources(of: architecture, in: file)
         let interleaves = GGUFFile.interleaving.contains(try file.architecture)
-        self.init(architecture, frozen: use == .frozenIn8Bits ? .int8 : use.standInForm)
+        self.init(architecture, frozen: use == .frozenIn8Bits ? .int8 : use.standInForm, precision: precision)
         for (specification, source) in zip(parameters.specifications, sources) {
             var floats = file.floats(source.tensor)
             if specification.shape.count == 1 && architecture.norm == .rmsAroundOne && specification.name.hasSuffix("norm.weight") {

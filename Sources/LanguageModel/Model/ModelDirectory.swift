@@ -1,4 +1,5 @@
 public import Foundation
+public import Tensors
 import Texts
 
 /// A model in the Hugging Face directory layout: `config.json`, `model.safetensors` (or shards with an index), `tokenizer.json`,
@@ -37,28 +38,33 @@ public struct ModelDirectory: Sendable {
 
     /// Reads a directory, a GGUF file, or a folder with one alone, the weights for a use; nothing is allocated before the files' sizes have
     /// been checked against each other.
-    public init(_ directory: URL, weights use: WeightUse = .changing) throws(ModelDirectoryError) {
+    ///
+    /// `precision` applies to frozen weights; those that may change are always exact.
+    public init(_ directory: URL, weights use: WeightUse = .changing, precision: Precision = .exact) throws(ModelDirectoryError) {
         if let file = Self.ggufFile(at: directory) {
             self = try Self(gguf: file) { (architecture, weights) throws(GGUFError) in
-                try Transformer(architecture, loading: weights, use: use)
+                try Transformer(architecture, loading: weights, use: use, precision: precision)
             }
             return
         }
         try self.init(directory) { (architecture, weights) throws(SafetensorsError) in
-            try Transformer(architecture, loading: weights, name: directory.path, use: use)
+            try Transformer(architecture, loading: weights, name: directory.path, use: use, precision: precision)
         }
     }
 
     /// Reads a directory, but not the weights of a model that has more than so many parameters: a smaller one of the same shapes, all
     /// zeros, takes its place.
     package init(
-        _ directory: URL, weights use: WeightUse = .changing, orStandInBeyond parameters: Int, ofAbout size: Int
+        _ directory: URL, weights use: WeightUse = .changing, precision: Precision = .exact, orStandInBeyond parameters: Int,
+        ofAbout size: Int
     ) throws(ModelDirectoryError) {
         if let file = Self.ggufFile(at: directory) {
             self = try Self(gguf: file) { (architecture, weights) throws(GGUFError) in
                 _ = try Transformer.sources(of: architecture, in: weights)
-                guard architecture.parameterCount > parameters else { return try Transformer(architecture, loading: weights, use: use) }
-                return Transformer(architecture.standIn(ofAbout: size), frozen: use.standInForm)
+                guard architecture.parameterCount > parameters else {
+                    return try Transformer(architecture, loading: weights, use: use, precision: precision)
+                }
+                return Transformer(architecture.standIn(ofAbout: size), frozen: use.standInForm, precision: precision)
             }
             return
         }
@@ -66,9 +72,9 @@ public struct ModelDirectory: Sendable {
             // Sizes that the weights bear out can be counted with.
             try Transformer.check(weights, against: architecture, name: directory.path)
             guard architecture.parameterCount > parameters else {
-                return try Transformer(architecture, loading: weights, name: directory.path, use: use)
+                return try Transformer(architecture, loading: weights, name: directory.path, use: use, precision: precision)
             }
-            return Transformer(architecture.standIn(ofAbout: size), frozen: use.standInForm)
+            return Transformer(architecture.standIn(ofAbout: size), frozen: use.standInForm, precision: precision)
         }
     }
 

@@ -1,5 +1,5 @@
 public import Foundation
-import Tensors
+public import Tensors
 import Texts
 
 extension Transformer {
@@ -7,11 +7,12 @@ extension Transformer {
     ///
     /// - Throws: Also `SafetensorsError.cancelled`, if the task is cancelled while they are read.
     public convenience init(
-        _ architecture: Architecture, loading weights: SafetensorsCollection, name: String, use: WeightUse = .changing
+        _ architecture: Architecture, loading weights: SafetensorsCollection, name: String, use: WeightUse = .changing,
+        precision: Precision = .exact
     ) throws(SafetensorsError) {
         let names = try Self.check(weights, against: architecture, name: name)
         let arrays = zip(Self.specifications(architecture), names).map { ParameterSpecification($1, shape: $0.shape, decays: $0.decays) }
-        self.init(architecture, frozen: try use.form(of: weights, arrays))
+        self.init(architecture, frozen: try use.form(of: weights, arrays), precision: precision)
         try read(weights, names: names, file: name, isCancellable: true)
     }
 

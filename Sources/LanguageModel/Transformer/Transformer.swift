@@ -40,11 +40,11 @@ public final class Transformer: Sendable {
     }
 
     /// A decoder with zero weights, to be initialised or loaded; or one whose weights are frozen once they are loaded.
-    public init(_ architecture: Architecture, frozen: FrozenForm? = nil) {
+    public init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
         let a = architecture, style = a.checkpointStyle, layers = style.blockLayers
         precondition(a.heads % a.keyHeads == 0, "\(a.heads) heads do not divide into \(a.keyHeads) key heads")
         self.architecture = a
-        parameters = Parameters(Self.specifications(a), frozen: frozen)
+        parameters = Parameters(Self.specifications(a), frozen: frozen, precision: precision)
         let parameters = parameters
         func vector(_ name: String, _ width: Int) -> Tensor { parameters.tensor(name, shape: [width]) }
         func norm(_ name: String) -> Norm {
