@@ -1,5 +1,4 @@
-#include "table.h"
-#define ROUNDED_SUMS 0
+#include "sets.h"
 #define TABLE ck_baseline
 #define TILE_ROWS 6
 #define TILE_COLUMNS 16

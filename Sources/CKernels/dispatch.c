@@ -1,48 +1,7 @@
-// Chooses the table of the best instruction set this machine has, once, before main.
-#include "table.h"
+// The functions of CKernels.h, each passed on to the chosen instruction set.
+#include "sets.h"
 
-static const ck_table *chosen = &ck_baseline;
-static const char *chosen_name = "baseline";
-
-__attribute__((constructor)) static void choose(void) {
-#if defined(__x86_64__)
-    __builtin_cpu_init();
-    if (__builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512cd") &&
-        __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl")) {
-        chosen = __builtin_cpu_supports("avx512vnni") ? &ck_avx512vnni : &ck_avx512;
-        chosen_name = "avx512";
-    } else if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma") && __builtin_cpu_supports("bmi2")) {
-        chosen = &ck_avx2;
-        chosen_name = "avx2";
-    }
-#endif
-}
-
-const char *ck_instruction_set(void) { return chosen_name; }
-
-int ck_use_instruction_set(const char *name) {
-    const char *shown = name;
-    if (!strcmp(name, "baseline")) chosen = &ck_baseline;
-#if defined(__x86_64__)
-    else if (!strcmp(name, "avx512") && __builtin_cpu_supports("avx512vl")) chosen = &ck_avx512;
-    else if (!strcmp(name, "avx512vnni") && __builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512vnni")) {
-        chosen = &ck_avx512vnni;
-        shown = "avx512";
-    }
-    else if (!strcmp(name, "avx2") && __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma")) chosen = &ck_avx2;
-#endif
-    else return 0;
-    chosen_name = shown;
-    return 1;
-}
-
-int ck_gemm_is_fast(void) {
-#if defined(__aarch64__) && !defined(__APPLE__)
-    return 1;
-#else
-    return chosen != &ck_baseline;
-#endif
-}
+#define chosen ck_chosen.table
 
 long ck_packed_size(long K, long N) { return (N + CK_PANEL - 1) / CK_PANEL * CK_PANEL * K; }
 
@@ -75,12 +34,47 @@ void ck_frozen_gemm_back(int form, long M, long N, long K, const float *Y, long 
     chosen->frozen_gemm_back(form, M, N, K, Y, ldy, panels, start, columns, C, ldc, addend);
 }
 
-long ck_rounded_size(long M, long K) { return chosen->rounded_size ? chosen->rounded_size(M, K) : 0; }
+long ck_rounded_size(long M, long K) { return ck_chosen.dots && ck_chosen.dots->rounded_size ? ck_chosen.dots->rounded_size(M, K) : 0; }
 
-void ck_round(long start, long rows, long K, const float *A, long lda, void *rounded) { chosen->round(start, rows, K, A, lda, rounded); }
+void ck_round(long start, long rows, long K, const float *A, long lda, void *rounded) { ck_chosen.dots->round(start, rows, K, A, lda, rounded); }
 
 void ck_rounded_gemm(long M, long N, long K, const void *rounded, const void *panels, float *C, long ldc, const float *addend) {
-    chosen->rounded_gemm(M, N, K, rounded, panels, C, ldc, addend);
+    ck_chosen.dots->rounded_gemm(M, N, K, rounded, panels, C, ldc, addend);
+}
+
+int ck_dot_type(int form, int back) {
+    if (!ck_chosen.dots) return CK_DOT_NONE;
+    return form == CK_INT8 && !back ? CK_DOT_INT8 : ck_chosen.dots->dot_type;
+}
+
+long ck_dot_size(int type, long M, long K) {
+    return (M + CK_DOT_ROWS - 1) / CK_DOT_ROWS * CK_DOT_ROWS * ((K + CHUNK - 1) / CHUNK) * record_size(type);
+}
+
+void ck_frozen_largest(int form, long K, const void *panel, float *largest) { chosen->frozen_largest(form, K, panel, largest); }
+
+void ck_dot_round(int type, long M, long K, const float *A, long lda, const float *largest, void *rounded) {
+    ck_chosen.dots->dot_round(type, M, K, A, lda, largest, rounded);
+}
+
+void ck_dot_gemm(int type, int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest, float *C,
+                 long ldc, const float *addend) {
+    ck_chosen.dots->dot_gemm(type, form, M, N, K, rounded, panels, largest, C, ldc, addend);
+}
+
+void ck_dot_gemm_back(int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest, long start,
+                      long columns, float *C, long ldc, const float *addend) {
+    ck_chosen.dots->dot_gemm_back(form, M, N, K, rounded, panels, largest, start, columns, C, ldc, addend);
+}
+
+void ck_rotate(long rows, long heads, long width, const float *x, long x_stride, const int32_t *positions, const float *cosines,
+               const float *sines, float *y, long y_stride) {
+    chosen->rotate(rows, heads, width, x, x_stride, positions, cosines, sines, y, y_stride);
+}
+
+void ck_rotate_backward(long rows, long heads, long width, const int32_t *positions, const float *cosines, const float *sines,
+                        const float *dy, long dy_stride, float *dx, long dx_stride) {
+    chosen->rotate_backward(rows, heads, width, positions, cosines, sines, dy, dy_stride, dx, dx_stride);
 }
 
 void ck_rmsnorm(long rows, long width, const float *x, const float *gain, float epsilon, float *y, float *inverse_rms) {
@@ -123,8 +117,8 @@ void ck_store_keys(long rows, long width, const float *x, long x_stride, float *
 
 long ck_attend_backward_scratch(long n, long width) { return chosen->attend_backward_scratch(n, width); }
 
-void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
-    chosen->attend_backward(n, start, group, width, q, k, v, out, dout, q_stride, k_stride, v_stride, out_stride, scale, logsumexps, logsumexp_stride, add_q, add_k, add_v, dq, dk, dv, dq_stride, dk_stride, dv_stride, scratch);
+void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, long part, long parts, float *scratch) {
+    chosen->attend_backward(n, start, group, width, q, k, v, out, dout, q_stride, k_stride, v_stride, out_stride, scale, logsumexps, logsumexp_stride, add_q, add_k, add_v, dq, dk, dv, dq_stride, dk_stride, dv_stride, part, parts, scratch);
 }
 
 float ck_logsumexp(const float *x, long n, float inverse_temperature) {

@@ -11,10 +11,7 @@ typedef struct {
     void (*thaw)(int, long, long, long, const void *, float *, long);
     void (*frozen_gemm)(int, long, long, long, const float *, long, const void *, float *, long, const float *);
     void (*frozen_gemm_back)(int, long, long, long, const float *, long, const void *, long, long, float *, long, const float *);
-    // These three are null if floats are as quick.
-    long (*rounded_size)(long, long);
-    void (*round)(long, long, long, const float *, long, void *);
-    void (*rounded_gemm)(long, long, long, const void *, const void *, float *, long, const float *);
+    void (*frozen_largest)(int, long, const void *, float *);
     void (*rmsnorm)(long, long, const float *, const float *, float, float *, float *);
     void (*rmsnorm_backward)(long, long, const float *, const float *, const float *, const float *, float *, float *);
     void (*norm_rotate)(long, long, long, const float *, long, const float *, float, const int32_t *, const float *, const float *, float *, long, float *);
@@ -24,7 +21,7 @@ typedef struct {
     void (*attend)(long, long, long, long, const float *, long, const float *, const float *, long, float, float *, long, float *, float *);
     void (*attend_cached)(long, long, long, long, const float *, const float *, const float *, long, float *, float *, const long *, long, const int32_t *, float, float *, float *);
     void (*store_keys)(long, long, const float *, long, float *, long);
-    void (*attend_backward)(long, long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, int, int, int, float *, float *, float *, long, long, long, float *);
+    void (*attend_backward)(long, long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, int, int, int, float *, float *, float *, long, long, long, long, long, float *);
     long (*attend_scratch)(long);
     long (*attend_backward_scratch)(long, long);
     float (*logsumexp)(const float *, long, float);
@@ -48,9 +45,23 @@ typedef struct {
 void (*narrow)(long, const float *, uint16_t *, long);
     void (*widen)(long, const uint16_t *, float *);
     void (*round_to_half)(long, const float *, float *);
+    void (*rotate)(long, long, long, const float *, long, const int32_t *, const float *, const float *, float *, long);
+    void (*rotate_backward)(long, long, long, const int32_t *, const float *, const float *, const float *, long, float *, long);
 } ck_table;
 
-#if defined(__x86_64__)
-extern const ck_table ck_avx512vnni, ck_avx512, ck_avx2;
-#endif
-extern const ck_table ck_baseline;
+// The products in fewer than 32 bits.
+typedef struct {
+    // The 16-bit type of ck_dot_type, or CK_DOT_NONE.
+    int dot_type;
+    void (*dot_round)(int, long, long, const float *, long, const float *, void *);
+    void (*dot_gemm)(int, int, long, long, long, const void *, const void *, const float *, float *, long, const float *);
+    void (*dot_gemm_back)(int, long, long, long, const void *, const void *, const float *, long, long, float *, long, const float *);
+    // These three are null if the set has no 16-bit integer products.
+    long (*rounded_size)(long, long);
+    void (*round)(long, long, long, const float *, long, void *);
+    void (*rounded_gemm)(long, long, long, const void *, const void *, float *, long, const float *);
+} ck_dot_table;
+
+// A rounded row is a record for each chunk of k: its numbers, then a scale and a sum for each of up to four stretches.
+enum { CHUNK = 256, RECORD_TAIL = 32 };
+static inline long record_size(int type) { return CHUNK * (type == CK_DOT_INT8 ? 1 : 2) + RECORD_TAIL; }

@@ -204,53 +204,80 @@ static void kernel_store_keys(long rows, long width, const float *x, long x_stri
 // upper half, more for long ones, in which every block passes over all keys before it.
 INLINE long backward_block(long n) { return n <= 96 ? 12 : n <= 256 ? 24 : 48; }
 
+// The share of one call in the backward pass: dq of a range of query blocks, and dk and dv of a range of positions.
+typedef struct {
+    long first_block, end_block, first_key, end_key;
+} backward_part;
+
+// The first half of the parts have dq and the second half dk and dv. Blocks further down and keys further up meet more of the others, so
+// parts have about equal areas of the causal triangle.
+INLINE backward_part backward_part_of(long n, long blocks, long part, long parts) {
+    if (parts == 1) return (backward_part){0, blocks, 0, n};
+    long half = parts / 2, own = part % half, panels = (n + CK_PANEL - 1) / CK_PANEL;
+    double from = sqrt((double)own / (double)half), to = sqrt((double)(own + 1) / (double)half);
+    if (part < half) return (backward_part){lrint(from * (double)blocks), lrint(to * (double)blocks), 0, 0};
+    long first = (panels - lrint(to * (double)panels)) * CK_PANEL, end = (panels - lrint(from * (double)panels)) * CK_PANEL;
+    return (backward_part){0, 0, first < n ? first : n, end < n ? end : n};
+}
+
+// Scores to P and dP to dS, in place, for positions `first` (a multiple of 16) to `reach`; the row sees those before `own`.
+INLINE void softmax_backward(float *p, float *ds, long first, long own, long reach, float scale, float total, float delta) {
+    long j = first, whole = own & ~15l;
+    for (; j < whole && j < reach; j += 16) {
+        v16 weight = v16_exp(v16_load(p + j) * scale - total);
+        v16_store(p + j, weight);
+        v16_store(ds + j, weight * (v16_load(ds + j) - delta) * scale);
+    }
+    if (j < own && j < reach) {
+        v16 weight = v16_exp(v16_first(v16_load(p + j), own - j, -INFINITY) * scale - total);
+        v16_store(p + j, weight);
+        v16_store(ds + j, v16_first(weight * (v16_load(ds + j) - delta) * scale, own - j, 0));
+        j += 16;
+    }
+    for (; j < reach; j += 16) {
+        v16_store(p + j, (v16){0});
+        v16_store(ds + j, (v16){0});
+    }
+}
+
 // For row i: P_j again, dP_j = dout·v_j, dS_j = P_j (dP_j − dout·out), dq = Σ dS_j k_j, dk_j += dS_j q, dv_j += P_j dout.
 static void kernel_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v,
                                    const float *out, const float *dout, long q_stride, long k_stride, long v_stride, long out_stride,
                                    float scale, const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq,
-                                   float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, float *scratch) {
-    long block = backward_block(n), stride = score_stride(n), padded = stride - 16;
+                                   float *dk, float *dv, long dq_stride, long dk_stride, long dv_stride, long part, long parts,
+                                   float *scratch) {
+    long block = backward_block(n), stride = score_stride(n), padded = stride - 16, blocks = (n - start + block - 1) / block;
     long columns = (width + CK_PANEL - 1) & ~(CK_PANEL - 1l);
+    backward_part own = backward_part_of(n, blocks, part, parts);
+    int has_queries = own.first_block < own.end_block;
+    long first = own.first_key, end = !has_queries ? own.end_key : own.end_block == blocks ? n : start + own.end_block * block;
+    if (first >= end) return;
     float *keys_t = scratch, *values_t = keys_t + width * padded, *keys = values_t + width * padded, *p = keys + columns * n;
     float *ds = p + block * stride, *q_rows = ds + block * stride, *dout_rows = q_rows + columns * block;
-    kernel_pack(k, k_stride, width, n, 1, keys_t);
-    kernel_pack(v, v_stride, width, n, 1, values_t);
-    kernel_pack(k, k_stride, n, width, 0, keys);
+    kernel_pack(k + first * k_stride, k_stride, width, end - first, 1, keys_t);
+    kernel_pack(v + first * v_stride, v_stride, width, end - first, 1, values_t);
+    if (has_queries) kernel_pack(k, k_stride, end, width, 0, keys);
     for (long g = 0; g < group; g++)
         // The last rows come first: they reach all keys, so that dk and dv need not be cleared before.
-        for (long i0 = start + (n - start - 1) / block * block; i0 >= start; i0 -= block) {
-            long rows = n - i0 < block ? n - i0 : block, last = i0 + rows, reach = (last + CK_PANEL - 1) & ~(CK_PANEL - 1l);
-            long row = i0 - start;
+        for (long b = blocks - 1; b >= 0; b--) {
+            long row = b * block, i0 = start + row, rows = n - i0 < block ? n - i0 : block, last = i0 + rows;
+            long seen = last < end ? last : end, reach = (seen + CK_PANEL - 1) & ~(CK_PANEL - 1l);
+            int wants_dq = own.first_block <= b && b < own.end_block, wants_dk = first < own.end_key && first < seen;
+            if (!wants_dq && !wants_dk) continue;
             const float *q0 = q + row * q_stride + g * width, *do0 = dout + row * out_stride + g * width;
-            product(rows, reach, width, q0, q_stride, 1, keys_t, width, p, stride, 0, 0);
-            product(rows, reach, width, do0, out_stride, 1, values_t, width, ds, stride, 0, 0);
-            for (long r = 0; r < rows; r++) {
-                float *pr = p + r * stride, *dsr = ds + r * stride;
-                long own = i0 + r + 1, whole = own & ~15l;
-                float total = logsumexps[g * logsumexp_stride + row + r];
-                float delta = dot(do0 + r * out_stride, out + (row + r) * out_stride + g * width, width);
-                for (long j = 0; j < whole; j += 16) {
-                    v16 weight = v16_exp(v16_load(pr + j) * scale - total);
-                    v16_store(pr + j, weight);
-                    v16_store(dsr + j, weight * (v16_load(dsr + j) - delta) * scale);
-                }
-                if (whole < own) {
-                    v16 weight = v16_exp(v16_first(v16_load(pr + whole), own - whole, -INFINITY) * scale - total);
-                    v16_store(pr + whole, weight);
-                    v16_store(dsr + whole, v16_first(weight * (v16_load(dsr + whole) - delta) * scale, own - whole, 0));
-                }
-                for (long j = (own + 15) & ~15l; j < reach; j += 16) {
-                    v16_store(pr + j, (v16){0});
-                    v16_store(dsr + j, (v16){0});
-                }
-            }
-            float *dq0 = dq + row * dq_stride + g * width;
-            product(rows, width, last, ds, stride, 1, keys, n, dq0, dq_stride, add_q ? dq0 : 0, dq_stride);
+            product(rows, reach - first, width, q0, q_stride, 1, keys_t, width, p + first, stride, 0, 0);
+            product(rows, reach - first, width, do0, out_stride, 1, values_t, width, ds + first, stride, 0, 0);
+            for (long r = 0; r < rows; r++)
+                softmax_backward(p + r * stride, ds + r * stride, first, i0 + r + 1, reach, scale, logsumexps[g * logsumexp_stride + row + r],
+                                 dot(do0 + r * out_stride, out + (row + r) * out_stride + g * width, width));
+            float *dq0 = dq + row * dq_stride + g * width, *dk0 = dk + first * dk_stride, *dv0 = dv + first * dv_stride;
+            if (wants_dq) product(rows, width, last, ds, stride, 1, keys, end, dq0, dq_stride, add_q ? dq0 : 0, dq_stride);
+            if (!wants_dk) continue;
             kernel_pack(q0, q_stride, rows, width, 0, q_rows);
             kernel_pack(do0, out_stride, rows, width, 0, dout_rows);
-            int first = g == 0 && last == n;
-            product(last, width, rows, ds, 1, stride, q_rows, rows, dk, dk_stride, first && !add_k ? 0 : dk, dk_stride);
-            product(last, width, rows, p, 1, stride, dout_rows, rows, dv, dv_stride, first && !add_v ? 0 : dv, dv_stride);
+            int is_first = g == 0 && last == n;
+            product(seen - first, width, rows, ds + first, 1, stride, q_rows, rows, dk0, dk_stride, is_first && !add_k ? 0 : dk0, dk_stride);
+            product(seen - first, width, rows, p + first, 1, stride, dout_rows, rows, dv0, dv_stride, is_first && !add_v ? 0 : dv0, dv_stride);
         }
 }
 

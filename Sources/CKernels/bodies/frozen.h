@@ -1,39 +1,8 @@
-// Products with matrices that no longer change. W [N, K] is held once, in panels of 32 of its rows, [K][32] each: as floats, as bfloat16,
-// or as bytes with a scale for each 64 of a row. Both x · Wᵀ and y · W are computed from it. The other formats are unpacked a
-// strip at a time, which stays in the first-level cache; an output is the same chain of multiply-adds as from ck_pack's panels.
+// Products in fp32 with a frozen matrix: x · Wᵀ and y · W. Formats other than fp32 are unpacked a strip at a time, which stays in the
+// first-level cache; an output is the same chain of multiply-adds as from ck_pack's panels.
 
-typedef uint16_t h16 __attribute__((vector_size(32), aligned(2)));
-typedef int16_t pair16 __attribute__((vector_size(32), aligned(2)));
-typedef uint32_t u16 __attribute__((vector_size(64), aligned(4)));
-
-// Rows of k in a strip, a multiple of CK_SCALED or the same; rows of A that go through together.
-enum { STRIP_ROWS = 128, BLOCK_ROWS = 264 };
-
-// How many of the M - start rows go through together next: about as many each time.
-INLINE long block_of(long M, long start) {
-    long blocks = (M - start + BLOCK_ROWS - 1) / BLOCK_ROWS, rows = (M - start + blocks - 1) / blocks;
-    rows = (rows + TILE_ROWS - 1) / TILE_ROWS * TILE_ROWS;
-    return M - start < rows ? M - start : rows;
-}
-
-// Stretches of a row that share a scale.
-INLINE long stretches_of(long K) { return (K + CK_SCALED - 1) / CK_SCALED; }
-
-// Bytes lie in pairs of k, [K/2][32][2], K filled up to a multiple of CK_SCALED.
-INLINE long int8_place(long k, long c) { return (k / 2 * CK_PANEL + c) * 2 + k % 2; }
-INLINE float *int8_scales(const char *panel, long K) { return (float *)(panel + stretches_of(K) * CK_SCALED * CK_PANEL); }
-
-// 16 numbers at row k of a panel, from column c on.
-INLINE v16 frozen_load(int form, const char *panel, long K, long k, long c) {
-    if (form == CK_BFLOAT16) return (v16)(__builtin_convertvector(*(const h16 *)(panel + 2 * (k * CK_PANEL + c)), u16) << 16);
-    if (form == CK_INT8) {
-        const float *scales = int8_scales(panel, K) + k / CK_SCALED * CK_PANEL;
-        // Each pair of bytes has one of an even k below one of an odd k.
-        pair16 pairs = *(const pair16 *)(panel + k / 2 * 2 * CK_PANEL + 2 * c), numbers = (k % 2 ? pairs : pairs << 8) >> 8;
-        return __builtin_convertvector(numbers, v16) * v16_load(scales + c);
-    }
-    return v16_load((const float *)panel + k * CK_PANEL + c);
-}
+// Rows of k in a strip, a multiple of CK_SCALED.
+enum { STRIP_ROWS = 128 };
 
 static void kernel_freeze(int form, long start, long rows, long K, const float *W, long ldw, void *panels) {
     for (long r = 0; r < rows; r++) {
@@ -60,6 +29,14 @@ static void kernel_freeze(int form, long start, long rows, long K, const float *
                 for (long k = k0; k < k1; k++) ((int8_t *)panel)[int8_place(k, c)] = (int8_t)lrintf(w[k] * inverse);
             }
         }
+    }
+}
+
+static void kernel_frozen_largest(int form, long K, const void *panel, float *largest) {
+    for (long c = 0; c < CK_PANEL; c += 16) {
+        v16 most = {0};
+        for (long k = 0; k < K; k++) most = v16_larger(v16_absolute(frozen_load(form, panel, K, k, c)), most);
+        v16_store(largest + c, most);
     }
 }
 
@@ -124,20 +101,6 @@ INLINE void chain_strip(long rows, long k, const float *A, long lda, const float
                                                             i == 0 ? step : 0);
 }
 
-INLINE void store_sums(long rows, long columns, const float *sums, float *C, long ldc, const float *addend) {
-    if (columns == CK_PANEL) {
-        for (long i = 0; i < rows; i++)
-            _Pragma("clang loop unroll(full)") for (int c = 0; c < CK_PANEL; c += 16) {
-                v16 sum = v16_load(sums + i * CK_PANEL + c);
-                v16_store(C + i * ldc + c, addend ? v16_load(addend + i * ldc + c) + sum : sum);
-            }
-        return;
-    }
-    for (long i = 0; i < rows; i++)
-        for (long c = 0; c < columns; c++)
-            C[i * ldc + c] = addend ? addend[i * ldc + c] + sums[i * CK_PANEL + c] : sums[i * CK_PANEL + c];
-}
-
 // One row: numbers go from the panels straight into the sums of several panels at once, which wait for each other less than for memory.
 enum { PANELS_AT_ONCE = TILE_ROWS == 12 ? 4 : 1 };
 
@@ -185,7 +148,7 @@ INLINE void frozen_product(int form, long M, long N, long K, const float *A, lon
     }
     long size = ck_panel_size(form, K), row_size = CK_PANEL * (form == CK_BFLOAT16 ? 2 : 1);
     for (long i = 0, rows; i < M; i += rows) {
-        rows = block_of(M, i);
+        rows = block_of(M, i, TILE_ROWS);
         for (long j = 0; j < N; j += CK_PANEL) {
             const char *panel = panels + j / CK_PANEL * size;
             for (long k0 = 0; k0 < K; k0 += STRIP_ROWS) {
@@ -209,52 +172,13 @@ static void kernel_frozen_gemm(int form, long M, long N, long K, const float *A,
     else frozen_product(CK_INT8, M, N, K, A, lda, panels, C, ldc, addend);
 }
 
-// x[r][c] := x[c][r], as many at a time as there are registers for.
-#if TILE_ROWS == 12
-enum { SQUARE = 16 };
-typedef v16 row;
-
-// Each round interleaves the first half of the rows with the second; after four, rows are columns.
-INLINE void transpose(row *x) {
-    for (int round = 0; round < 4; round++) {
-        row y[16];
-        _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i++) {
-            y[2 * i] = __builtin_shufflevector(x[i], x[i + 8], 0, 16, 1, 17, 2, 18, 3, 19, 4, 20, 5, 21, 6, 22, 7, 23);
-            y[2 * i + 1] = __builtin_shufflevector(x[i], x[i + 8], 8, 24, 9, 25, 10, 26, 11, 27, 12, 28, 13, 29, 14, 30, 15, 31);
-        }
-        memcpy(x, y, sizeof y);
-    }
-}
-#else
-enum { SQUARE = 8 };
-typedef float row __attribute__((vector_size(32), aligned(4)));
-
-// Single numbers, pairs and halves change places, which AVX2 has an instruction each for.
-INLINE void transpose(row *x) {
-    row y[8], z[8];
-    _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i += 2) {
-        y[i] = __builtin_shufflevector(x[i], x[i + 1], 0, 8, 1, 9, 4, 12, 5, 13);
-        y[i + 1] = __builtin_shufflevector(x[i], x[i + 1], 2, 10, 3, 11, 6, 14, 7, 15);
-    }
-    _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i += 4)
-        _Pragma("clang loop unroll(full)") for (int j = 0; j < 2; j++) {
-            z[i + 2 * j] = __builtin_shufflevector(y[i + j], y[i + j + 2], 0, 1, 8, 9, 4, 5, 12, 13);
-            z[i + 2 * j + 1] = __builtin_shufflevector(y[i + j], y[i + j + 2], 2, 3, 10, 11, 6, 7, 14, 15);
-        }
-    _Pragma("clang loop unroll(full)") for (int i = 0; i < 4; i++) {
-        x[i] = __builtin_shufflevector(z[i], z[i + 4], 0, 1, 2, 3, 8, 9, 10, 11);
-        x[i + 4] = __builtin_shufflevector(z[i], z[i + 4], 4, 5, 6, 7, 12, 13, 14, 15);
-    }
-}
-#endif
-
 // Columns `start` to `start + columns` of y · W [M, K]; `start` is a multiple of 32.
 INLINE void frozen_product_back(int form, long M, long N, long K, const float *Y, long ldy, const char *panels, long start, long columns,
                                 float *C, long ldc, const float *addend) {
     float sums[BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
     long size = ck_panel_size(form, K);
     for (long i = 0, rows; i < M; i += rows) {
-        rows = block_of(M, i);
+        rows = block_of(M, i, TILE_ROWS);
         for (long j = start; j < start + columns; j += CK_PANEL) {
             long width = start + columns - j < CK_PANEL ? start + columns - j : CK_PANEL;
             for (long n0 = 0; n0 < N; n0 += STRIP_ROWS) {

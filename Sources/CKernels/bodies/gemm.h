@@ -9,12 +9,16 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
         float *panel = packed + j * K;
         if (columns < CK_PANEL) memset(panel, 0, (size_t)(K * CK_PANEL) * sizeof(float));
         if (transposed) {
-            // Blocks of 16 rows of k keep the writes of a column within a few cache lines.
-            for (long k0 = 0; k0 < K; k0 += 16) {
-                long k1 = k0 + 16 < K ? k0 + 16 : K;
-                for (long c = 0; c < columns; c++)
-                    for (long k = k0; k < k1; k++) panel[k * CK_PANEL + c] = B[(j + c) * ldb + k];
-            }
+            long whole_k = K / SQUARE * SQUARE, whole_c = columns / SQUARE * SQUARE;
+            for (long k0 = 0; k0 < whole_k; k0 += SQUARE)
+                for (long c0 = 0; c0 < whole_c; c0 += SQUARE) {
+                    row x[SQUARE];
+                    UNROLLED for (int c = 0; c < SQUARE; c++) x[c] = *(const row *)(B + (j + c0 + c) * ldb + k0);
+                    transpose(x);
+                    UNROLLED for (int k = 0; k < SQUARE; k++) *(row *)(panel + (k0 + k) * CK_PANEL + c0) = x[k];
+                }
+            for (long c = 0; c < columns; c++)
+                for (long k = c < whole_c ? whole_k : 0; k < K; k++) panel[k * CK_PANEL + c] = B[(j + c) * ldb + k];
         } else {
             for (long k = 0; k < K; k++) memcpy(panel + k * CK_PANEL, B + k * ldb + j, (size_t)columns * sizeof(float));
         }
@@ -24,7 +28,6 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
 // TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Their destination is fetched
 // into the cache while they are summed; so is the next input, of which each tile of rows asks for a part: from `ahead` on, `step`
 // floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed.
-#define UNROLLED _Pragma("clang loop unroll(full)")
 #define TILE_STEP(ROWS)                                                                                                        \
     v16 b[VECTORS];                                                                                                            \
     UNROLLED for (int j = 0; j < VECTORS; j++) b[j] = v16_load(B + k * CK_PANEL + half + 16 * j);                              \

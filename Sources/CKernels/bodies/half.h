@@ -5,7 +5,7 @@ INLINE v16 within_half(v16 x) {
     return v16_select(x > limit, limit, v16_select(x < -limit, -limit, x));
 }
 
-#if ROUNDED_SUMS || defined(__aarch64__)
+#if CONVERTS_HALVES || defined(__aarch64__)
 typedef _Float16 half16 __attribute__((vector_size(32)));
 
 INLINE h16 narrowed(v16 x) { return (h16)__builtin_convertvector(within_half(x), half16); }

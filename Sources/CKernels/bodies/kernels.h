@@ -1,12 +1,9 @@
-// All kernels of one instruction set, as one table. Included once for each set, between a target pragma and its end.
-#pragma clang fp contract(fast)
-// Vectors are passed between inlined functions only, so the warning about their calling convention does not apply.
-#pragma clang diagnostic ignored "-Wpsabi"
+// The fp32 kernels of one instruction set, as one table. Included once for each set, between BEGIN_TARGET and END_TARGET.
 
 #include "vectors.h"
 #include "gemm.h"
+#include "panels.h"
 #include "frozen.h"
-#include "rounded.h"
 #include "norm.h"
 #include "swiglu.h"
 #include "softmax.h"
@@ -16,21 +13,16 @@
 #include "gelu.h"
 #include "window.h"
 #include "half.h"
-
-#if !ROUNDED_SUMS
-#define kernel_rounded_size 0
-#define kernel_round 0
-#define kernel_rounded_gemm 0
-#endif
+#include "rotate.h"
 
 const ck_table TABLE = {
     kernel_pack,     kernel_gemm,    kernel_freeze,   kernel_thaw,             kernel_frozen_gemm, kernel_frozen_gemm_back,
-    kernel_rounded_size, kernel_round,   kernel_rounded_gemm,
+    kernel_frozen_largest,
     kernel_rmsnorm,   kernel_rmsnorm_backward, kernel_norm_rotate, kernel_norm_rotate_backward,
     kernel_swiglu,   kernel_swiglu_backward, kernel_attend, kernel_attend_cached, kernel_store_keys,
     kernel_attend_backward, kernel_attend_scratch, kernel_attend_backward_scratch, kernel_logsumexp,
     kernel_softmax,  kernel_selected_logprobs, kernel_selected_logprobs_backward, kernel_argmax, kernel_draw, kernel_add,
     kernel_scale,    kernel_sum_of_squares, kernel_exp, kernel_all_finite, kernel_adamw,
     kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_attend_window, kernel_attend_window_backward,
-    kernel_narrow, kernel_widen, kernel_round_to_half,
+    kernel_narrow, kernel_widen, kernel_round_to_half, kernel_rotate, kernel_rotate_backward,
 };

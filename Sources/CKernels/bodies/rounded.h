@@ -2,7 +2,6 @@
 // them, and the sum of such a stretch is exact: the error that this adds is a hundredth of the error from rounding W. Nearly
 // twice as many numbers go through a multiplier as floats do, four times as many if the processor also adds them up itself.
 
-#if ROUNDED_SUMS
 typedef int16_t s32 __attribute__((vector_size(64), aligned(2)));
 typedef int16_t s16 __attribute__((vector_size(32), aligned(2)));
 typedef int8_t b32 __attribute__((vector_size(32), aligned(1)));
@@ -12,20 +11,11 @@ enum { PAIRS = CK_SCALED / 2, STRETCHES = 4, ROUNDED_ROWS = 96 };
 
 // sums + a · b, neighbours added.
 INLINE i16 add_pairs(i16 sums, s32 a, s32 b) {
-#if ROUNDED_SUMS == 256
-    __m256i x[2], y[2], c[2];
-    memcpy(x, &a, sizeof x), memcpy(y, &b, sizeof y);
-    for (int i = 0; i < 2; i++) c[i] = _mm256_madd_epi16(x[i], y[i]);
-    i16 products;
-    memcpy(&products, c, sizeof products);
-    return sums + products;
-#elif ROUNDED_SUMS == 512
-    return sums + (i16)_mm512_madd_epi16((__m512i)a, (__m512i)b);
-#else
-    // As an intrinsic the compiler would take it apart again.
-    __asm__("vpdpwssd %2, %1, %0" : "+v"(sums) : "v"(a), "v"(b));
+    lanes x[16 / LANES], y[16 / LANES], c[16 / LANES];
+    memcpy(x, &a, sizeof x), memcpy(y, &b, sizeof y), memcpy(c, &sums, sizeof c);
+    UNROLLED for (int i = 0; i < 16 / LANES; i++) c[i] = dot_int16(c[i], x[i], y[i]);
+    memcpy(&sums, c, sizeof c);
     return sums;
-#endif
 }
 
 // Rows lie in groups of TILE_ROWS, so that a tile reads them one after the other: [K/2][TILE_ROWS] pairs, then [K/64][TILE_ROWS] scales.
@@ -150,4 +140,3 @@ static void kernel_rounded_gemm(long M, long N, long K, const void *rounded, con
         }
     }
 }
-#endif

@@ -1,5 +1,11 @@
 // Sixteen-float vectors that every instruction set lowers to its own registers, and exp.
 
+#pragma clang fp contract(fast)
+// Vectors are passed between inlined functions only, so the warning about their calling convention does not apply.
+#pragma clang diagnostic ignored "-Wpsabi"
+
+#define UNROLLED _Pragma("clang loop unroll(full)")
+
 typedef float v16 __attribute__((vector_size(64), aligned(4)));
 typedef int32_t i16 __attribute__((vector_size(64), aligned(4)));
 typedef uint32_t bits16 __attribute__((vector_size(64), aligned(4)));
@@ -35,6 +41,7 @@ INLINE float v16_sum(v16 x) {
 }
 INLINE v16 v16_select(i16 mask, v16 a, v16 b) { return (v16)(((i16)a & mask) | ((i16)b & ~mask)); }
 INLINE v16 v16_larger(v16 a, v16 b) { return v16_select(a > b, a, b); }
+INLINE v16 v16_absolute(v16 x) { return (v16)((bits16)x & 0x7fffffff); }
 
 // Of numbers, none of them NaN.
 INLINE float v16_largest(v16 x) {
@@ -68,3 +75,42 @@ INLINE v16 v16_exp(v16 x) {
     // The last bits of `shifted` are k. Of a NaN they are anything, but p is NaN then.
     return v16_select(tiny, v16_splat(0), p * (v16)(((bits16)shifted + 127) << 23));
 }
+
+// x[r][c] := x[c][r], as many at a time as there are registers for.
+#if TILE_ROWS == 12
+enum { SQUARE = 16 };
+typedef v16 row;
+
+// Each round interleaves the first half of the rows with the second; after four, rows are columns.
+INLINE void transpose(row *x) {
+    for (int round = 0; round < 4; round++) {
+        row y[16];
+        _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i++) {
+            y[2 * i] = __builtin_shufflevector(x[i], x[i + 8], 0, 16, 1, 17, 2, 18, 3, 19, 4, 20, 5, 21, 6, 22, 7, 23);
+            y[2 * i + 1] = __builtin_shufflevector(x[i], x[i + 8], 8, 24, 9, 25, 10, 26, 11, 27, 12, 28, 13, 29, 14, 30, 15, 31);
+        }
+        memcpy(x, y, sizeof y);
+    }
+}
+#else
+enum { SQUARE = 8 };
+typedef float row __attribute__((vector_size(32), aligned(4)));
+
+// Single numbers, pairs and halves change places, which AVX2 has an instruction each for.
+INLINE void transpose(row *x) {
+    row y[8], z[8];
+    _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i += 2) {
+        y[i] = __builtin_shufflevector(x[i], x[i + 1], 0, 8, 1, 9, 4, 12, 5, 13);
+        y[i + 1] = __builtin_shufflevector(x[i], x[i + 1], 2, 10, 3, 11, 6, 14, 7, 15);
+    }
+    _Pragma("clang loop unroll(full)") for (int i = 0; i < 8; i += 4)
+        _Pragma("clang loop unroll(full)") for (int j = 0; j < 2; j++) {
+            z[i + 2 * j] = __builtin_shufflevector(y[i + j], y[i + j + 2], 0, 1, 8, 9, 4, 5, 12, 13);
+            z[i + 2 * j + 1] = __builtin_shufflevector(y[i + j], y[i + j + 2], 2, 3, 10, 11, 6, 7, 14, 15);
+        }
+    _Pragma("clang loop unroll(full)") for (int i = 0; i < 4; i++) {
+        x[i] = __builtin_shufflevector(z[i], z[i + 4], 0, 1, 2, 3, 8, 9, 10, 11);
+        x[i + 4] = __builtin_shufflevector(z[i], z[i + 4], 4, 5, 6, 7, 12, 13, 14, 15);
+    }
+}
+#endif

@@ -1,4 +1,4 @@
-// Fused loops of the engine, in plain C with run-time dispatch on x86-64 (AVX-512, AVX2, baseline). All arrays are
+// Fused loops of the engine, in plain C with run-time dispatch on the instruction set (sets.h). All arrays are
 // contiguous fp32 unless a stride is named; sizes are element counts. No function allocates or keeps state.
 //
 // Every output row depends on its own input row alone and is reduced in a fixed order: a result does not change with the
@@ -63,16 +63,44 @@ void ck_round(long start, long rows, long K, const float *A, long lda, void *rou
 // ck_frozen_gemm with CK_INT8 and rounded rows: the same up to their rounding. All instruction sets give the same bits.
 void ck_rounded_gemm(long M, long N, long K, const void *rounded, const void *panels, float *C, long ldc, const float *addend);
 
+// MARK: Products by dot-product instructions
+
+// The type to which both factors are rounded, a strip of W at a time. Sums are fp32, or exact int32 over a stretch of 256 (64 for bytes).
+// The integer types give the same bits with all instruction sets.
+enum { CK_DOT_NONE, CK_DOT_BFLOAT16, CK_DOT_INT16, CK_DOT_INT8 };
+
+// The fastest type on this machine for A · Wᵀ, or for Y · W if `back` is set; CK_DOT_NONE if no type is faster than fp32.
+// The functions below take no other type for this form and direction.
+int ck_dot_type(int form, int back);
+
+// Rounded rows lie in groups of so many: a range of rows that begins at a multiple of it can be rounded and multiplied on its own.
+#define CK_DOT_ROWS 12
+
+// Bytes that A [M, K] takes once it is rounded.
+long ck_dot_size(int type, long M, long K);
+
+// The largest magnitude in each of the 32 rows of a panel, which CK_DOT_INT16 scales by; the other types ignore `largest`.
+void ck_frozen_largest(int form, long K, const void *panel, float *largest);
+
+// Rounds A [M, K]. `largest` is null for ck_dot_gemm; for ck_dot_gemm_back it is W's, whose scales are folded into the columns.
+// An infinity or NaN leaves no finite result in its row.
+void ck_dot_round(int type, long M, long K, const float *A, long lda, const float *largest, void *rounded);
+
+// ck_frozen_gemm and ck_frozen_gemm_back up to rounding. `largest` has 32 floats for each panel.
+void ck_dot_gemm(int type, int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest, float *C,
+                 long ldc, const float *addend);
+void ck_dot_gemm_back(int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest, long start,
+                      long columns, float *C, long ldc, const float *addend);
+
 // MARK: This machine
 
 // 1 if ck_gemm has a vector kernel for this machine; 0 if a BLAS library is the better choice.
 int ck_gemm_is_fast(void);
 
-// "avx512", "avx2" or "baseline".
+// The instructions of the fp32 kernels: "avx512", "avx2" or "baseline" (on arm64, NEON).
 const char *ck_instruction_set(void);
 
-// For tests: switches to another set that this machine has (a string literal), "avx512vnni" among them, which is the default if it is
-// available; returns 0 if the machine lacks the set. Not for concurrent use.
+// For tests: switches to another set of sets.c; returns 0 if the machine lacks it. Not for concurrent use.
 int ck_use_instruction_set(const char *name);
 
 // MARK: Normalisation, rotation, gating
@@ -94,6 +122,14 @@ void ck_norm_rotate(long rows, long heads, long width, const float *x, long x_st
 void ck_norm_rotate_backward(long rows, long heads, long width, const float *x, long x_stride, const float *gain,
                              const int32_t *positions, const float *cosines, const float *sines, const float *inverse_rms,
                              const float *dy, long dy_stride, float *dx, long dx_stride, float *dgain);
+
+// The rotation alone. No multiplication is fused with an addition, so all instruction sets give the same bits.
+void ck_rotate(long rows, long heads, long width, const float *x, long x_stride, const int32_t *positions, const float *cosines,
+               const float *sines, float *y, long y_stride);
+
+// dx += dy rotated back.
+void ck_rotate_backward(long rows, long heads, long width, const int32_t *positions, const float *cosines, const float *sines,
+                        const float *dy, long dy_stride, float *dx, long dx_stride);
 
 // y[r] = silu(gate[r]) · up[r]; each row of x holds the gates, then the ups.
 void ck_swiglu(long rows, long width, const float *x, float *y);
@@ -149,10 +185,12 @@ long ck_attend_backward_scratch(long n, long width);
 // q, out, dout, dq are group·width wide, k, v, dk, dv width wide, each with its own row stride (dout shares out's). logsumexps:
 // [group] rows of n, from ck_attend. dq, dk, dv are set, or added to if add_q, add_k, add_v say so.
 // Only the positions from `start` on have queries: q, out, dout, dq and logsumexps begin there; k, v, dk and dv have all n rows.
+// The work is done by `parts` calls, 1 or an even number, which may run at the same time: they write disjoint outputs, with the same bits
+// for any number of parts. More than one take 7 products in place of 5.
 void ck_attend_backward(long n, long start, long group, long width, const float *q, const float *k, const float *v, const float *out,
                         const float *dout, long q_stride, long k_stride, long v_stride, long out_stride, float scale,
                         const float *logsumexps, long logsumexp_stride, int add_q, int add_k, int add_v, float *dq, float *dk, float *dv,
-                        long dq_stride, long dk_stride, long dv_stride, float *scratch);
+                        long dq_stride, long dk_stride, long dv_stride, long part, long parts, float *scratch);
 
 // The same for ck_attend_window. dq, dk and dv are added to; scratch holds `window` floats.
 void ck_attend_window_backward(long n, long window, long group, long width, const float *q, const float *k, const float *v,

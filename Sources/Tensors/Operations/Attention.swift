@@ -90,7 +90,7 @@ extension Tape {
                         v.base + first * v.stride + head * D, y.base + first * q.width + heads, dy + first * q.width + heads, q.stride,
                         k.stride, v.stride, q.width, scale, logsumexps.base + head * group * T + first, T, dQ.isFresh ? 0 : 1,
                         dK.isFresh ? 0 : 1, dV.isFresh ? 0 : 1, dq + first * q.stride + heads, dk + first * k.stride + head * D,
-                        dv + first * v.stride + head * D, q.stride, k.stride, v.stride, scratch.base)
+                        dv + first * v.stride + head * D, q.stride, k.stride, v.stride, 0, 1, scratch.base)
                 }
             }
             withExtendedLifetime((scratch, dQ, dK, dV)) {}

@@ -85,7 +85,7 @@ extension Tape {
                     unsafe ck_attend_backward(
                         n, n - branch.rows.count, group, D, q.base + place, keys.base, values.base, y.base + place, dy + place, q.width, D,
                         D, q.width, scale, logsumexps.base + head * group * T + first, T, 0, 0, 0, dQ.base + place, parts[item].base,
-                        parts[item].base + n * D, q.width, D, D, scratch.base)
+                        parts[item].base + n * D, q.width, D, D, 0, 1, scratch.base)
                     withExtendedLifetime((keys, values, scratch)) {}
                 }
             }

@@ -1,0 +1,176 @@
+// Products with a frozen matrix by dot-product instructions, which multiply two or four times as many numbers as fp32 does.
+//
+// W stays as it is held. A strip of it is rounded into the first-level cache and serves a block of rows. An output is the same chain of
+// operations in any tile, so a row's result does not depend on its batch.
+
+typedef float float_lanes __attribute__((vector_size(4 * LANES), aligned(4)));
+
+// The operands of a tile: `to` = `from` (if not null) + records · strip.
+typedef struct {
+    const char *records;
+    const u16 *strip;
+    long steps;
+    // Of the 32 outputs, for each stretch.
+    const float *scales;
+    const float *from;
+    float *to;
+    long from_stride, to_stride;
+    // Meanwhile `step` bytes from here on are fetched for each STEPS_AT_ONCE.
+    const char *ahead;
+    long step;
+} dot_operands;
+
+INLINE lanes dot_of(int type, lanes sums, lanes a, lanes b) {
+#if HAS_BF16
+    if (type == CK_DOT_BFLOAT16) return dot_bfloat16(sums, a, b);
+#elif HAS_INT16
+    if (type == CK_DOT_INT16) return dot_int16(sums, a, b);
+#endif
+    return dot_int8(sums, a, b);
+}
+
+INLINE void dot_tile(int type, int rows, const dot_operands *o) {
+    enum { VECTORS = TILE_COLUMNS / LANES };
+    const long size = record_size(type), stretch = type == CK_DOT_INT8 ? CK_SCALED / 4 : o->steps, step = o->step;
+    const char *ahead = o->ahead;
+    for (int half = 0; half < CK_PANEL; half += TILE_COLUMNS)
+        for (long s = 0; s * stretch < o->steps; s++) {
+            const char *tails = o->records + size - RECORD_TAIL + 4 * s, *a = o->records + 4 * s * stretch;
+            const int32_t *b = (const int32_t *)o->strip + s * stretch * CK_PANEL + half;
+            lanes c[TILE_ROWS][VECTORS];
+            UNROLLED for (int i = 0; i < rows; i++) {
+                int32_t offset = type == CK_DOT_INT8 && BYTE_OFFSET > 0 ? *(const int32_t *)(tails + i * size + RECORD_TAIL / 2) : 0;
+                UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] = offset + (lanes){0};
+                if (o->from) __builtin_prefetch(o->from + i * o->from_stride + half);
+                __builtin_prefetch(o->to + i * o->to_stride + half, 1);
+            }
+            for (const char *end = a + 4 * stretch; a < end; ahead += step) {
+                __builtin_prefetch(ahead, 0, 2);
+                UNROLLED for (int p = 0; p < STEPS_AT_ONCE; p++, a += 4, b += CK_PANEL)
+                    UNROLLED for (int i = 0; i < rows; i++) {
+                        lanes numbers = *(const int32_t *)(a + i * size) + (lanes){0};
+                        UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] = dot_of(type, c[i][j], numbers, ((const lanes *)b)[j]);
+                    }
+            }
+            const float *from = s ? o->to : o->from, *scales = o->scales;
+            float *to = o->to;
+            long from_stride = s ? o->to_stride : o->from_stride, to_stride = o->to_stride;
+            UNROLLED for (int i = 0; i < rows; i++)
+                UNROLLED for (int j = 0; j < VECTORS; j++) {
+                    long column = half + LANES * j;
+                    float_lanes sum = from ? *(const float_lanes *)(from + i * from_stride + column) : (float_lanes){0};
+                    if (type == CK_DOT_BFLOAT16) {
+                        sum += (float_lanes)c[i][j];
+                    } else {
+                        float_lanes scale = *(const float *)(tails + i * size) * *(const float_lanes *)(scales + s * CK_PANEL + column);
+                        sum += __builtin_convertvector(c[i][j], float_lanes) * scale;
+                    }
+                    *(float_lanes *)(to + i * to_stride + column) = sum;
+                }
+        }
+}
+
+// Tiles that no processor of this set calls are left empty.
+#define DOT_TILES(ROWS)                                                                                                        \
+    static void pairs_##ROWS(const dot_operands *o) {                                                                          \
+        if (ROWS <= TILE_ROWS && DOT16 != CK_DOT_NONE) dot_tile(DOT16, ROWS, o);                                               \
+    }                                                                                                                          \
+    static void quads_##ROWS(const dot_operands *o) {                                                                          \
+        if (ROWS <= BYTE_ROWS) dot_tile(CK_DOT_INT8, ROWS, o);                                                                 \
+    }
+DOT_TILES(1) DOT_TILES(2) DOT_TILES(3) DOT_TILES(4) DOT_TILES(5) DOT_TILES(6)
+DOT_TILES(7) DOT_TILES(8) DOT_TILES(9) DOT_TILES(10) DOT_TILES(11) DOT_TILES(12)
+static void (*const dot_tiles[2][CK_DOT_ROWS])(const dot_operands *) = {
+    {pairs_1, pairs_2, pairs_3, pairs_4, pairs_5, pairs_6, pairs_7, pairs_8, pairs_9, pairs_10, pairs_11, pairs_12},
+    {quads_1, quads_2, quads_3, quads_4, quads_5, quads_6, quads_7, quads_8, quads_9, quads_10, quads_11, quads_12},
+};
+
+// Up to 32 columns of a block of rows of C, which are summed chunk by chunk over `length` numbers.
+typedef struct {
+    int type;
+    long first_row, rows, columns, length;
+    const char *rounded;
+    // At the block's first row and column.
+    float *C;
+    const float *addend;
+    long ldc;
+    // [rows][32], between chunks.
+    float *sums;
+} dot_block;
+
+// Adds one chunk's products. The next strip is fetched meanwhile: `pieces` of so many bytes, `distance` apart.
+static void add_chunk(const dot_block *b, long chunk, const u16 *strip, long steps, const float *scales, const char *next, long pieces,
+                      long bytes, long distance) {
+    int is_first = chunk == 0, is_last = (chunk + 1) * CHUNK >= b->length, is_whole = b->columns == CK_PANEL;
+    if (is_first && b->addend && !is_whole)
+        for (long i = 0; i < b->rows; i++) {
+            memset(b->sums + i * CK_PANEL, 0, CK_PANEL * sizeof(float));
+            memcpy(b->sums + i * CK_PANEL, b->addend + i * b->ldc, (size_t)b->columns * sizeof(float));
+        }
+    int reads_addend = is_first && is_whole, writes_result = is_last && is_whole;
+    const float *from = is_first && !b->addend ? 0 : reads_addend ? b->addend : b->sums;
+    float *to = writes_result ? b->C : b->sums;
+    dot_operands o = {0, strip, steps, scales, 0, 0, reads_addend ? b->ldc : CK_PANEL, writes_result ? b->ldc : CK_PANEL, 0, 0};
+    long most = b->type == CK_DOT_INT8 ? BYTE_ROWS : TILE_ROWS, fetched = 0;
+    for (long i = 0; i < b->rows; i += most) {
+        o.records = b->rounded + record_place(b->type, b->length, b->first_row + i, chunk);
+        o.from = from ? from + i * o.from_stride : 0;
+        o.to = to + i * o.to_stride;
+        o.ahead = pieces ? next + fetched : o.records;
+        o.step = pieces ? 64 : 0;
+        fetched += 64 * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
+        if (pieces && fetched >= bytes) pieces--, next += distance, fetched = 0;
+        dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
+    }
+    if (is_last && !is_whole) store_sums(b->rows, b->columns, b->sums, b->C, b->ldc, 0);
+}
+
+static void kernel_dot_gemm(int type, int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest,
+                            float *C, long ldc, const float *addend) {
+    __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL];
+    __attribute__((aligned(64))) u16 strip[CHUNK];
+    long size = ck_panel_size(form, K), row_size = CK_PANEL * (form == CK_FLOAT32 ? 4 : form == CK_BFLOAT16 ? 2 : 1);
+    for (long i = 0, rows; i < M; i += rows) {
+        rows = block_of(M, i, CK_DOT_ROWS);
+        for (long j = 0; j < N; j += CK_PANEL) {
+            const char *panel = (const char *)panels + j / CK_PANEL * size;
+            dot_block block = {type, i, rows, N - j < CK_PANEL ? N - j : CK_PANEL, K, rounded, C + i * ldc + j,
+                               addend ? addend + i * ldc + j : 0, ldc, sums};
+            for (long k = 0; k < K; k += CHUNK) {
+                long count = K - k < CHUNK ? K - k : CHUNK;
+                long steps = type == CK_DOT_INT8  ? strip_of_quads(panel, k, count, strip)
+                             : form == CK_FLOAT32 ? strip_of_pairs(CK_FLOAT32, panel, K, k, count, largest + j, strip)
+                                                  : strip_of_pairs(CK_BFLOAT16, panel, K, k, count, largest + j, strip);
+                const float *scales = type == CK_DOT_INT8 ? int8_scales(panel, K) + k / CK_SCALED * CK_PANEL : largest + j;
+                // The next strip follows in memory, also from one panel to the next.
+                add_chunk(&block, k / CHUNK, strip, steps, scales, panel + (k + count) * row_size, 1, CHUNK * row_size, 0);
+            }
+        }
+    }
+}
+
+static void kernel_dot_gemm_back(int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest,
+                                 long start, long columns, float *C, long ldc, const float *addend) {
+    __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL], ones[CK_PANEL];
+    __attribute__((aligned(64))) u16 strip[CHUNK];
+    for (int c = 0; c < CK_PANEL; c++) ones[c] = 1;
+    long size = ck_panel_size(form, K), row_size = CK_PANEL * (form == CK_FLOAT32 ? 4 : form == CK_BFLOAT16 ? 2 : 1);
+    for (long i = 0, rows; i < M; i += rows) {
+        rows = block_of(M, i, CK_DOT_ROWS);
+        for (long j = start; j < start + columns; j += CK_PANEL) {
+            long width = start + columns - j < CK_PANEL ? start + columns - j : CK_PANEL;
+            dot_block block = {DOT16, i, rows, width, N, rounded, C + i * ldc + j, addend ? addend + i * ldc + j : 0, ldc, sums};
+            for (long n0 = 0; n0 < N; n0 += CHUNK) {
+                long n = n0;
+                for (; n < n0 + CHUNK && n < N; n += CK_PANEL) {
+                    const char *panel = (const char *)panels + n / CK_PANEL * size;
+                    if (form == CK_FLOAT32) steps_of_panel(CK_FLOAT32, panel, K, j, width, largest + n, strip + (n - n0));
+                    else if (form == CK_BFLOAT16) steps_of_panel(CK_BFLOAT16, panel, K, j, width, largest + n, strip + (n - n0));
+                    else steps_of_panel(CK_INT8, panel, K, j, width, largest + n, strip + (n - n0));
+                }
+                const char *next = (const char *)panels + (n < N ? n / CK_PANEL * size + j * row_size : (j + CK_PANEL) * row_size);
+                add_chunk(&block, n0 / CHUNK, strip, (n - n0) / 2, ones, next, CHUNK / CK_PANEL, CK_PANEL * row_size, size);
+            }
+        }
+    }
+}

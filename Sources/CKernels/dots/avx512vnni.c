@@ -1,0 +1,11 @@
+#include "../sets.h"
+#if HAS_X86_SETS
+#define TABLE ck_avx512vnni_dots
+#define LANES 16
+#define HAS_VNNI 1
+#include "../intrinsics.h"
+BEGIN_TARGET("arch=x86-64-v4,avx512vnni")
+#include "x86.h"
+#include "../bodies/dots.h"
+END_TARGET
+#endif
