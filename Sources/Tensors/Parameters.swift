@@ -70,7 +70,7 @@ public final class Parameters: Sendable {
     }
 
     /// The arithmetic of forward products with their matrices on this processor.
-    public var arithmetic: Arithmetic { frozen == .int8 ? .int8By16 : .float32 }
+    public var arithmetic: Arithmetic { frozen?.arithmetic(at: precision) ?? .float32 }
 
     /// All values of parameters that may change.
     public var storage: Storage {
@@ -96,7 +96,7 @@ public final class Parameters: Sendable {
                 )
             }
             let matrix = matrices.withLock { matrices in
-                let matrix = matrices[offset] ?? FrozenMatrix(rows: shape[0], columns: shape[1], form: frozen)
+                let matrix = matrices[offset] ?? FrozenMatrix(rows: shape[0], columns: shape[1], form: frozen, precision: precision)
                 matrices[offset] = matrix
                 return matrix
             }

@@ -9,7 +9,12 @@ public final class Tape {
     /// The accumulator of parameters' gradients; other parameters are constants, for which no product is computed.
     private let parameterGradients: ParameterGradients?
     /// The cores that share each operation; nil if the tape's thread does them alone.
-    let workers: WorkerGroup?
+    ///
+    /// Results do not depend on it. A tape that is handed to another thread gets that thread's workers.
+    package var workers: WorkerGroup?
+    /// Whether logits are kept for the backward pass, which spares one of the head's products; a head's own gradient is then summed in
+    /// another order.
+    package var keepsLogits = false
     /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
     var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
@@ -111,11 +116,13 @@ public final class Tape {
         /// The addend for a product: the slot itself, or nil while it is fresh.
         var addend: UnsafePointer<Float>? { isFresh ? nil : unsafe UnsafePointer(base) }
 
-        /// The slot with zeros written if it was fresh, for operations that only add.
-        func zeroed() -> GradientSlot {
-            if isFresh { storage.clear(offset..<offset + count) }
-            return GradientSlot(storage: storage, offset: offset, count: count, isFresh: false)
         }
+
+    /// The slot with zeros written if it was fresh, for operations that only add.
+    func zeroed(_ slot: GradientSlot) -> GradientSlot {
+        let (storage, offset) = (slot.storage, slot.offset)
+        if slot.isFresh { shareFloats(slot.count) { storage.clear(offset + $0.lowerBound..<offset + $0.upperBound) } }
+        return GradientSlot(storage: storage, offset: offset, count: slot.count, isFresh: false)
     }
 
     func gradient(of tensor: Tensor) -> GradientSlot {
@@ -132,7 +139,7 @@ public final class Tape {
 
     /// The slot with zeros written if it was fresh, for kernels that only add.
     func zeroedGradient(of tensor: Tensor) -> UnsafeMutablePointer<Float> {
-        unsafe gradient(of: tensor).zeroed().base
+        unsafe zeroed(gradient(of: tensor)).base
     }
 
     /// Whether a contribution to this tensor's gradient is wanted.

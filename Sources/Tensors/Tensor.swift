@@ -116,4 +116,9 @@ public struct Columns: Sendable {
     /// Distance from one row to the next.
     var stride: Int { tensor.width }
     var base: UnsafeMutablePointer<Float> { unsafe tensor.base + start }
+
+    /// Whether both have a column of one tensor.
+    func overlaps(_ other: Columns) -> Bool {
+        tensor === other.tensor && (start..<start + width).overlaps(other.start..<other.start + other.width)
+    }
 }

@@ -5,10 +5,11 @@
 
 typedef float float_lanes __attribute__((vector_size(4 * LANES), aligned(4)));
 
-// The operands of a tile: `to` = `from` (if not null) + records · strip.
+// The operands of a tile: `to` = `from` (if not null) + records · weights.
 typedef struct {
     const char *records;
-    const u16 *strip;
+    // A strip, or a panel from the chunk's first k on.
+    const void *weights;
     long steps;
     // Of the 32 outputs, for each stretch.
     const float *scales;
@@ -29,34 +30,49 @@ INLINE lanes dot_of(int type, lanes sums, lanes a, lanes b) {
     return dot_int8(sums, a, b);
 }
 
-INLINE void dot_tile(int type, int rows, const dot_operands *o) {
-    enum { VECTORS = TILE_COLUMNS / LANES };
+// The form of weights that are a strip. So few rows as FEW_ROWS wait for memory, and take the panel as it is held, in one pass.
+enum { STRIP = -1, FEW_ROWS = 2 };
+
+INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
+    const int vectors = (form == STRIP ? TILE_COLUMNS : CK_PANEL) / LANES;
+    const long step_size = 4 * CK_PANEL;
+    v16 factors[2] = {0};
+    if (form != STRIP && type == CK_DOT_INT16) factors[0] = weight_factors(o->scales), factors[1] = weight_factors(o->scales + 16);
     const long size = record_size(type), stretch = type == CK_DOT_INT8 ? CK_SCALED / 4 : o->steps, step = o->step;
     const char *ahead = o->ahead;
-    for (int half = 0; half < CK_PANEL; half += TILE_COLUMNS)
+    for (int half = 0; half < CK_PANEL; half += vectors * LANES)
         for (long s = 0; s * stretch < o->steps; s++) {
             const char *tails = o->records + size - RECORD_TAIL + 4 * s, *a = o->records + 4 * s * stretch;
-            const int32_t *b = (const int32_t *)o->strip + s * stretch * CK_PANEL + half;
-            lanes c[TILE_ROWS][VECTORS];
+            const char *weights = (const char *)o->weights + s * stretch * step_size + 4 * half;
+            lanes c[TILE_ROWS][CK_PANEL / LANES];
             UNROLLED for (int i = 0; i < rows; i++) {
                 int32_t offset = type == CK_DOT_INT8 && BYTE_OFFSET > 0 ? *(const int32_t *)(tails + i * size + RECORD_TAIL / 2) : 0;
-                UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] = offset + (lanes){0};
+                UNROLLED for (int j = 0; j < vectors; j++) c[i][j] = offset + (lanes){0};
                 if (o->from) __builtin_prefetch(o->from + i * o->from_stride + half);
                 __builtin_prefetch(o->to + i * o->to_stride + half, 1);
             }
             for (const char *end = a + 4 * stretch; a < end; ahead += step) {
-                __builtin_prefetch(ahead, 0, 2);
-                UNROLLED for (int p = 0; p < STEPS_AT_ONCE; p++, a += 4, b += CK_PANEL)
+                if (form == STRIP) __builtin_prefetch(ahead, 0, 2);
+                UNROLLED for (int p = 0; p < STEPS_AT_ONCE; p++, a += 4, weights += step_size) {
+                    lanes b[CK_PANEL / LANES];
+                    if (form == STRIP) {
+                        UNROLLED for (int j = 0; j < vectors; j++) b[j] = ((const lanes *)weights)[j];
+                    } else {
+                        UNROLLED for (int line = 0; line < step_size; line += 64) __builtin_prefetch(weights + FETCH_DISTANCE + line);
+                        u16 both[2] = {step_at(form, weights, 0, 0, 0, factors[0]), step_at(form, weights, 0, 0, 1, factors[1])};
+                        memcpy(b, both, sizeof b);
+                    }
                     UNROLLED for (int i = 0; i < rows; i++) {
                         lanes numbers = *(const int32_t *)(a + i * size) + (lanes){0};
-                        UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] = dot_of(type, c[i][j], numbers, ((const lanes *)b)[j]);
+                        UNROLLED for (int j = 0; j < vectors; j++) c[i][j] = dot_of(type, c[i][j], numbers, b[j]);
                     }
+                }
             }
             const float *from = s ? o->to : o->from, *scales = o->scales;
             float *to = o->to;
             long from_stride = s ? o->to_stride : o->from_stride, to_stride = o->to_stride;
             UNROLLED for (int i = 0; i < rows; i++)
-                UNROLLED for (int j = 0; j < VECTORS; j++) {
+                UNROLLED for (int j = 0; j < vectors; j++) {
                     long column = half + LANES * j;
                     float_lanes sum = from ? *(const float_lanes *)(from + i * from_stride + column) : (float_lanes){0};
                     if (type == CK_DOT_BFLOAT16) {
@@ -73,10 +89,10 @@ INLINE void dot_tile(int type, int rows, const dot_operands *o) {
 // Tiles that no processor of this set calls are left empty.
 #define DOT_TILES(ROWS)                                                                                                        \
     static void pairs_##ROWS(const dot_operands *o) {                                                                          \
-        if (ROWS <= TILE_ROWS && DOT16 != CK_DOT_NONE) dot_tile(DOT16, ROWS, o);                                               \
+        if (ROWS <= TILE_ROWS && DOT16 != CK_DOT_NONE) dot_tile(DOT16, STRIP, ROWS, o);                                        \
     }                                                                                                                          \
     static void quads_##ROWS(const dot_operands *o) {                                                                          \
-        if (ROWS <= BYTE_ROWS) dot_tile(CK_DOT_INT8, ROWS, o);                                                                 \
+        if (ROWS <= BYTE_ROWS) dot_tile(CK_DOT_INT8, STRIP, ROWS, o);                                                          \
     }
 DOT_TILES(1) DOT_TILES(2) DOT_TILES(3) DOT_TILES(4) DOT_TILES(5) DOT_TILES(6)
 DOT_TILES(7) DOT_TILES(8) DOT_TILES(9) DOT_TILES(10) DOT_TILES(11) DOT_TILES(12)
@@ -84,6 +100,11 @@ static void (*const dot_tiles[2][CK_DOT_ROWS])(const dot_operands *) = {
     {pairs_1, pairs_2, pairs_3, pairs_4, pairs_5, pairs_6, pairs_7, pairs_8, pairs_9, pairs_10, pairs_11, pairs_12},
     {quads_1, quads_2, quads_3, quads_4, quads_5, quads_6, quads_7, quads_8, quads_9, quads_10, quads_11, quads_12},
 };
+
+static void few_rows_tile(int form, long rows, const dot_operands *o) {
+    if (form == CK_INT8) rows == 1 ? dot_tile(CK_DOT_INT8, CK_INT8, 1, o) : dot_tile(CK_DOT_INT8, CK_INT8, 2, o);
+    else if (DOT16 != CK_DOT_NONE) rows == 1 ? dot_tile(DOT16, CK_BFLOAT16, 1, o) : dot_tile(DOT16, CK_BFLOAT16, 2, o);
+}
 
 // Up to 32 columns of a block of rows of C, which are summed chunk by chunk over `length` numbers.
 typedef struct {
@@ -99,8 +120,8 @@ typedef struct {
 } dot_block;
 
 // Adds one chunk's products. The next strip is fetched meanwhile: `pieces` of so many bytes, `distance` apart.
-static void add_chunk(const dot_block *b, long chunk, const u16 *strip, long steps, const float *scales, const char *next, long pieces,
-                      long bytes, long distance) {
+static void add_chunk(const dot_block *b, long chunk, int form, const void *weights, long steps, const float *scales, const char *next,
+                      long pieces, long bytes, long distance) {
     int is_first = chunk == 0, is_last = (chunk + 1) * CHUNK >= b->length, is_whole = b->columns == CK_PANEL;
     if (is_first && b->addend && !is_whole)
         for (long i = 0; i < b->rows; i++) {
@@ -110,7 +131,7 @@ static void add_chunk(const dot_block *b, long chunk, const u16 *strip, long ste
     int reads_addend = is_first && is_whole, writes_result = is_last && is_whole;
     const float *from = is_first && !b->addend ? 0 : reads_addend ? b->addend : b->sums;
     float *to = writes_result ? b->C : b->sums;
-    dot_operands o = {0, strip, steps, scales, 0, 0, reads_addend ? b->ldc : CK_PANEL, writes_result ? b->ldc : CK_PANEL, 0, 0};
+    dot_operands o = {0, weights, steps, scales, 0, 0, reads_addend ? b->ldc : CK_PANEL, writes_result ? b->ldc : CK_PANEL, 0, 0};
     long most = b->type == CK_DOT_INT8 ? BYTE_ROWS : TILE_ROWS, fetched = 0;
     for (long i = 0; i < b->rows; i += most) {
         o.records = b->rounded + record_place(b->type, b->length, b->first_row + i, chunk);
@@ -120,7 +141,8 @@ static void add_chunk(const dot_block *b, long chunk, const u16 *strip, long ste
         o.step = pieces ? 64 : 0;
         fetched += 64 * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
         if (pieces && fetched >= bytes) pieces--, next += distance, fetched = 0;
-        dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
+        if (form != STRIP) few_rows_tile(form, b->rows, &o);
+        else dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
     }
     if (is_last && !is_whole) store_sums(b->rows, b->columns, b->sums, b->C, b->ldc, 0);
 }
@@ -129,7 +151,7 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
                             float *C, long ldc, const float *addend) {
     __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL];
     __attribute__((aligned(64))) u16 strip[CHUNK];
-    long size = ck_panel_size(form, K), row_size = CK_PANEL * (form == CK_FLOAT32 ? 4 : form == CK_BFLOAT16 ? 2 : 1);
+    long size = ck_panel_size(form, K), row_size = row_size_of(form);
     for (long i = 0, rows; i < M; i += rows) {
         rows = block_of(M, i, CK_DOT_ROWS);
         for (long j = 0; j < N; j += CK_PANEL) {
@@ -138,12 +160,16 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
                                addend ? addend + i * ldc + j : 0, ldc, sums};
             for (long k = 0; k < K; k += CHUNK) {
                 long count = K - k < CHUNK ? K - k : CHUNK;
-                long steps = type == CK_DOT_INT8  ? strip_of_quads(panel, k, count, strip)
-                             : form == CK_FLOAT32 ? strip_of_pairs(CK_FLOAT32, panel, K, k, count, largest + j, strip)
-                                                  : strip_of_pairs(CK_BFLOAT16, panel, K, k, count, largest + j, strip);
+                int is_held = rows <= FEW_ROWS && (form == CK_INT8 || (form == CK_BFLOAT16 && count % (2 * STEPS_AT_ONCE) == 0));
+                if (!is_held) {
+                    if (form == CK_INT8) fill_strip(CK_INT8, panel, K, k, count, largest + j, strip);
+                    else if (form == CK_FLOAT32) fill_strip(CK_FLOAT32, panel, K, k, count, largest + j, strip);
+                    else fill_strip(CK_BFLOAT16, panel, K, k, count, largest + j, strip);
+                }
                 const float *scales = type == CK_DOT_INT8 ? int8_scales(panel, K) + k / CK_SCALED * CK_PANEL : largest + j;
                 // The next strip follows in memory, also from one panel to the next.
-                add_chunk(&block, k / CHUNK, strip, steps, scales, panel + (k + count) * row_size, 1, CHUNK * row_size, 0);
+                add_chunk(&block, k / CHUNK, is_held ? form : STRIP, is_held ? (const void *)(panel + k * row_size) : strip,
+                          steps_of(form, count), scales, panel + (k + count) * row_size, 1, CHUNK * row_size, 0);
             }
         }
     }
@@ -154,7 +180,7 @@ static void kernel_dot_gemm_back(int form, long M, long N, long K, const void *r
     __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL], ones[CK_PANEL];
     __attribute__((aligned(64))) u16 strip[CHUNK];
     for (int c = 0; c < CK_PANEL; c++) ones[c] = 1;
-    long size = ck_panel_size(form, K), row_size = CK_PANEL * (form == CK_FLOAT32 ? 4 : form == CK_BFLOAT16 ? 2 : 1);
+    long size = ck_panel_size(form, K), row_size = row_size_of(form);
     for (long i = 0, rows; i < M; i += rows) {
         rows = block_of(M, i, CK_DOT_ROWS);
         for (long j = start; j < start + columns; j += CK_PANEL) {
@@ -169,7 +195,7 @@ static void kernel_dot_gemm_back(int form, long M, long N, long K, const void *r
                     else steps_of_panel(CK_INT8, panel, K, j, width, largest + n, strip + (n - n0));
                 }
                 const char *next = (const char *)panels + (n < N ? n / CK_PANEL * size + j * row_size : (j + CK_PANEL) * row_size);
-                add_chunk(&block, n0 / CHUNK, strip, (n - n0) / 2, ones, next, CHUNK / CK_PANEL, CK_PANEL * row_size, size);
+                add_chunk(&block, n0 / CHUNK, STRIP, strip, (n - n0) / 2, ones, next, CHUNK / CK_PANEL, CK_PANEL * row_size, size);
             }
         }
     }

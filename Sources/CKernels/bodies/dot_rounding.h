@@ -2,6 +2,8 @@
 //
 // In int16 a row of W is scaled to at most WEIGHT_LIMIT, and a chunk of a row of A so that its magnitudes add up to at most CHUNK_LIMIT.
 // Their product fits 31 bits, so no sum of a chunk can overflow. Both factors keep 11 to 13 significant bits, to bfloat16's 8.
+// In int8 the magnitudes of two neighbours in A add up to at most 128, which spares x86 without VNNI a quarter of its instructions. It
+// costs half a bit, and less in the stretches with outliers, which cause most of the error.
 
 // The second leaves room for half a unit of rounding in each number.
 enum { WEIGHT_LIMIT = 8191, CHUNK_LIMIT = 261000 };
@@ -56,10 +58,11 @@ INLINE void round_to_8_bits(const float *a, long count, char *record) {
         v16 x[CK_SCALED / 16], most = {0}, nothing = {0}, sum = {0};
         UNROLLED for (int j = 0; j < CK_SCALED / 16; j++) {
             x[j] = padded_load(a, s * CK_SCALED + 16 * j, count);
-            most = v16_larger(v16_absolute(x[j]), most);
+            v16 size = v16_absolute(x[j]);
+            most = v16_larger(size + __builtin_shufflevector(size, size, 1, 0, 3, 2, 5, 4, 7, 6, 9, 8, 11, 10, 13, 12, 15, 14), most);
             nothing += x[j] * 0;
         }
-        scales[s] = v16_sum(nothing) == 0 ? v16_largest(most) * (1.0f / 127) : NAN;
+        scales[s] = v16_sum(nothing + most * 0) == 0 ? v16_largest(most) * (1.0f / 127) : NAN;
         v16 inverse = v16_splat(scales[s] > NEGLIGIBLE ? 1 / scales[s] : 0);
         UNROLLED for (int j = 0; j < CK_SCALED / 16; j++) {
             b16 bytes = __builtin_convertvector(whole(x[j], inverse), b16);
@@ -92,7 +95,19 @@ static void kernel_dot_round(int type, long M, long K, const float *A, long lda,
 // Tiles take so many steps at a time.
 enum { STEPS_AT_ONCE = 4 };
 
-INLINE u16 paired(u16 low, u16 high) { return (low & 0xffff) | high << 16; }
+// Bytes by which a panel is fetched ahead of its use.
+enum { FETCH_DISTANCE = 2048 };
+
+// Bytes of a panel for each k.
+INLINE long row_size_of(int form) { return CK_PANEL * (form == CK_FLOAT32 ? 4 : form == CK_BFLOAT16 ? 2 : 1); }
+
+typedef uint16_t h32 __attribute__((vector_size(64), aligned(2)));
+
+// The low 16 bits of each lane of both.
+INLINE u16 paired(u16 low, u16 high) {
+    return (u16)__builtin_shufflevector((h32)low, (h32)(high << 16), 0, 33, 2, 35, 4, 37, 6, 39, 8, 41, 10, 43, 12, 45, 14, 47, 16, 49, 18,
+                                        51, 20, 53, 22, 55, 24, 57, 26, 59, 28, 61, 30, 63);
+}
 
 // The factors that take 16 rows of W to whole numbers.
 INLINE v16 weight_factors(const float *largest) {
@@ -105,32 +120,38 @@ INLINE u16 weights_in_16_bits(int form, v16 x, v16 factors) {
     return DOT16 == CK_DOT_INT16 ? whole(x, factors) : form == CK_BFLOAT16 ? (u16)x >> 16 : brain(x);
 }
 
-// The strip of x · Wᵀ for `count` of a panel's k from k0 on. Returns its steps.
-INLINE long strip_of_pairs(int form, const char *panel, long K, long k0, long count, const float *largest, u16 *strip) {
+// Columns 16 j to 16 j + 16 of the step of x · Wᵀ that begins at k. Bytes are held in pairs already.
+INLINE u16 step_at(int form, const char *panel, long K, long k, int j, v16 factors) {
+    if (form == CK_INT8) {
+        const h16 *pairs = (const h16 *)(panel + k * CK_PANEL) + j;
+        return paired(__builtin_convertvector(pairs[0], u16), __builtin_convertvector(pairs[2], u16)) ^ BYTE_OFFSET * 0x01010101u;
+    }
+    return paired(weights_in_16_bits(form, frozen_load(form, panel, K, k, 16 * j), factors),
+                  weights_in_16_bits(form, frozen_load(form, panel, K, k + 1, 16 * j), factors));
+}
+
+// The steps of `count` numbers, which zeros fill up.
+INLINE long steps_of(int form, long count) {
+    if (form == CK_INT8) return stretches_of(count) * (CK_SCALED / 4);
+    return (count + 2 * STEPS_AT_ONCE - 1) / (2 * STEPS_AT_ONCE) * STEPS_AT_ONCE;
+}
+
+// The strip of x · Wᵀ for `count` of a panel's k from k0 on.
+INLINE void fill_strip(int form, const char *panel, long K, long k0, long count, const float *largest, u16 *strip) {
     v16 factors[2] = {weight_factors(largest), weight_factors(largest + 16)};
-    long pairs = count / 2, steps = (count + 2 * STEPS_AT_ONCE - 1) / (2 * STEPS_AT_ONCE) * STEPS_AT_ONCE;
-    for (long p = 0; p < pairs; p++)
-        UNROLLED for (int j = 0; j < 2; j++)
-            strip[2 * p + j] = paired(weights_in_16_bits(form, frozen_load(form, panel, K, k0 + 2 * p, 16 * j), factors[j]),
-                                      weights_in_16_bits(form, frozen_load(form, panel, K, k0 + 2 * p + 1, 16 * j), factors[j]));
-    for (long p = pairs; p < steps; p++)
+    long steps = steps_of(form, count), whole_steps = form == CK_INT8 ? steps : count / 2;
+    for (long p = 0; p < whole_steps; p++) {
+        long k = k0 + (form == CK_INT8 ? 4 : 2) * p;
+        UNROLLED for (int j = 0; j < 2; j++) {
+            __builtin_prefetch(panel + k * row_size_of(form) + FETCH_DISTANCE + 64 * j);
+            strip[2 * p + j] = step_at(form, panel, K, k, j, factors[j]);
+        }
+    }
+    for (long p = whole_steps; p < steps; p++)
         for (int j = 0; j < 2; j++) {
             v16 last = 2 * p < count ? frozen_load(form, panel, K, k0 + 2 * p, 16 * j) : (v16){0};
             strip[2 * p + j] = paired(weights_in_16_bits(form, last, factors[j]), (u16){0});
         }
-    return steps;
-}
-
-// The same in bytes, which are held in pairs already.
-INLINE long strip_of_quads(const char *panel, long k0, long count, u16 *strip) {
-    long steps = stretches_of(count) * (CK_SCALED / 4);
-    const h16 *pairs = (const h16 *)(panel + k0 * CK_PANEL);
-    for (long q = 0; q < steps; q++)
-        UNROLLED for (int j = 0; j < 2; j++) {
-            u16 quads = paired(__builtin_convertvector(pairs[4 * q + j], u16), __builtin_convertvector(pairs[4 * q + 2 + j], u16));
-            strip[2 * q + j] = quads ^ BYTE_OFFSET * 0x01010101u;
-        }
-    return steps;
 }
 
 INLINE v16 evens(v16 a, v16 b) { return __builtin_shufflevector(a, b, 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30); }

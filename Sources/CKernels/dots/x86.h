@@ -45,24 +45,22 @@ static inline __attribute__((always_inline)) lanes dot_int16(lanes sums, lanes a
     return sums;
 }
 
+// The instructions take one factor unsigned: the bytes of `b` have 128 added.
+enum { BYTE_OFFSET = 128 };
+
 #if HAS_VNNI
-// The instruction takes one factor unsigned: the bytes of `b` have 128 added.
-enum { BYTE_OFFSET = 128, BYTE_ROWS = TILE_ROWS };
+enum { BYTE_ROWS = TILE_ROWS };
 
 static inline __attribute__((always_inline)) lanes dot_int8(lanes sums, lanes a, lanes b) {
     return (lanes)VNNI(dpbusd)((integers)sums, (integers)b, (integers)a);
 }
 #else
-// Here an offset would overflow the 16-bit sums of pairs, so the sign of `a` goes over to `b`; that takes registers.
-enum { BYTE_OFFSET = 0, BYTE_ROWS = LANES == 16 ? 12 : 4 };
+// The ones take a register, which AVX2 does not have to spare.
+enum { BYTE_ROWS = LANES == 16 ? 12 : 4 };
 
+// The sums of pairs would saturate in 16 bits if the magnitudes of two neighbours in `a` added up to more than 128.
 static inline __attribute__((always_inline)) lanes dot_int8(lanes sums, lanes a, lanes b) {
-#if LANES == 16
-    integers signed_b = MM(mask_sub_epi8)((integers)b, MM(movepi8_mask)((integers)a), MM(set1_epi8)(0), (integers)b);
-#else
-    integers signed_b = MM(sign_epi8)((integers)b, (integers)a);
-#endif
-    return dot_int16(sums, (lanes)MM(maddubs_epi16)(MM(abs_epi8)((integers)a), signed_b), 0x10001 + (lanes){0});
+    return dot_int16(sums, (lanes)MM(maddubs_epi16)((integers)b, (integers)a), 0x10001 + (lanes){0});
 }
 #endif
 

@@ -53,6 +53,12 @@ public final class LowRankAdapter: Sendable {
         head = Self.term(of: [.head], layer: 0, architecture: architecture, configuration: configuration, parameters: parameters)
     }
 
+    /// All matrices, as products use them.
+    var factors: [Tensor] {
+        let terms = layers.flatMap { [$0.queryKeyValue, $0.attentionOutput, $0.gateUp, $0.down] } + [head]
+        return terms.compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) }
+    }
+
     /// How many numbers an adapter of a model of these sizes has.
     package static func parameterCount(of architecture: Architecture, _ configuration: AdapterConfiguration) -> Int {
         specifications(architecture, configuration).reduce(0) { $0 + $1.count }

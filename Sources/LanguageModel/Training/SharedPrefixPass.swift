@@ -20,12 +20,13 @@ extension Trainer {
         let parts = parts(of: sequences)
         let slopes = parts.count > 1 && !isSeparable ? evaluate(Array(sequences.indices), logprobs(sequences, as: nil)) : nil
         let results = Mutex(sequences.map { _ in [Float]() }), work = WorkBoard.current?.underWay
-        transformer.prepare(cores: cores, forBackward: true)
+        prepare(forBackward: true)
         WorkerGroup.with(cores) { workers in
             for part in parts where !Cancellation.isCancelled {
                 let own = part.map { sequences[$0] }
                 pools.lending { pool in
                     let tape = Tape(pool: pool, gradients: lanes[0], workers: workers)
+                    tape.keepsLogits = true
                     let output = forwardSharingPrefixes(tape, own)
                     guard !Cancellation.isCancelled else { return }
                     Self.scatter(output.values, over: part, of: sequences, into: results)

@@ -4,8 +4,8 @@ import Texts
 
 /// A trainer of one transformer: logprobs, gradients and optimiser steps, sharded over cores.
 ///
-/// The shards of a batch are a function of its lengths alone, each is computed by one thread, and their gradients are added in
-/// order: the result is the same on any number of cores. Not for concurrent calls.
+/// The shards of a batch are a function of its lengths alone, and their gradients are added in order. A core leads each shard, and
+/// the cores that are left share its operations: the result is the same on any number of cores. Not for concurrent calls.
 public final class Trainer: Sendable {
     /// The model that learns.
     public let transformer: Transformer
@@ -24,7 +24,7 @@ public final class Trainer: Sendable {
     package let pools = PoolStack()
     private let steps = Mutex(0)
 
-    /// Shards of a batch: enough to keep this many cores busy, few enough for long products.
+    /// Shards of a batch, which cores take without waiting for each other; few enough for long products.
     static let shards = 8
     /// Floats of activations that a backward pass may find kept: 2 GiB.
     public static let activationLimit = 1 << 29
@@ -137,24 +137,30 @@ extension Trainer {
         }
     }
 
-    /// Shard by shard, those of a lane in turn; all together if there are more cores than lanes, since some would otherwise be idle.
+    /// Renews the packed copies of all weights that change.
+    func prepare(forBackward: Bool) {
+        transformer.prepare(cores: cores, forBackward: forBackward)
+        guard let factors = adapter?.factors else { return }
+        cores.forEach(factors.count) { factors[$0].pack(forBackward: forBackward) }
+    }
+
+    /// A tape for one shard; with an adapter the head has no gradient, so that keeping its logits changes no bit.
+    private func tape(lane: Int, pool: BufferPool, workers: WorkerGroup) -> Tape {
+        let tape = Tape(pool: pool, gradients: lanes[lane], workers: workers)
+        tape.keepsLogits = adapter != nil
+        return tape
+    }
+
+    /// Shard by shard, those of a lane in turn.
     private func pass(_ sequences: [ScoringSequence], evaluate: SlopesOfSome) -> [[Float]] {
-        guard lanes.count >= min(cores.count, Self.shards) else {
-            var shown: [[Float]] = []
-            accumulateTogether(sequences) { logprobs in
-                shown = logprobs
-                return Self.checked(evaluate(Array(sequences.indices), logprobs), against: sequences)
-            }
-            return shown
-        }
         let plan = ShardPlan(lengths: sequences.map(\.count), limit: Self.shards)
-        transformer.prepare(cores: cores, forBackward: true)
+        prepare(forBackward: true)
         let logprobs = Mutex(sequences.map { _ in [Float]() }), work = WorkBoard.current?.underWay
-        cores.forEach(lanes.count) { lane in
+        WorkerGroup.forEach(min(lanes.count, plan.shards.count), on: cores) { lane, workers in
             for shard in stride(from: lane, to: plan.shards.count, by: lanes.count) where !Cancellation.isCancelled {
                 let places = plan.shards[shard], own = places.map { sequences[$0] }
                 pools.lending { pool in
-                    let tape = Tape(recording: true, pool: pool, gradients: lanes[lane])
+                    let tape = tape(lane: lane, pool: pool, workers: workers)
                     let output = forward(tape, own), values = output.values
                     guard !Cancellation.isCancelled else { return }
                     var start = 0
@@ -174,21 +180,23 @@ extension Trainer {
 
     private func accumulateTogether(_ sequences: [ScoringSequence], evaluate: ([[Float]]) -> [[Float]]) {
         let plan = ShardPlan(lengths: sequences.map(\.count), limit: Self.shards)
-        transformer.prepare(cores: cores, forBackward: true)
+        prepare(forBackward: true)
         let logprobs = Mutex([[Float]](repeating: [], count: sequences.count))
         let passes = Mutex([Int: Pass]())
-        cores.forEach(plan.shards.count) { shard in
+        WorkerGroup.forEach(plan.shards.count, on: cores) { shard, workers in
+            guard !Cancellation.isCancelled else { return }
             let pool = pools.take()
-            let tape = Tape(recording: true, pool: pool, gradients: lanes[shard % lanes.count])
+            let tape = tape(lane: shard % lanes.count, pool: pool, workers: workers)
             let output = forward(tape, plan.shards[shard].map { sequences[$0] })
             Self.scatter(output.values, over: plan.shards[shard], of: sequences, into: logprobs)
             passes.withLock { $0[shard] = Pass(tape: tape, output: output, pool: pool) }
         }
         guard !Cancellation.isCancelled else { return }
         let slopes = evaluate(logprobs.withLock { $0 }), work = WorkBoard.current?.underWay
-        cores.forEach(lanes.count) { lane in
+        WorkerGroup.forEach(min(lanes.count, plan.shards.count), on: cores) { lane, workers in
             for shard in stride(from: lane, to: plan.shards.count, by: lanes.count) where !Cancellation.isCancelled {
                 guard let pass = passes.withLock({ $0.removeValue(forKey: shard) }) else { continue }
+                pass.tape.workers = workers
                 pass.tape.backward(from: pass.output, seed: plan.shards[shard].flatMap { slopes[$0] })
                 pools.giveBack(pass.pool)
                 work?.advance(by: plan.shards[shard].count)
@@ -231,7 +239,7 @@ extension Trainer {
     /// The same, each sequence counted as a unit of some work.
     func logprobs(_ sequences: [ScoringSequence], as work: LongWork?) -> [[Float]] {
         let results = Mutex(sequences.map { [Float](repeating: 0, count: $0.targets.count) })
-        transformer.prepare(cores: cores, forBackward: false)
+        prepare(forBackward: false)
         if MatrixProduct.usesKernels {
             scoreTogether(sequences, as: work, into: results)
         } else {
@@ -302,7 +310,7 @@ extension Trainer {
     /// A batch beyond `activationLimit` goes through in parts, so that the limit is the most.
     public func activationBytes(ofStepOver tokens: Int) -> Int {
         let perToken = transformer.architecture.activationsPerToken + 1
-        let together = lanes.count >= min(cores.count, Self.shards) ? min(cores.count, Self.shards) : Self.shards
+        let together = min(cores.count, lanes.count)
         let most = min(tokens, activationLimit / perToken)
         return (most * together + Self.shards - 1) / Self.shards * perToken * MemoryLayout<Float>.size
     }

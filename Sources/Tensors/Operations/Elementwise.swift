@@ -228,11 +228,11 @@ extension Tape {
         precondition(bias.shape == [N], "a bias for \(y.shape) has shape [\(N)], not \(bias.shape)")
         precondition(y.parameterOffset == nil, "a bias would be added to a parameter in place")
         precondition(y.requiresGradient || !wantsGradient(bias), "a bias learns beside a result that has no gradient")
-        for row in 0..<T { unsafe ck_add(N, bias.base, y.base + row * N) }
+        nonisolated(unsafe) let (vector, rows) = unsafe (bias.base, y.base)
+        share(T, floats: N) { for row in $0 { unsafe ck_add(N, vector, rows + row * N) } }
         unsafe recordAddition(to: y) { [self] dy in
             guard wantsGradient(bias) else { return }
-            let dBias = unsafe zeroedGradient(of: bias)
-            for row in 0..<T { unsafe ck_add(N, dy + row * N, dBias) }
+            unsafe scatter(dy, width: N, onto: Array(repeating: 0, count: T), of: zeroedGradient(of: bias))
         }
         return y
     }

@@ -9,8 +9,11 @@ extension Tape {
         guard let residual else { return y }
         precondition(residual.count == y.count, "residual \(residual.shape) is not \(y.shape)")
         let sum = make(y.shape, requiresGradient: y.requiresGradient || residual.requiresGradient)
-        unsafe sum.base.update(from: y.base, count: y.count)
-        unsafe ck_add(y.count, residual.base, sum.base)
+        nonisolated(unsafe) let (normed, stream, total) = unsafe (y.base, residual.base, sum.base)
+        shareFloats(y.count) { range in
+            unsafe (total + range.lowerBound).update(from: normed + range.lowerBound, count: range.count)
+            unsafe ck_add(range.count, stream + range.lowerBound, total + range.lowerBound)
+        }
         // The norm itself is not looked at again.
         forget(y)
         unsafe record(sum) { [self] dSum in
@@ -29,22 +32,27 @@ extension Tape {
         let y = make(x.tensor.shape.dropLast() + [C], requiresGradient: x.tensor.requiresGradient || gain.requiresGradient)
         let inverseRMS = pool.storage(T)
         // Rows that lie apart go one by one.
-        let together = x.stride == C ? T : 1
-        unsafe compute(y) { y in
-            for t in stride(from: 0, to: T, by: together) {
-                unsafe ck_rmsnorm(together, C, x.base + t * x.stride, gain.base, epsilon, y + t * C, inverseRMS.base + t)
+        let distance = x.stride, together = distance == C ? max(T, 1) : 1
+        unsafe compute(y) { [self] y in
+            nonisolated(unsafe) let (x, gain, y) = unsafe (x.base, gain.base, y)
+            share(T, floats: 2 * C) { rows in
+                for t in stride(from: rows.lowerBound, to: rows.upperBound, by: together) {
+                    unsafe ck_rmsnorm(min(together, rows.count), C, x + t * distance, gain, epsilon, y + t * C, inverseRMS.base + t)
+                }
             }
         }
         unsafe record(y) { [self] dy in
-            let spare = pool.zeros(C)
             let unwanted = wantsGradient(x.tensor) ? nil : pool.storage(x.tensor.count)
-            let dx = unsafe (unwanted?.base ?? zeroedGradient(of: x.tensor)) + x.start
-            let dGain = unsafe wantsGradient(gain) ? zeroedGradient(of: gain) : spare.base
-            for t in stride(from: 0, to: T, by: together) {
-                unsafe ck_rmsnorm_backward(
-                    together, C, x.base + t * x.stride, gain.base, inverseRMS.base + t, dy + t * C, dx + t * x.stride, dGain)
+            nonisolated(unsafe) let dx = unsafe (unwanted?.base ?? zeroedGradient(of: x.tensor)) + x.start
+            nonisolated(unsafe) let (input, gains, dy) = unsafe (x.base, gain.base, dy)
+            unsafe shareRows(T, floats: 4 * C, summingInto: [gain]) { rows, sums in
+                for t in stride(from: rows.lowerBound, to: rows.upperBound, by: together) {
+                    unsafe ck_rmsnorm_backward(
+                        min(together, rows.count), C, input + t * distance, gains, inverseRMS.base + t, dy + t * C, dx + t * distance,
+                        sums[0])
+                }
             }
-            withExtendedLifetime((spare, unwanted)) {}
+            withExtendedLifetime(unwanted) {}
         }
         withExtendedLifetime(inverseRMS) {}
         return y
@@ -60,16 +68,23 @@ extension Tape {
         precondition(gain.count == C && bias.count == C, "layerNorm of \(x.shape) needs gain and bias of [\(C)], not \(gain.shape)")
         let y = make(x.shape, requiresGradient: x.requiresGradient || gain.requiresGradient || bias.requiresGradient)
         let means = pool.storage(T), inverseDeviations = pool.storage(T)
-        unsafe compute(y) { y in
-            unsafe ck_layernorm(T, C, x.base, gain.base, bias.base, epsilon, y, means.base, inverseDeviations.base)
+        unsafe compute(y) { [self] y in
+            nonisolated(unsafe) let (x, gain, bias, y) = unsafe (x.base, gain.base, bias.base, y)
+            share(T, floats: 2 * C) { rows in
+                let t = rows.lowerBound
+                unsafe ck_layernorm(rows.count, C, x + t * C, gain, bias, epsilon, y + t * C, means.base + t, inverseDeviations.base + t)
+            }
         }
         unsafe record(y) { [self] dy in
-            let unwanted = wantsGradient(x) ? nil : pool.storage(T * C), spare = pool.zeros(2 * C)
-            unsafe ck_layernorm_backward(
-                T, C, x.base, gain.base, means.base, inverseDeviations.base, dy, unwanted?.base ?? zeroedGradient(of: x),
-                wantsGradient(gain) ? zeroedGradient(of: gain) : spare.base,
-                wantsGradient(bias) ? zeroedGradient(of: bias) : spare.base + C)
-            withExtendedLifetime((unwanted, spare)) {}
+            let unwanted = wantsGradient(x) ? nil : pool.storage(T * C)
+            nonisolated(unsafe) let (input, gains, dy, dx) = unsafe (x.base, gain.base, dy, unwanted?.base ?? zeroedGradient(of: x))
+            unsafe shareRows(T, floats: 4 * C, summingInto: [gain, bias]) { rows, sums in
+                let t = rows.lowerBound
+                unsafe ck_layernorm_backward(
+                    rows.count, C, input + t * C, gains, means.base + t, inverseDeviations.base + t, dy + t * C, dx + t * C, sums[0],
+                    sums[1])
+            }
+            withExtendedLifetime(unwanted) {}
         }
         withExtendedLifetime((means, inverseDeviations)) {}
         return y
@@ -86,13 +101,13 @@ extension Tape {
         let y = make(x.shape.dropLast() + [F], requiresGradient: x.requiresGradient)
         unsafe compute(y) { [self] y in
             nonisolated(unsafe) let (x, y) = unsafe (x.base, y)
-            share(T) { rows in unsafe ck_swiglu(rows.count, F, x + rows.lowerBound * 2 * F, y + rows.lowerBound * F) }
+            share(T, floats: 4 * F) { rows in unsafe ck_swiglu(rows.count, F, x + rows.lowerBound * 2 * F, y + rows.lowerBound * F) }
         }
         unsafe record(y) { [self] dy in
             guard wantsGradient(x) else { return }
             let slot = gradient(of: x)
             nonisolated(unsafe) let (input, dy, dx) = unsafe (x.base, dy, slot.base)
-            share(T) { [isFresh = slot.isFresh] rows in
+            share(T, floats: 6 * F) { [isFresh = slot.isFresh] rows in
                 let first = rows.lowerBound * F
                 unsafe ck_swiglu_backward(rows.count, F, input + 2 * first, dy + first, dx + 2 * first, isFresh ? 0 : 1)
             }
@@ -119,10 +134,18 @@ extension Tape {
     private func fastGELU(_ x: Tensor, isGated: Bool) -> Tensor {
         let T = x.rows, F = isGated ? x.width / 2 : x.width
         let y = make(x.shape.dropLast() + [F], requiresGradient: x.requiresGradient)
-        unsafe compute(y) { y in unsafe ck_gelu(T, F, isGated ? 1 : 0, x.base, y) }
+        let width = x.width, gated: Int32 = isGated ? 1 : 0
+        unsafe compute(y) { [self] y in
+            nonisolated(unsafe) let (x, y) = unsafe (x.base, y)
+            share(T, floats: 4 * F) { rows in unsafe ck_gelu(rows.count, F, gated, x + rows.lowerBound * width, y + rows.lowerBound * F) }
+        }
         unsafe record(y) { [self] dy in
             guard wantsGradient(x) else { return }
-            unsafe ck_gelu_backward(T, F, isGated ? 1 : 0, x.base, dy, zeroedGradient(of: x))
+            nonisolated(unsafe) let (input, dy, dx) = unsafe (x.base, dy, zeroedGradient(of: x))
+            share(T, floats: 6 * F) { rows in
+                let t = rows.lowerBound
+                unsafe ck_gelu_backward(rows.count, F, gated, input + t * width, dy + t * F, dx + t * width)
+            }
         }
         return y
     }

@@ -51,18 +51,20 @@ extension Tape {
         precondition(past == nil || !isRecording, "past keys and values have no backward pass")
         let y = make([T, q.width], requiresGradient: q.requiresGradient || k.tensor.requiresGradient || v.tensor.requiresGradient)
         let pool = pool, branches = tree.branches, logsumexps = pool.storage(keyHeads * group * T)
-        share(branches.count * keyHeads) { items in
-            for item in items {
-                let (branch, head) = (branches[item / keyHeads], item % keyHeads), first = branch.rows.lowerBound
-                let keys = Self.gathered(branch.path, of: k, after: past?.keys, head: head, width: D, pool: pool)
-                let values = Self.gathered(branch.path, of: v, after: past?.values, head: head, width: D, pool: pool)
-                let n = branch.path.count + (past?.keys.tensor.rows ?? 0)
+        let blocks = queryBlocks(of: branches.map(\.rows.count), heads: keyHeads)
+        share(blocks.count) { some in
+            for (index, head, own) in blocks[some] {
+                let branch = branches[index], first = branch.rows.lowerBound + own.lowerBound
+                let path = Array(branch.path.dropLast(branch.rows.count - own.upperBound))
+                let keys = Self.gathered(path, of: k, after: past?.keys, head: head, width: D, pool: pool)
+                let values = Self.gathered(path, of: v, after: past?.values, head: head, width: D, pool: pool)
+                let n = path.count + (past?.keys.tensor.rows ?? 0)
                 let panels = pool.storage(ck_packed_size(D, n)), scratch = pool.storage(ck_attend_scratch(n))
                 unsafe ck_pack(keys.base, D, D, n, 1, panels.base)
                 for member in head * group..<(head + 1) * group {
                     let place = first * q.width + member * D
                     unsafe ck_attend(
-                        branch.rows.count, 1, n - branch.rows.count + 1, D, q.base + place, q.width, panels.base, values.base, D, scale,
+                        own.count, 1, n - own.count + 1, D, q.base + place, q.width, panels.base, values.base, D, scale,
                         y.base + place, q.width, logsumexps.base + member * T + first, scratch.base)
                 }
                 withExtendedLifetime((keys, values, panels, scratch)) {}
@@ -75,8 +77,9 @@ extension Tape {
             // Branches share rows, so each gets gradients of its own for its path; they are added in a fixed order.
             let parts = (0..<branches.count * keyHeads).map { pool.storage(2 * branches[$0 / keyHeads].path.count * D) }
             nonisolated(unsafe) let dy = unsafe dy
-            share(parts.count) { items in
-                for item in items {
+            let longest = branches.map(\.path.count).max() ?? 0, cuts = backwardParts(heads: parts.count, longest: longest)
+            share(parts.count * cuts) { tasks in
+                for (item, cut) in tasks.map({ $0.quotientAndRemainder(dividingBy: cuts) }) {
                     let (branch, head) = (branches[item / keyHeads], item % keyHeads), n = branch.path.count
                     let keys = Self.gathered(branch.path, of: k, after: nil, head: head, width: D, pool: pool)
                     let values = Self.gathered(branch.path, of: v, after: nil, head: head, width: D, pool: pool)
@@ -85,17 +88,20 @@ extension Tape {
                     unsafe ck_attend_backward(
                         n, n - branch.rows.count, group, D, q.base + place, keys.base, values.base, y.base + place, dy + place, q.width, D,
                         D, q.width, scale, logsumexps.base + head * group * T + first, T, 0, 0, 0, dQ.base + place, parts[item].base,
-                        parts[item].base + n * D, q.width, D, D, 0, 1, scratch.base)
+                        parts[item].base + n * D, q.width, D, D, cut, cuts, scratch.base)
                     withExtendedLifetime((keys, values, scratch)) {}
                 }
             }
             if wantsGradient(q) { unsafe add(dQ.base, count: q.count, to: gradient(of: q)) }
             for (half, columns) in [k, v].enumerated() where wantsGradient(columns.tensor) {
-                let target = unsafe zeroedGradient(of: columns.tensor) + columns.start
-                for (item, part) in parts.enumerated() {
-                    let (path, head) = (branches[item / keyHeads].path, item % keyHeads)
-                    for (position, row) in path.enumerated() {
-                        unsafe ck_add(D, part.base + (half * path.count + position) * D, target + row * columns.stride + head * D)
+                nonisolated(unsafe) let target = unsafe zeroedGradient(of: columns.tensor) + columns.start
+                // A row has the same position in every path, so cores that take different positions add to different rows.
+                share(longest, floats: parts.count * D) { [distance = columns.stride] positions in
+                    for (item, part) in parts.enumerated() {
+                        let (path, head) = (branches[item / keyHeads].path, item % keyHeads)
+                        for position in positions.clamped(to: path.indices) {
+                            unsafe ck_add(D, part.base + (half * path.count + position) * D, target + path[position] * distance + head * D)
+                        }
                     }
                 }
             }

@@ -13,19 +13,27 @@ extension Tape {
         let angles = table.rows(for: positions)
         let y = make([T, x.width], requiresGradient: x.tensor.requiresGradient || gain.requiresGradient)
         let inverseRMS = pool.storage(T * heads)
-        unsafe compute(y) { y in
-            unsafe ck_norm_rotate(
-                T, heads, D, x.base, x.stride, gain.base, epsilon, positions, angles.cosines.base, angles.sines.base, y, x.width,
-                inverseRMS.base)
+        let (width, distance) = (x.width, x.stride)
+        unsafe compute(y) { [self] y in
+            nonisolated(unsafe) let (x, gain, y) = unsafe (x.base, gain.base, y)
+            share(T, floats: 2 * width) { rows in
+                let t = rows.lowerBound
+                unsafe ck_norm_rotate(
+                    rows.count, heads, D, x + t * distance, distance, gain, epsilon, Array(positions[rows]), angles.cosines.base,
+                    angles.sines.base, y + t * width, width, inverseRMS.base + t * heads)
+            }
         }
         unsafe record(y) { [self] dy in
-            let spare = pool.zeros(D)
             let unwanted = wantsGradient(x.tensor) ? nil : pool.storage(x.tensor.count)
-            let dx = unsafe (unwanted?.base ?? zeroedGradient(of: x.tensor)) + x.start
-            unsafe ck_norm_rotate_backward(
-                T, heads, D, x.base, x.stride, gain.base, positions, angles.cosines.base, angles.sines.base, inverseRMS.base, dy, x.width,
-                dx, x.stride, wantsGradient(gain) ? zeroedGradient(of: gain) : spare.base)
-            withExtendedLifetime((spare, unwanted)) {}
+            nonisolated(unsafe) let dx = unsafe (unwanted?.base ?? zeroedGradient(of: x.tensor)) + x.start
+            nonisolated(unsafe) let (input, gains, dy) = unsafe (x.base, gain.base, dy)
+            unsafe shareRows(T, floats: 4 * width, summingInto: [gain]) { rows, sums in
+                let t = rows.lowerBound
+                unsafe ck_norm_rotate_backward(
+                    rows.count, heads, D, input + t * distance, distance, gains, Array(positions[rows]), angles.cosines.base,
+                    angles.sines.base, inverseRMS.base + t * heads, dy + t * width, width, dx + t * distance, distance, sums[0])
+            }
+            withExtendedLifetime(unwanted) {}
         }
         withExtendedLifetime((inverseRMS, angles)) {}
         return y
@@ -35,42 +43,26 @@ extension Tape {
     ///
     /// `x`: columns of [T, …] that hold whole heads; `positions`: [T]; returns [T, heads · D].
     public func rotate(_ x: Columns, positions: [Int32], table: RotaryTable) -> Tensor {
-        let T = x.tensor.rows, D = table.headWidth, half = D / 2
+        let T = x.tensor.rows, D = table.headWidth, (width, distance) = (x.width, x.stride)
         precondition(x.width % D == 0, "rotate of \(x.width) columns with heads of \(D)")
         precondition(positions.count == T, "\(positions.count) positions for \(T) rows")
         let angles = table.rows(for: positions)
         let y = make([T, x.width], requiresGradient: x.tensor.requiresGradient)
         unsafe compute(y) { [self] y in
-            nonisolated(unsafe) let y = unsafe y
-            share(T) { rows in
-                for row in rows {
-                    let c = unsafe angles.cosines.base + Int(positions[row]) * half,
-                        s = unsafe angles.sines.base + Int(positions[row]) * half
-                    for head in stride(from: 0, to: x.width, by: D) {
-                        let a = unsafe x.base + row * x.stride + head, b = unsafe a + half
-                        let low = unsafe y + row * x.width + head, high = unsafe low + half
-                        for i in 0..<half {
-                            unsafe low[i] = a[i] * c[i] - b[i] * s[i]
-                            unsafe high[i] = b[i] * c[i] + a[i] * s[i]
-                        }
-                    }
-                }
+            nonisolated(unsafe) let (x, y) = unsafe (x.base, y)
+            share(T, floats: 2 * width) { rows in
+                unsafe ck_rotate(
+                    rows.count, width / D, D, x + rows.lowerBound * distance, distance, Array(positions[rows]), angles.cosines.base,
+                    angles.sines.base, y + rows.lowerBound * width, width)
             }
         }
         unsafe record(y) { [self] dy in
             guard wantsGradient(x.tensor) else { return }
-            // Turned back: the transpose of a rotation.
-            let dx = unsafe zeroedGradient(of: x.tensor) + x.start
-            for row in 0..<T {
-                let c = unsafe angles.cosines.base + Int(positions[row]) * half, s = unsafe angles.sines.base + Int(positions[row]) * half
-                for head in stride(from: 0, to: x.width, by: D) {
-                    let low = unsafe dy + row * x.width + head, high = unsafe low + half
-                    let a = unsafe dx + row * x.stride + head, b = unsafe a + half
-                    for i in 0..<half {
-                        unsafe a[i] += low[i] * c[i] + high[i] * s[i]
-                        unsafe b[i] += high[i] * c[i] - low[i] * s[i]
-                    }
-                }
+            nonisolated(unsafe) let (dy, dx) = unsafe (dy, zeroedGradient(of: x.tensor) + x.start)
+            share(T, floats: 3 * width) { rows in
+                unsafe ck_rotate_backward(
+                    rows.count, width / D, D, Array(positions[rows]), angles.cosines.base, angles.sines.base, dy + rows.lowerBound * width,
+                    width, dx + rows.lowerBound * distance, distance)
             }
         }
         withExtendedLifetime((x, angles)) {}

@@ -46,23 +46,31 @@ extension Tape {
         let T = x.rows, C = x.width
         precondition(indices.allSatisfy { $0 >= 0 && $0 < T }, "a row is outside 0..<\(T)")
         let y = make([indices.count, C], requiresGradient: x.requiresGradient)
-        unsafe Self.gather(indices, of: x.base, width: C, into: y.base)
+        unsafe gather(indices, of: x.base, width: C, into: y.base)
         unsafe record(y) { [self] dy in
             guard wantsGradient(x) else { return }
             let dx = unsafe zeroedGradient(of: x)
-            unsafe Self.scatter(dy, width: C, onto: indices, of: dx)
+            unsafe scatter(dy, width: C, onto: indices, of: dx)
         }
         return y
     }
 
     /// Copies rows of a matrix: `x` is [T, width], `y` [n, width].
-    static func gather(_ indices: [Int], of x: UnsafePointer<Float>, width: Int, into y: UnsafeMutablePointer<Float>) {
-        for (i, row) in indices.enumerated() { unsafe (y + i * width).update(from: x + row * width, count: width) }
+    func gather(_ indices: [Int], of x: UnsafePointer<Float>, width: Int, into y: UnsafeMutablePointer<Float>) {
+        nonisolated(unsafe) let (x, y) = unsafe (x, y)
+        share(indices.count, floats: width) { some in
+            for i in some { unsafe (y + i * width).update(from: x + indices[i] * width, count: width) }
+        }
     }
 
     /// Adds the gradients of copied rows, [n, width], to those of the rows that they were copied from, [T, width].
-    static func scatter(_ dy: UnsafePointer<Float>, width: Int, onto indices: [Int], of dx: UnsafeMutablePointer<Float>) {
-        for (i, row) in indices.enumerated() { unsafe ck_add(width, dy + i * width, dx + row * width) }
+    func scatter(_ dy: UnsafePointer<Float>, width: Int, onto indices: [Int], of dx: UnsafeMutablePointer<Float>) {
+        nonisolated(unsafe) let (dy, dx) = unsafe (dy, dx)
+        // By columns, since a row may have been copied more than once.
+        share(width, unit: 16, floats: indices.count) { columns in
+            let first = columns.lowerBound
+            for (i, row) in indices.enumerated() { unsafe ck_add(columns.count, dy + i * width + first, dx + row * width + first) }
+        }
     }
 }
 
@@ -97,19 +105,17 @@ extension Tape {
         precondition(table.shape.count == 2, "an embedding table is a matrix, not \(table.shape)")
         precondition(indices.allSatisfy { $0 >= 0 && $0 < V }, "an index is outside 0..<\(V)")
         let y = make([indices.count, C], requiresGradient: table.requiresGradient)
-        for (row, index) in indices.enumerated() {
-            if let frozen = table.frozen {
-                unsafe frozen.read(Int(index)..<Int(index) + 1, into: y.base + row * C)
-            } else {
-                unsafe (y.base + row * C).update(from: table.base + Int(index) * C, count: C)
+        if let frozen = table.frozen {
+            // Each number of a frozen row lies in a cache line of its own.
+            share(indices.count, floats: 16 * C) { rows in
+                for row in rows { unsafe frozen.read(Int(indices[row])..<Int(indices[row]) + 1, into: y.base + row * C) }
             }
+        } else {
+            unsafe gather(indices.map(Int.init), of: table.base, width: C, into: y.base)
         }
         unsafe record(y) { [self] dy in
             guard wantsGradient(table) else { return }
-            let dTable = unsafe zeroedGradient(of: table)
-            for (row, index) in indices.enumerated() {
-                unsafe ck_add(C, dy + row * C, dTable + Int(index) * C)
-            }
+            unsafe scatter(dy, width: C, onto: indices.map(Int.init), of: zeroedGradient(of: table))
         }
         return y
     }

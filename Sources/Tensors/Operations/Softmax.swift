@@ -79,11 +79,10 @@ extension Tape {
         precondition(rows.allSatisfy { $0 >= 0 && $0 < x.rows }, "a row is outside 0..<\(x.rows)")
         precondition(targets.allSatisfy { $0 >= 0 && $0 < V }, "a token is outside 0..<\(V)")
         let y = make([n], requiresGradient: x.requiresGradient || head.requiresGradient || update.map(learns) ?? false)
-        // If workers share one tape, there is memory to keep the logits for the backward pass, which spares one of three products.
-        let keepsLogits = isRecording && workers != nil && update == nil && n * V <= Self.logitsKept
+        let keepsLogits = isRecording && keepsLogits && update == nil && n * V <= Self.logitsKept
         let chunk = max(1, keepsLogits ? n : min(n, max(Self.rowsAtLeast, Self.logitsAtOnce / V)))
         let gathered = pool.storage(n * C)
-        unsafe Self.gather(rows, of: x.base, width: C, into: gathered.base)
+        unsafe gather(rows, of: x.base, width: C, into: gathered.base)
         let logsumexps = pool.storage(max(n, 1))
         let logits = pool.storage(chunk * V)
         for start in stride(from: 0, to: n, by: chunk) where !Cancellation.isCancelled {
@@ -92,7 +91,7 @@ extension Tape {
                 M: m, N: V, K: C, gathered.base + start * C, stride: C, transposedLeft: false, head, .transposed, into: logits.base,
                 addend: nil)
             if let update { _ = unsafe addUpdate(update, rows: m, of: gathered.base + start * C, to: logits.base, width: V) }
-            share(m) { rows in
+            share(m, floats: 2 * V) { rows in
                 let first = start + rows.lowerBound
                 unsafe ck_selected_logprobs(
                     rows.count, V, logits.base + rows.lowerBound * V, Array(targets[first..<first + rows.count]), y.base + first,
@@ -113,7 +112,7 @@ extension Tape {
                         addend: nil)
                 }
                 let h = update.map { unsafe addUpdate($0, rows: m, of: gathered.base + start * C, to: logits.base, width: V) }
-                share(m) { rows in
+                share(m, floats: 2 * V) { rows in
                     let first = start + rows.lowerBound
                     unsafe ck_selected_logprobs_backward(
                         rows.count, V, logits.base + rows.lowerBound * V, Array(targets[first..<first + rows.count]),
@@ -136,7 +135,7 @@ extension Tape {
             }
             if wantsGradient(x) {
                 let dx = unsafe zeroedGradient(of: x)
-                unsafe Self.scatter(dGathered.base, width: C, onto: rows, of: dx)
+                unsafe scatter(dGathered.base, width: C, onto: rows, of: dx)
             }
             withExtendedLifetime((logits, dGathered)) {}
         }

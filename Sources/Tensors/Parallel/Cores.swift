@@ -26,6 +26,7 @@ public struct Cores: Sendable, Hashable {
             for index in 0..<indices where !Cancellation.isCancelled { body(index) }
             return
         }
+        if let path = CriticalPath.current { return path.fork(indices, body) }
         let next = Atomic<Int>(0), cancellation = Cancellation.current
         DispatchQueue.concurrentPerform(iterations: min(count, indices)) { _ in
             Cancellation.$current.withValue(cancellation) {

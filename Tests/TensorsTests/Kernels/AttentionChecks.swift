@@ -113,9 +113,7 @@ enum AttentionChecks {
         scratch = scratch.map { _ in .nan }
         unsafe ck_attend_backward(
             n, 0, group, width, q, k, v, out, dout, wide, width, width, wide, scale, logsumexps, n, adds ? 1 : 0, adds ? 1 : 0,
-            adds ? 1 : 0,
-            &dq,
-            &dk, &dv, wide, width, width, &scratch)
+            adds ? 1 : 0, &dq, &dk, &dv, wide, width, width, 0, 1, &scratch)
         let initial = adds ? 0.5 : 0.0
         var dqExact = [Double](repeating: initial, count: n * wide), dkExact = [Double](repeating: initial, count: n * width)
         var dvExact = dkExact

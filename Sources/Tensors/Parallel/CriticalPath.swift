@@ -1,0 +1,36 @@
+import Synchronization
+
+/// A measurement of a computation's total work and of its longest chain of dependent tasks (its span).
+///
+/// Their ratio is the most cores that the computation can keep busy. Under `measure` the work is cut as for any number of `Cores`, but one
+/// thread does and times all pieces, so a small machine can show how a large one would be used. Waiting for memory and for other cores is
+/// not in it.
+package final class CriticalPath: Sendable {
+    /// That of the current computation; nil if it runs on its cores.
+    @TaskLocal static var current: CriticalPath?
+
+    private let now: @Sendable () -> Double
+    /// The time of all tasks so far that a longer task beside them hides.
+    private let hidden = Mutex(0.0)
+
+    private init(now: @escaping @Sendable () -> Double) { self.now = now }
+
+    /// Does the work; both results are in the unit of the clock `now`.
+    package static func measure(now: @escaping @Sendable () -> Double, _ work: () -> Void) -> (total: Double, span: Double) {
+        let path = CriticalPath(now: now)
+        return $current.withValue(path) { path.time(work) }
+    }
+
+    /// Does tasks that could run at the same time.
+    func fork(_ tasks: Int, _ body: (Int) -> Void) {
+        let spans = (0..<tasks).map { task in time { body(task) }.span }
+        hidden.withLock { $0 += spans.reduce(0, +) - (spans.max() ?? 0) }
+    }
+
+    private func time(_ work: () -> Void) -> (total: Double, span: Double) {
+        let (before, start) = (hidden.withLock { $0 }, now())
+        work()
+        let total = now() - start
+        return (total, total - (hidden.withLock { $0 } - before))
+    }
+}
