@@ -30,7 +30,7 @@ INLINE lanes dot_of(int type, lanes sums, lanes a, lanes b) {
     return dot_int8(sums, a, b);
 }
 
-// The form of weights that are a strip. So few rows as FEW_ROWS wait for memory, and take the panel as it is held, in one pass.
+// The form of weights that are a strip. One or two tiles of FEW_ROWS wait for memory, so they take the panel as it is held, in one pass.
 enum { STRIP = -1, FEW_ROWS = 2 };
 
 INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
@@ -132,7 +132,7 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
     const float *from = is_first && !b->addend ? 0 : reads_addend ? b->addend : b->sums;
     float *to = writes_result ? b->C : b->sums;
     dot_operands o = {0, weights, steps, scales, 0, 0, reads_addend ? b->ldc : CK_PANEL, writes_result ? b->ldc : CK_PANEL, 0, 0};
-    long most = b->type == CK_DOT_INT8 ? BYTE_ROWS : TILE_ROWS, fetched = 0;
+    long most = form != STRIP ? FEW_ROWS : b->type == CK_DOT_INT8 ? BYTE_ROWS : TILE_ROWS, fetched = 0;
     for (long i = 0; i < b->rows; i += most) {
         o.records = b->rounded + record_place(b->type, b->length, b->first_row + i, chunk);
         o.from = from ? from + i * o.from_stride : 0;
@@ -160,7 +160,7 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
                                addend ? addend + i * ldc + j : 0, ldc, sums};
             for (long k = 0; k < K; k += CHUNK) {
                 long count = K - k < CHUNK ? K - k : CHUNK;
-                int is_held = rows <= FEW_ROWS && (form == CK_INT8 || (form == CK_BFLOAT16 && count % (2 * STEPS_AT_ONCE) == 0));
+                int is_held = rows <= 2 * FEW_ROWS && (form == CK_INT8 || (form == CK_BFLOAT16 && count % (2 * STEPS_AT_ONCE) == 0));
                 if (!is_held) {
                     if (form == CK_INT8) fill_strip(CK_INT8, panel, K, k, count, largest + j, strip);
                     else if (form == CK_FLOAT32) fill_strip(CK_FLOAT32, panel, K, k, count, largest + j, strip);
