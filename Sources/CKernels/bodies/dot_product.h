@@ -33,6 +33,9 @@ INLINE lanes dot_of(int type, lanes sums, lanes a, lanes b) {
 // The form of weights that are a strip. One or two tiles of FEW_ROWS wait for memory, so they take the panel as it is held, in one pass.
 enum { STRIP = -1, FEW_ROWS = 2 };
 
+// Cache lines of the next strip that a tile fetches for each STEPS_AT_ONCE.
+enum { LINES_AT_ONCE = 2 };
+
 INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
     const int vectors = (form == STRIP ? TILE_COLUMNS : CK_PANEL) / LANES;
     const long step_size = 4 * CK_PANEL;
@@ -52,7 +55,7 @@ INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
                 __builtin_prefetch(o->to + i * o->to_stride + half, 1);
             }
             for (const char *end = a + 4 * stretch; a < end; ahead += step) {
-                if (form == STRIP) __builtin_prefetch(ahead, 0, 2);
+                if (form == STRIP) UNROLLED for (int line = 0; line < LINES_AT_ONCE; line++) __builtin_prefetch(ahead + 64 * line, 0, 2);
                 UNROLLED for (int p = 0; p < STEPS_AT_ONCE; p++, a += 4, weights += step_size) {
                     lanes b[CK_PANEL / LANES];
                     if (form == STRIP) {
@@ -138,8 +141,8 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
         o.from = from ? from + i * o.from_stride : 0;
         o.to = to + i * o.to_stride;
         o.ahead = pieces ? next + fetched : o.records;
-        o.step = pieces ? 64 : 0;
-        fetched += 64 * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
+        o.step = pieces ? 64 * LINES_AT_ONCE : 0;
+        fetched += o.step * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
         if (pieces && fetched >= bytes) pieces--, next += distance, fetched = 0;
         if (form != STRIP) few_rows_tile(form, b->rows, &o);
         else dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
@@ -160,7 +163,8 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
                                addend ? addend + i * ldc + j : 0, ldc, sums};
             for (long k = 0; k < K; k += CHUNK) {
                 long count = K - k < CHUNK ? K - k : CHUNK;
-                int is_held = rows <= 2 * FEW_ROWS && (form == CK_INT8 || (form == CK_BFLOAT16 && count % (2 * STEPS_AT_ONCE) == 0));
+                int is_held = form == CK_INT8 ? rows <= 2 * FEW_ROWS
+                                              : form == CK_BFLOAT16 && rows <= FEW_ROWS && count % (2 * STEPS_AT_ONCE) == 0;
                 if (!is_held) {
                     if (form == CK_INT8) fill_strip(CK_INT8, panel, K, k, count, largest + j, strip);
                     else if (form == CK_FLOAT32) fill_strip(CK_FLOAT32, panel, K, k, count, largest + j, strip);

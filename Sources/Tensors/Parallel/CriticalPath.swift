@@ -10,8 +10,8 @@ package final class CriticalPath: Sendable {
     @TaskLocal static var current: CriticalPath?
 
     private let now: @Sendable () -> Double
-    /// The time of all tasks so far that a longer task beside them hides.
-    private let hidden = Mutex(0.0)
+    /// The time so far that counts towards neither result: the timing itself, and for the span also tasks beside a longer one.
+    private let excluded = Mutex((total: 0.0, span: 0.0))
 
     private init(now: @escaping @Sendable () -> Double) { self.now = now }
 
@@ -23,14 +23,16 @@ package final class CriticalPath: Sendable {
 
     /// Does tasks that could run at the same time.
     func fork(_ tasks: Int, _ body: (Int) -> Void) {
-        let spans = (0..<tasks).map { task in time { body(task) }.span }
-        hidden.withLock { $0 += spans.reduce(0, +) - (spans.max() ?? 0) }
+        let (before, start) = (excluded.withLock { $0 }, now())
+        let times = (0..<tasks).map { task in time { body(task) } }
+        let (total, span) = (times.reduce(0) { $0 + $1.total }, times.map(\.span).max() ?? 0), elapsed = now() - start
+        excluded.withLock { $0 = (before.total + elapsed - total, before.span + elapsed - span) }
     }
 
     private func time(_ work: () -> Void) -> (total: Double, span: Double) {
-        let (before, start) = (hidden.withLock { $0 }, now())
+        let (before, start) = (excluded.withLock { $0 }, now())
         work()
-        let total = now() - start
-        return (total, total - (hidden.withLock { $0 } - before))
+        let elapsed = now() - start, after = excluded.withLock { $0 }
+        return (elapsed - (after.total - before.total), elapsed - (after.span - before.span))
     }
 }
