@@ -36,8 +36,8 @@ struct BenchModel: Sendable {
     }
 
     /// The model in a directory in Hugging Face layout, without its end-of-text tokens.
-    init(_ folder: URL, named name: String, weights use: WeightUse) throws {
-        let model = try ModelDirectory(folder, weights: use)
+    init(_ folder: URL, named name: String, weights use: WeightUse, precision: Precision = .exact) throws {
+        let model = try ModelDirectory(folder, weights: use, precision: precision)
         let sizes = model.transformer.architecture
         guard sizes.contextLength >= 80 && sizes.vocabulary >= 2 else {
             throw BadInput(

@@ -2,7 +2,7 @@ import Autodidact
 public import Composition
 import LanguageModel
 import Reports
-import Tensors
+public import Tensors
 
 /// A benchmark of the engine on this machine: the arguments of `autodidact bench`.
 ///
@@ -18,6 +18,8 @@ public struct BenchRequest: Sendable, Hashable, Codable {
     public var only: String?
     /// Whether the weights of `model` are quantised to 8 bits, for work that does not train them.
     public var uses8BitWeights = false
+    /// The precision of `model`, for work that does not train its weights; nil for exact.
+    public var precision: Precision?
 
     /// The names of the synthetic models.
     public static let syntheticModels = BenchModel.sizes.map(\.name)
@@ -60,6 +62,9 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         if uses8BitWeights && (model == nil || work?.changesWeights != false) {
             throw BadInput("--weights is for --model with --work sample, adapter, encode or machine")
         }
+        if precision == .fastest && (model == nil || work?.changesWeights != false) {
+            throw BadInput("--precision fastest is for --model with --work sample, adapter, encode or machine")
+        }
         guard model != nil || only != nil else { return }
         if work == .scaling { throw BadInput("--work scaling measures models of its own; leave --model and --only out") }
         if work == .sandbox { throw BadInput("--work sandbox measures no model; leave --model and --only out") }
@@ -94,7 +99,7 @@ public struct BenchRequest: Sendable, Hashable, Codable {
     }
 
     private func benched(_ own: ModelShelf.Place?, weights use: WeightUse) throws -> [BenchModel] {
-        if let own { return [try BenchModel(own.folder, named: shortName(own.name), weights: use)] }
+        if let own { return [try BenchModel(own.folder, named: shortName(own.name), weights: use, precision: precision ?? .exact)] }
         return try BenchModel.sizes.filter { only == nil || only == $0.name }.map { try BenchModel($0) }
     }
 }

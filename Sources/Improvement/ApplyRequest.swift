@@ -1,10 +1,13 @@
 import Autodidact
+import Backends
 public import Composition
 import Foundation
+import LanguageModel
 import Randomness
 import Reports
 public import RunStore
 import TaskLibrary
+public import Tensors
 import Texts
 
 /// A request to answer the rows of a file with the weights of a run: all arguments of `autodidact apply`.
@@ -22,10 +25,25 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var output: String
     /// The prompt's column, or several with commas between them, if the file's differ from those that the model learned from.
     public var promptField: String?
+    /// The precision of a local model; nil for the one at which the result was tested.
+    public var precision: Precision?
+    /// Whether the weights of a local model are quantised to 8 bits.
+    public var uses8BitWeights = false
 
     /// A request.
     public init(run: String, file: String, output: String, promptField: String? = nil) {
         (self.run, self.file, self.output, self.promptField) = (run, file, output, promptField)
+    }
+
+    /// Decodes a request of this or an earlier release.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        self.init(
+            run: try container.decode(String.self, forKey: .run), file: try container.decode(String.self, forKey: .file),
+            output: try container.decode(String.self, forKey: .output),
+            promptField: try container.decodeIfPresent(String.self, forKey: .promptField))
+        precision = try container.decodeIfPresent(Precision.self, forKey: .precision)
+        uses8BitWeights = try container.decodeIfPresent(Bool.self, forKey: .uses8BitWeights) ?? false
     }
 
     /// The outcome of `apply`.
@@ -40,6 +58,10 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         public let resumed: Int
         /// The rows without a response, because their prompt is empty or too long for the model.
         public let unanswered: Int
+        /// The precision at which the model answered; nil at a service.
+        public let precision: Precision?
+        /// The arithmetic of its matrix products; nil at a service.
+        public let arithmetic: Arithmetic?
     }
 
     /// Writes each row as it was, with the model's `response` and its calibrated `confidence`.
@@ -53,14 +75,18 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         for caveat in source.run.caveats { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
         return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
-            let answerer = try await Answerer(source, in: store, host: host)
+            let policy = try await policy(of: source.run, in: store, host: host), computed = PrecisionInForce(of: policy)
+            if let note = computed?.note(answeringFor: source.run.manifest) { environment.notify("note: " + note) }
+            let answerer = try await Answerer(source, policy: policy, host: host)
             let format: RowOutput =
                 separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
             let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
             if (response, confidence) != ("response", "confidence") {
                 environment.notify("note: \(file) has such a column already, so the new ones are '\(response)' and '\(confidence)'")
             }
-            let key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
+            var key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
+            // Exact answers add nothing, so that the partial output of an earlier release is resumed.
+            if let computed, computed != .exact { key += " \(computed)" }
             var partial = try PartialOutput(
                 destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
             let (resumed, work) = (
@@ -80,8 +106,31 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             }
             try partial.complete()
             return Summary(
-                runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered)
+                runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
+                precision: computed?.precision, arithmetic: computed?.arithmetic)
         }
+    }
+
+    /// Opens the incumbent of a run: as the run did, unless the request asks for other weights or another precision.
+    private func policy(of run: RunOverview, in store: RunStore, host: ProgramHost) async throws -> any Policy {
+        let (manifest, environment) = (run.manifest, host.environment), settings = try ResolvedSettings(of: manifest)
+        let precision = precision ?? Precision(testedIn: manifest)
+        if manifest.isTrainedElsewhere {
+            try precision.checkIsExact(forRemote: manifest.model)
+            if uses8BitWeights { throw BadInput("--weights is for local models, and '\(manifest.model)' is remote; leave it out") }
+        }
+        guard uses8BitWeights || precision != Precision(settings.run.precision) else {
+            let trained = try await TrainedPolicy(
+                manifest.exactModel, settings: settings.run, backend: settings.backend, environment: environment, host: host)
+            try await trained.restoreIncumbent(of: manifest.runID, in: store)
+            return trained.policy
+        }
+        let weights = try StoredWeights(
+            of: run, in: store, on: try await environment.shelf(with: [manifest.exactModel]),
+            weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision)
+        return EmbeddedPolicy(
+            weights.opened.directory, name: weights.opened.name, conversation: try weights.opened.conversation(of: settings.run),
+            adapter: weights.adapter, cores: environment.cores)
     }
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
@@ -152,12 +201,9 @@ private struct Answerer {
     /// The held-out problems on which a run without a recorded calibration is calibrated.
     private static let calibrationProblems = 200
 
-    init(_ source: AnswerSource, in store: RunStore, host: ProgramHost) async throws {
+    init(_ source: AnswerSource, policy: any Policy, host: ProgramHost) async throws {
         let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
-        let trained = try await TrainedPolicy(
-            manifest.exactModel, settings: settings.run, backend: settings.backend, environment: host.environment, host: host)
-        try await trained.restoreIncumbent(of: manifest.runID, in: store)
-        policy = trained.policy
+        self.policy = policy
         isFlat = source.isFlat
         let space: ResponseSpace
         if let record = source.record, record.result?.weightsHash == source.run.weightsHash {

@@ -27,6 +27,7 @@ struct ImprovementRecord: Sendable, Codable {
     let id: String
     /// Seconds since 1970.
     let createdAt: Double
+    /// The request with the model and the precision that were chosen; without a precision it is of an earlier release, and exact.
     let request: ImprovementRequest
     /// The files that the rows came from, as messages name them.
     let files: JobFiles

@@ -4,6 +4,7 @@ import Foundation
 public import Reports
 public import RunStore
 public import TaskLibrary
+public import Tensors
 
 /// A request to improve a model on a file within a time limit: all arguments of `autodidact improve`.
 ///
@@ -37,6 +38,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var settings: [String] = []
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined = false
+    /// The precision of all stages and of the test; nil for the fastest if an adapter of a local model is trained, else exact.
+    public var precision: Precision?
 
     /// The time limit unless another is given: twenty minutes.
     public static let defaultSeconds = 1_200.0

@@ -52,6 +52,7 @@ final class Improver {
         watch = Stopwatch(clock: clock, from: beforeDownload)
 
         model = try await StageModel(name, request: request, instruction: prepared.instruction, endsLines: true, host: host)
+        request.precision = model.precision
         let limit = try prepared.fit(to: model.trained.policy), bytes = try prepared.job.file()
         for note in prepared.notes { environment.notify("note: " + note) }
         job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
@@ -94,9 +95,10 @@ final class Improver {
             throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
         }
         (task, self.job) = (opened, job)
+        var request = record.request
+        request.precision = request.precision ?? .exact
         model = try await StageModel(
-            record.exactModel, request: record.request, instruction: record.instruction, endsLines: record.header.keepsConversations,
-            host: host)
+            record.exactModel, request: request, instruction: record.instruction, endsLines: record.header.keepsConversations, host: host)
         try await host.prepare(backend: model.backend)
         let clock = host.environment.world.clock
         let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: record.maximumTokens, clock: clock)
@@ -148,6 +150,7 @@ final class Improver {
             "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
             "evaluation.stopsEarly": "true", "retention.tasks": "",
         ]) { $1 }
+        if model.precision != .exact { settings["precision"] = model.precision.rawValue }
         if !record.instruction.isEmpty { settings["instruction"] = record.instruction }
         let own = try RecipeCatalogue.recipe(named: plan.recipe).settingLines.map(\.key)
         settings.merge(model.overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
@@ -222,6 +225,8 @@ final class Improver {
             beside: baselines, isChanged: stages.contains(where: \.isPromoted))
         (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary)
+        let computed = PrecisionInForce(of: model.trained.policy)
+        (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
         result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
         result.suspects = record.contradictions + result.suspects
@@ -246,6 +251,7 @@ private struct StageModel {
     let trained: TrainedPolicy
     let backend: BackendSettings
     let defaults: TrainingDefaults
+    let precision: Precision
     /// The user's own settings.
     let overrides: [String: String]
     /// The state before any stage.
@@ -261,6 +267,7 @@ private struct StageModel {
         let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
         for assignment in assignments {
             let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
+            if key == "precision" { throw BadInput("--set precision: it holds for the test too; name it with --precision") }
             if reserved.contains(where: key.hasPrefix) {
                 throw BadInput(
                     "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
@@ -277,8 +284,18 @@ private struct StageModel {
             $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
         }
         var overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+        if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
+        func precision(withAdapter: Bool) throws(BadInput) -> Precision {
+            if request.precision == .fastest && !withAdapter {
+                throw BadInput(
+                    "--precision fastest needs an adapter, and all weights of model '\(name)' would be trained; "
+                        + "use --set adapter.rank=16, or leave --precision out")
+            }
+            return request.precision ?? (withAdapter ? .fastest : .exact)
+        }
         func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
-            let own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
+            var own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
+            own["precision"] = try precision(withAdapter: withAdapter).rawValue
             let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
             let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
             let policy = try await TrainedPolicy(
@@ -301,6 +318,7 @@ private struct StageModel {
             model = try await opened(withAdapter: hasAdapter)
         }
         (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
+        self.precision = try precision(withAdapter: hasAdapter)
         defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
         base = try await trained.policy.snapshot()
     }

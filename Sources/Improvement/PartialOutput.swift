@@ -8,7 +8,7 @@ import Texts
 struct PartialOutput {
     /// The part of the output that is known to be on disk.
     struct State: Codable {
-        /// Identifies input and weights: a partial output of others is not continued.
+        /// Identifies input, weights and precision: a partial output of others is not continued.
         let key: String
         var rows = 0
         var unanswered = 0
@@ -34,7 +34,8 @@ struct PartialOutput {
             }
             guard earlier.key == key, earlier.bytes <= size else {
                 throw BadInput(
-                    "--output: '\(partial.path)' is left from other rows or another run, or is damaged; remove it, or choose another path")
+                    "--output: '\(partial.path)' is left from other rows or another run or precision, or is damaged; "
+                        + "remove it, or choose another path")
             }
             state = earlier
         } else {

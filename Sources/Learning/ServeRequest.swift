@@ -7,6 +7,7 @@ import Logging
 import Reports
 public import RunStore
 public import Serving
+public import Tensors
 import Texts
 
 /// A request to serve a model over the OpenAI API, which may learn from feedback: the options of `autodidact serve`.
@@ -47,6 +48,10 @@ public struct ServeRequest: Sendable {
     public var limits: ServeLimits
     /// The settings for learning from feedback; nil to only serve.
     public var learning: LearningRequest?
+    /// The precision of answers and of training runs; nil for the one at which a run or an exported adapter was tested, else exact.
+    public var precision: Precision?
+    /// Whether the weights of any source are quantised to 8 bits.
+    public var uses8BitWeights = false
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -104,15 +109,23 @@ public struct ServeRequest: Sendable {
         let shelf = try environment.shelf()
         func model(_ name: String, adapter: String? = nil, weights: WeightUse = .frozen) async throws -> ServedModel {
             try await shelf.fetch([name], environment: environment)
-            return try ServedModel(name, adapterFolder: adapter, conversation: conversation, on: shelf, weights: weights)
+            let use = uses8BitWeights ? .frozenIn8Bits : weights
+            return try ServedModel(
+                name, adapterFolder: adapter, conversation: conversation, on: shelf, weights: use,
+                precision: try precision ?? (use == .changing ? .exact : Precision(testedWithAdapter: adapter)))
         }
         func incumbent(of name: String) async throws -> ServedModel {
             let store = try openStore()
             // The server's own runs become `last`, and a restart with the same request must find the same model.
             let original = learning != nil && name == "last" ? try store.runs().first { !LessonFiles.areLearned(by: $0.manifest) } : nil
             let run = try original ?? store.run(name)
+            if uses8BitWeights && learning != nil {
+                throw BadInput("--weights 8bit: --learn trains and tests run \(run.id) with its exact weights; leave one of them out")
+            }
             try await shelf.fetch([run.manifest.exactModel], environment: environment)
-            return try ServedModel(incumbentOf: run, in: store, storeOption: storeOption, conversation: conversation, on: shelf)
+            return try ServedModel(
+                incumbentOf: run, in: store, storeOption: storeOption, conversation: conversation, on: shelf,
+                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision ?? Precision(testedIn: run.manifest))
         }
         switch source {
         case .model(let name, let adapter, let weights): return try await model(name, adapter: adapter, weights: weights)
@@ -147,12 +160,12 @@ public struct ServeRequest: Sendable {
             learning?.engine ?? EngineSwitch(model.engine(batch, cores: cores)), as: served, at: address, token: token,
             limits: .init(connections: limits.connections, bodyBytes: limits.bodyKiB << 10, drain: .seconds(limits.drainSeconds)),
             clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: learning?.journal)
-        let format = model.conversation.format.name
+        let (format, computed) = (model.conversation.format.name, model.computed)
         let (result, isDrained) = try await server.serve { address in
             try await work(
                 RunningServer(
                     model: served.name, address: "http://\(address)/v1", conversation: format, context: batch.context,
-                    sequences: batch.rows, waiting: batch.waiting))
+                    sequences: batch.rows, waiting: batch.waiting, precision: computed.precision, arithmetic: computed.arithmetic))
         }
         guard isDrained else {
             throw WorkFailed("requests that were still open after \(limits.drainSeconds) s were cut off; see --drain")
@@ -175,6 +188,10 @@ public struct RunningServer: Sendable, Hashable, Codable {
     public let sequences: Int
     /// The sequences that may be queued.
     public let waiting: Int
+    /// The precision of its answers; nil only if decoded from the output of an earlier release.
+    public let precision: Precision?
+    /// The arithmetic of its matrix products; nil if `precision` is.
+    public let arithmetic: Arithmetic?
 
     /// The URL of the page that shows a learning server's progress.
     public var page: String { String(address.dropLast("v1".count)) }

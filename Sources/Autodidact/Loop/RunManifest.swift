@@ -36,7 +36,7 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public let seed: UInt64
     /// The resolved settings tree, as JSON with sorted keys; reloads to itself.
     public internal(set) var settings: String
-    /// Versions that decide results: engine, gate, verifier, toolchain.
+    /// Versions that decide results: engine, gate, verifier, toolchain, instruction set, precision and arithmetic.
     public internal(set) var versions: [String: String]
     /// When the run was created; a label, never read by the loop.
     public let createdAt: Double
@@ -121,6 +121,9 @@ public struct ModelSource: Sendable, Hashable, Codable {
 }
 
 extension RunManifest {
+    /// The keys of `versions` for the precision and the arithmetic of a local model; runs of earlier releases lack them, and were exact.
+    package static let precisionKey = "precision", arithmeticKey = "arithmetic"
+
     /// The adapter that the run trains; nil if it trains all weights.
     ///
     /// Unreadable settings give nil, because this only describes a run; resuming it parses the settings strictly.

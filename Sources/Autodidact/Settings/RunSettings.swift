@@ -15,6 +15,9 @@ public struct RunSettings: Sendable, Hashable, Codable {
     /// The system message of every conversation; empty for the conversation format's default.
     public var instruction = ""
 
+    /// The precision of products with the frozen weights under an adapter.
+    public var precision = RunPrecision.exact
+
     /// How the embedded engine computes gradients.
     public var training = TrainingSettings()
 
@@ -67,6 +70,7 @@ public struct RunSettings: Sendable, Hashable, Codable {
             safety: try container.decode(SafetySettings.self, forKey: .safety),
             audit: try container.decode(AuditSettings.self, forKey: .audit))
         instruction = try container.decodeIfPresent(String.self, forKey: .instruction) ?? instruction
+        precision = try container.decodeIfPresent(RunPrecision.self, forKey: .precision) ?? precision
         training = try container.decodeIfPresent(TrainingSettings.self, forKey: .training) ?? training
     }
 
@@ -79,6 +83,9 @@ public struct RunSettings: Sendable, Hashable, Codable {
         }
         try CountLimits.check(maximumTokens, key: "maximumTokens", from: 0, upTo: CountLimits.repetitions)
         try adapter.validate()
+        if precision != .exact && !adapter.isUsed {
+            throw .noEffect(key: "precision", because: "it needs a local model with an adapter; set adapter.rank, or leave it out")
+        }
         try evaluation.validate()
         if evaluation.stopsEarly && generations > 1 {
             throw .conflict(key: "generations", value: "\(generations)", allowed: "1", other: "evaluation.stopsEarly", otherValue: "true")
@@ -111,6 +118,7 @@ public struct RunSettings: Sendable, Hashable, Codable {
             "maximumTokens": "token limit of a response for a task from a file, in training and evaluation; 0 = 256",
             "conversation": "how the model is prompted: auto (by its chat template, else plain) or a format's name, such as chatml",
             "instruction": "the system message of every conversation; empty = the conversation format's default",
+            "precision": "exact (fp32), or fastest: 16-bit products with the frozen weights under an adapter",
         ]
         let groups = [
             ("adapter.", AdapterSettings.help), ("evaluation.", EvaluationSettings.help), ("gate.", GateSettings.help),
@@ -121,6 +129,14 @@ public struct RunSettings: Sendable, Hashable, Codable {
             group.1.reduce(into: all) { $0[group.0 + $1.key] = $1.value }
         }
     }
+}
+
+/// The values of the setting `precision`, which name the cases of the embedded engine's `Precision`.
+public enum RunPrecision: String, Sendable, Hashable, Codable, CaseIterable {
+    /// fp32 throughout.
+    case exact
+    /// The 16-bit arithmetic that the processor runs fastest.
+    case fastest
 }
 
 /// The settings for gradient computation in the embedded engine.

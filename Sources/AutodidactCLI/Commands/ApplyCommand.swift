@@ -19,15 +19,21 @@ struct ApplyCommand: AsyncParsableCommand {
     var path: String
     @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
     var promptField: String?
+    @OptionGroup var precision: PrecisionOptions
     @OptionGroup var remote: RemoteOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
+    private var request: ApplyRequest {
+        var request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
+        (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        return request
+    }
+
     mutating func run() async throws {
-        let (console, store) = (output.console, try store.openExisting())
-        let request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
+        let (console, store, request) = (output.console, try store.openExisting(), request)
         let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
         let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
         do {

@@ -28,7 +28,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     private var request: BenchRequest {
         var request = BenchRequest(work: work, model: model, only: only)
-        request.uses8BitWeights = precision.weights == .eightBits
+        (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         return request
     }
 

@@ -53,7 +53,7 @@ struct EvalCommand: AsyncParsableCommand {
     private var request: EvalRequest {
         var request = EvalRequest(model: model, task: task.own.request(task.task), problems: problems, samplesPerProblem: samplesPerProblem)
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
-        (request.conversation, request.uses8BitWeights) = (conversation, precision.weights == .eightBits)
+        (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
         return request
     }

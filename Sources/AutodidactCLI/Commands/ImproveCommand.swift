@@ -5,6 +5,7 @@ import Improvement
 import Reports
 import Synchronization
 import TaskLibrary
+import Tensors
 
 struct ImproveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -34,6 +35,8 @@ struct ImproveCommand: AsyncParsableCommand {
     var answerField: String?
     @Option(help: "The random seed. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
+    @Option(help: "\(PrecisionOptions.help). (default: fastest if an adapter of a local model is trained, else exact)")
+    var precision: Precision?
     @Option(
         name: .customLong("set"), parsing: .upToNextOption,
         help: ArgumentHelp("Replace a planned setting in each stage that has it.", valueName: "key=value"))
@@ -70,7 +73,7 @@ struct ImproveCommand: AsyncParsableCommand {
         }
         let texts = [file, model, test, database, instruction, promptField, answerField]
         if texts.contains(where: { $0 != nil }) || time != nil || kind != nil || seed != nil || !assignments.isEmpty
-            || programs.isUnconfined
+            || programs.isUnconfined || precision != nil
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
         }
@@ -80,7 +83,7 @@ struct ImproveCommand: AsyncParsableCommand {
         var request = ImprovementRequest(file: file ?? "", seconds: time ?? ImprovementRequest.defaultSeconds, model: model)
         (request.test, request.database, request.instruction, request.kind) = (test, database, instruction, kind)
         (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
-        (request.settings, request.isUnconfined) = (assignments, programs.isUnconfined)
+        (request.settings, request.isUnconfined, request.precision) = (assignments, programs.isUnconfined, precision)
         return request
     }
 

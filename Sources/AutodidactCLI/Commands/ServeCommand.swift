@@ -2,9 +2,11 @@ import ArgumentParser
 import Autodidact
 import Composition
 import Foundation
+import LanguageModel
 import Learning
 import RunStore
 import Serving
+import Tensors
 
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -46,18 +48,13 @@ struct ServeCommand: AsyncParsableCommand {
     func validate() throws {
         if let runName, let model { throw ValidationError("'\(runName)' names a run and --model '\(model)' a model; name one of them") }
         if adapter != nil && model == nil { throw ValidationError("--adapter needs --model, the model that it belongs to") }
-        if precision.weights != .exact && model == nil {
-            throw ValidationError("--weights needs --model; a run's incumbent is served as it was measured")
-        }
         if let name, name.isEmpty { throw ValidationError("--name is empty") }
         if let conversation { try ConversationHelp.check(conversation) }
     }
 
     mutating func run() async throws {
         let (console, store) = (output.console, store)
-        let request = ServeRequest(
-            source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
-            limits: server.limits, learning: try learning.request())
+        let request = try request()
         let environment = RunEnvironment(console, models: models, engine: engine, own: learning.own)
         do {
             try await request.run(environment: environment, storeOption: store.repeated) { server in
@@ -73,8 +70,16 @@ struct ServeCommand: AsyncParsableCommand {
         }
     }
 
+    private func request() throws -> ServeRequest {
+        var request = ServeRequest(
+            source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
+            limits: server.limits, learning: try learning.request())
+        (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        return request
+    }
+
     private var source: ServeRequest.Source {
-        if let model { return .model(model, adapter: adapter, weights: precision.use) }
+        if let model { return .model(model, adapter: adapter) }
         return runName.map(ServeRequest.Source.runOrModel) ?? .run("last")
     }
 
@@ -85,9 +90,10 @@ struct ServeCommand: AsyncParsableCommand {
             console.note("shutting down: open requests are answered first; interrupt again to end at once")
             signal.finish()
         } perform: {
+            let precision = [server.precision?.rawValue, server.arithmetic?.rawValue].compactMap(\.self).joined(separator: " in ")
             console.note(
                 "serving '\(server.model)' at \(server.address) (conversation \(server.conversation), context \(server.context), "
-                    + "\(server.sequences) sequences together)")
+                    + "\(server.sequences) sequences together, precision \(precision))")
             if learns { console.note("it learns from feedback: watch it at \(server.page)") }
             // A closed standard output is no reason to stop serving.
             do { if console.isJSON { try console.show(server, text: "") } } catch { console.note(errorMessage(for: error)) }

@@ -2,7 +2,6 @@ import ArgumentParser
 import Autodidact
 import Composition
 import Foundation
-import LanguageModel
 import Reports
 import RunStore
 import Tensors
@@ -85,22 +84,6 @@ struct EngineOptions: ParsableArguments {
         // More threads than cores wait for each other, and would make measured speeds wrong.
         throw ValidationError("--cores is \(count); allowed: from 1 up to \(all), the cores of this machine")
     }
-}
-
-/// The precision of a local model's weights for inference.
-struct PrecisionOptions: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "The precision of a local model's weights: exact, or 8bit for a quarter of the memory of fp32 and slightly different answers.")
-    )
-    var weights = Precision.exact
-
-    enum Precision: String, CaseIterable, ExpressibleByArgument {
-        case exact
-        case eightBits = "8bit"
-    }
-
-    var use: WeightUse { weights == .exact ? .frozen : .frozenIn8Bits }
 }
 
 /// The options of a command's output format.

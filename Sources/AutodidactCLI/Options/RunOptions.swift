@@ -6,6 +6,7 @@ import LanguageModel
 import Remote
 import Systems
 import TaskLibrary
+import Tensors
 import Texts
 
 /// Help and error texts on conversation formats.
@@ -96,6 +97,9 @@ struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The system message of every conversation; the same as --set instruction=…", valueName: "text"))
     var instruction: String?
 
+    @Option(help: "\(PrecisionOptions.help), and needs an adapter; the same as --set precision=… (default: exact)")
+    var precision: Precision?
+
     @Option(
         name: .customLong("from"),
         help: ArgumentHelp(
@@ -124,6 +128,7 @@ struct RunOptions: ParsableArguments {
         if isUngated { request.settings.append("gate.enabled=false") }
         if let conversation { request.settings.append("conversation=\(conversation)") }
         if let instruction { request.settings.append("instruction=\(instruction)") }
+        if let precision { request.settings.append("precision=\(precision.rawValue)") }
         request.settings += assignments
         return request
     }

@@ -52,7 +52,7 @@ struct ChangedSettings {
     /// The options that stand for settings.
     private static let named = [
         "generations": "--generations", "seed": "--seed", "levels": "--level", "retention.tasks": "--retain",
-        "maximumTokens": "--maximum-tokens", "conversation": "--conversation",
+        "maximumTokens": "--maximum-tokens", "conversation": "--conversation", "precision": "--precision",
     ]
     private static let gate = "gate.enabled"
 

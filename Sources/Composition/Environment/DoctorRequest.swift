@@ -30,13 +30,14 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
 
     private static let leastMemory = 1_000_000_000.0
 
-    /// Checks the instruction set, cores, memory, store, base model and sandbox.
+    /// Checks the instruction set, precision, cores, memory, store, base model and sandbox.
     public func run(environment: RunEnvironment = RunEnvironment()) async -> [Check] {
         let memory = Double(ProcessInfo.processInfo.physicalMemory)
         return [
             Check(
                 need: "instructions", isMet: true,
                 finding: MatrixProduct.instructionSet + (MatrixProduct.usesKernels ? ", own kernels" : ", products by the system's BLAS")),
+            Self.precision,
             Check(need: "cores", isMet: true, finding: "\(Cores.all.count)"),
             Check(
                 need: "memory", isMet: memory >= Self.leastMemory,
@@ -45,6 +46,14 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
             Self.seedling(environment),
             await Self.sandbox(),
         ]
+    }
+
+    /// The arithmetic of the fastest precision on this processor.
+    private static var precision: Check {
+        func arithmetic(_ form: FrozenForm?) -> String { Parameters([], frozen: form, precision: .fastest).arithmetic.rawValue }
+        // BLAS takes no frozen matrices but those in 8 bits.
+        let usual = arithmetic(MatrixProduct.usesKernels ? .bfloat16 : nil)
+        return Check(need: "precision", isMet: true, finding: "fastest multiplies in \(usual), with 8-bit weights in \(arithmetic(.int8))")
     }
 
     /// Starts the sandbox and runs one program in it; only tasks that run programs need it.

@@ -34,8 +34,10 @@ package enum Versions {
     package static let template = "template"
 
     /// The versions that a manifest records.
-    package static func all(for family: any TaskFamily, template: String?) -> [String: String] {
+    package static func all(for family: any TaskFamily, template: String?, precision: PrecisionInForce? = nil) -> [String: String] {
         var versions = engineOnly
+        versions[RunManifest.precisionKey] = precision?.precision.rawValue
+        versions[RunManifest.arithmeticKey] = precision?.arithmetic.rawValue
         (versions[GateRules.name], versions["verifier"], versions[Self.template]) = (GateRules.version, family.verifier.version, template)
         return versions
     }

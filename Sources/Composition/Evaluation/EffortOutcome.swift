@@ -1,5 +1,6 @@
 public import Autodidact
 public import Reports
+public import Tensors
 
 /// The accuracy of a test-time strategy, beside plain sampling of the same model with as many tokens.
 public struct EffortOutcome: Sendable, Encodable {
@@ -29,11 +30,15 @@ public struct EffortOutcome: Sendable, Encodable {
     public let leftOut: Int?
     /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
     public let votedBy: String?
+    /// The precision at which the model computed; nil for a remote model.
+    public let precision: Precision?
+    /// The arithmetic of its matrix products; nil for a remote model.
+    public let arithmetic: Arithmetic?
     /// The problems that were requested, including the skipped ones.
     let problems: Int
 
     private enum CodingKeys: CodingKey {
-        case model, task, effort, solver, n, accuracy, tokens, sample, vote, greedy, calibration, leftOut, votedBy
+        case model, task, effort, solver, n, accuracy, tokens, sample, vote, greedy, calibration, leftOut, votedBy, precision, arithmetic
     }
 
     /// A baseline on the same problems.
@@ -60,10 +65,12 @@ public struct EffortOutcome: Sendable, Encodable {
     }
 
     init(
-        _ measurement: SolverMeasurement, of effort: Effort, model: String, task: String, problems: Int, votedBy: String?
+        _ measurement: SolverMeasurement, of effort: Effort, model: any Policy, task: String, problems: Int, votedBy: String?
     ) throws(ComparisonError) {
         let solver = measurement.solver
-        (self.model, self.task, self.effort, self.solver) = (model, task, effort, solver.name)
+        (self.model, self.task, self.effort, self.solver) = (model.name, task, effort, solver.name)
+        let computed = PrecisionInForce(of: model)
+        (precision, arithmetic) = (computed?.precision, computed?.arithmetic)
         (n, accuracy, tokens) = (solver.share_P.count { $0 != nil }, solver.accuracy, solver.tokens)
         sample = try Rival(measurement.sample, behind: measurement)
         vote = try Rival(measurement.vote, behind: measurement)

@@ -1,5 +1,6 @@
 public import Autodidact
 public import Reports
+import Tensors
 
 /// The accuracy of a model on held-out problems, and its comparison with a second model if one was named.
 ///
@@ -23,14 +24,17 @@ public struct EvalOutcome: Sendable, Encodable {
     }
 
     /// The outcome of one or two models, on the problems that both have finished.
-    init(_ measurements: [AccuracyMeasurement], of models: [String], on task: OpenedTask) throws(ComparisonError) {
+    init(_ measurements: [AccuracyMeasurement], of models: [any Policy], on task: OpenedTask) throws(ComparisonError) {
         let count = measurements.map(\.result.outcomes.count).min() ?? 0
         let leftOut = measurements.reduce(0) { $0 + $1.leftOut }
         let results = measurements.map { $0.result.outcomes.count > count ? $0.result.restricted(toFirst: count) : $0.result }
         func json(_ place: Int) -> EvalResultJSON {
-            EvalResultJSON(
-                model: models[place], task: task.family.card.slug, result: results[place], leftOut: leftOut, votedBy: task.file?.votedBy,
-                notes: measurements[place].conditions + measurements[place].notes)
+            var json = EvalResultJSON(
+                model: models[place].name, task: task.family.card.slug, result: results[place], leftOut: leftOut,
+                votedBy: task.file?.votedBy, notes: measurements[place].conditions + measurements[place].notes)
+            let computed = PrecisionInForce(of: models[place])
+            (json.precision, json.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
+            return json
         }
         (summary, result) = (json(0), results[0])
         guard results.count > 1 else {

@@ -4,6 +4,7 @@ import LanguageModel
 import Remote
 import Reports
 import RunStore
+public import Tensors
 import Texts
 
 /// An evaluation of a model on a task's held-out problems: the arguments of `autodidact eval`.
@@ -34,6 +35,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var conversation = ConversationFormat.automatic
     /// Whether the weights of local models are quantised to 8 bits.
     public var uses8BitWeights = false
+    /// The precision of local models; nil for the one at which an exported `adapter` was tested, else exact.
+    public var precision: Precision?
     /// Backend settings of remote models and judges, such as `backend.connections=4`.
     public var settings: [String] = []
     /// Whether the endpoint answers that an interrupted evaluation has cached are reused.
@@ -58,7 +61,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         try await prepared(effort: nil, in: environment) { work in
             let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
             if let listing = work.listing { try World.system.disk.writeAtomically(Data(measurements[0].listing.utf8), to: listing) }
-            let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy.name), on: work.task)
+            let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy), on: work.task)
             noteShortage(outcome.result.outcomes.count + (outcome.summary.leftOut ?? 0), of: work.task, in: environment)
             try receive(outcome)
             if let failure = measurements[0].failure { throw failure }
@@ -145,12 +148,13 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     private func policies(
         _ names: [ModelName], on shelf: ModelShelf, backend: BackendSettings, keeping answers: KeptAnswers?, host: ProgramHost
     ) async throws -> [MeasuredPolicy] {
-        let keys = try host.environment.keys(for: names)
+        if names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: names[0].name) }
+        let keys = try host.environment.keys(for: names), precision = try precision ?? Precision(testedWithAdapter: adapter)
         var measured: [MeasuredPolicy] = []
         for (place, name) in names.enumerated() {
             var policy = try await MeasuredPolicy(
                 name, on: shelf, cores: host.environment.cores, conversation: conversation, adapter: place == 0 ? adapter : nil,
-                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, key: keys[place], settings: backend, host: host)
+                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision, key: keys[place], settings: backend, host: host)
             if let answers { policy.keep(answers) }
             measured.append(policy)
         }
@@ -211,7 +215,7 @@ private struct PreparedEvaluation: Sendable {
             environment.notify("note: " + (spent ?? "the result is that of the first \(done) of \(counted(problems.count, "problem"))"))
         }
         let outcome = try EffortOutcome(
-            measurement, of: effort, model: measured.policy.name, task: family.card.slug, problems: problems.count,
+            measurement, of: effort, model: measured.policy, task: family.card.slug, problems: problems.count,
             votedBy: task.file?.votedBy)
         return (outcome, end.failure)
     }

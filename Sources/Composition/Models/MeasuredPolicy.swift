@@ -24,18 +24,20 @@ package struct MeasuredPolicy: Sendable {
 
     /// Opens a model.
     ///
-    /// - Parameter adapter: The folder of a PEFT adapter, for a local model.
+    /// - Parameters:
+    ///   - adapter: The folder of a PEFT adapter, for a local model.
+    ///   - weights, precision: Those of a local model.
     package init(
         _ model: ModelName, on shelf: ModelShelf, cores: Cores, conversation: String, adapter: String? = nil,
-        weights: WeightUse = .frozen, key: Secret?,
-        settings: BackendSettings, host: ProgramHost
+        weights: WeightUse = .frozen, precision: Precision = .exact, key: Secret?, settings: BackendSettings, host: ProgramHost
     ) async throws {
         if adapter != nil, let url = model.url {
             throw BadInput("--adapter is for local models, and '\(model.name)' is at \(url)")
         }
         switch model {
         case .here(let place):
-            await self.init(try OpenedModel(place, weights: weights).policy(cores, conversation: conversation, adapterFolder: adapter))
+            let opened = try OpenedModel(place, weights: weights, precision: precision)
+            await self.init(try opened.policy(cores, conversation: conversation, adapterFolder: adapter))
         case .service(let address):
             let service = try await host.service(
                 address, key: key, conversation: conversation, settings: settings, seed: SeedTree(root: 0))

@@ -4,6 +4,7 @@ public import LanguageModel
 import Remote
 import Reports
 public import RunStore
+public import Tensors
 
 /// A model, named as `--model` names it: `seedling`, a folder, a GGUF file, `OWNER/NAME` on the Hugging Face hub, or an address.
 ///
@@ -32,6 +33,8 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     public var conversation: String
     /// Backend settings of a remote model, such as `backend.connections=4`.
     public var settings: [String]
+    /// The precision of a local model's frozen weights; nil for the one at which an exported `adapter` was tested, else exact.
+    public var precision: Precision?
 
     /// A request for the model of that name.
     public init(_ name: String, adapter: String? = nil, conversation: String = ConversationFormat.automatic, settings: [String] = []) {
@@ -40,7 +43,7 @@ public struct ModelRequest: Sendable, Hashable, Codable {
 
     /// Loads a local model; a model of the hub is downloaded first if it is not in the cache.
     ///
-    /// - Parameter weights: `frozen` takes less memory, but then only an adapter can be trained.
+    /// - Parameter weights: `frozen` takes less memory, but then only an adapter can be trained. The fastest precision needs it.
     /// - Throws: `BadInput` for an unknown name or a remote model; `HubError`, `ModelDirectoryError`, `AdapterError` or
     ///   `ConversationError` if the files cannot be fetched or used.
     public func open(weights: WeightUse = .changing, environment: RunEnvironment = RunEnvironment()) async throws -> EmbeddedPolicy {
@@ -49,7 +52,9 @@ public struct ModelRequest: Sendable, Hashable, Codable {
             throw BadInput("model '\(model.name)' is remote, and open() loads local models; use withPolicy, which closes the connection")
         }
         _ = try RemoteSettings.resolved(settings, for: [model])
-        return try OpenedModel(place, weights: weights).policy(environment.cores, conversation: conversation, adapterFolder: adapter)
+        let precision = try precision ?? (weights == .changing ? .exact : Precision(testedWithAdapter: adapter))
+        return try OpenedModel(place, weights: weights, precision: precision)
+            .policy(environment.cores, conversation: conversation, adapterFolder: adapter)
     }
 
     /// Opens a local or remote model for inference, and closes its connections when `work` ends.
@@ -59,10 +64,12 @@ public struct ModelRequest: Sendable, Hashable, Codable {
         environment: RunEnvironment = RunEnvironment(), _ work: (any Policy) async throws -> Result
     ) async throws -> Result {
         let model = try await environment.model(named: name)
+        if model.url != nil { try precision?.checkIsExact(forRemote: model.name) }
         return try await ProgramHost.with(in: environment) { host in
             let measured = try await MeasuredPolicy(
                 model, on: try environment.shelf(), cores: environment.cores, conversation: conversation, adapter: adapter,
-                key: try environment.key(for: [model]), settings: try RemoteSettings.resolved(settings, for: [model]), host: host)
+                precision: try precision ?? Precision(testedWithAdapter: adapter), key: try environment.key(for: [model]),
+                settings: try RemoteSettings.resolved(settings, for: [model]), host: host)
             return try await work(measured.policy)
         }
     }
@@ -74,16 +81,20 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     /// print(await policy.weightsHash)
     /// ```
     ///
-    /// - Parameter run: The run's id, a prefix of the id, or `last`.
+    /// - Parameters:
+    ///   - run: The run's id, a prefix of the id, or `last`.
+    ///   - precision: Nil for the one at which the run was tested. At the fastest the model's weights are frozen.
     /// - Throws: `StoreError` for an unknown run, `BadInput` if a training service keeps its weights, or the errors of `open`.
     public static func open(
-        run: String, in store: RunStore, environment: RunEnvironment = RunEnvironment()
+        run: String, in store: RunStore, precision: Precision? = nil, environment: RunEnvironment = RunEnvironment()
     ) async throws -> EmbeddedPolicy {
         let run = try store.run(run), manifest = run.manifest
         if manifest.isTrainedElsewhere {
             throw BadInput("run \(run.id) was trained at a service, which keeps its weights; export the model, and open its folder")
         }
-        let weights = try StoredWeights(of: run, in: store, on: try await environment.shelf(with: [manifest.exactModel]))
+        let (precision, shelf) = (precision ?? Precision(testedIn: manifest), try await environment.shelf(with: [manifest.exactModel]))
+        let weights = try StoredWeights(
+            of: run, in: store, on: shelf, weights: precision == .exact ? .changing : .frozen, precision: precision)
         let conversation = try weights.conversation(asIn: manifest)
         return EmbeddedPolicy(
             weights.opened.directory, name: run.id, conversation: conversation, adapter: weights.adapter, cores: environment.cores)

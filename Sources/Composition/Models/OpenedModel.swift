@@ -13,19 +13,37 @@ package struct OpenedModel: Sendable {
     package let taughtTasks: [String]
 
     /// Loads a model by its name or path, with its weights in the form that `use` needs.
-    package init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
-        try self.init(try shelf.place(name), weights: use)
+    package init(_ name: String, on shelf: ModelShelf, weights use: WeightUse = .changing, precision: Precision = .exact) throws {
+        try self.init(try shelf.place(name), weights: use, precision: precision)
     }
 
     /// Reads a model that was found.
-    package init(_ place: ModelShelf.Place, weights use: WeightUse = .changing) throws {
-        try self.init(place, ModelDirectory(place.folder, weights: use))
+    ///
+    /// - Throws: Also `BadInput` if the fastest precision is asked for weights that may change.
+    package init(_ place: ModelShelf.Place, weights use: WeightUse = .changing, precision: Precision = .exact) throws {
+        if use == .changing && precision != .exact {
+            throw BadInput("precision \(precision.rawValue) is for frozen weights; open model '\(place.name)' with weights: .frozen")
+        }
+        try self.init(place, ModelDirectory(place.folder, weights: use, precision: precision))
     }
 
-    /// Loads a model for a speed probe: a small model stands in for the weights of a large one.
-    package init(toTry place: ModelShelf.Place, weights use: WeightUse) throws {
-        try self.init(
-            place, ModelDirectory(place.folder, weights: use, orStandInBeyond: SpeedProbe.largestModel, ofAbout: SpeedProbe.sizeOfStandIn))
+    /// Loads the model of a run for a speed probe: a small model stands in for the weights of a large one.
+    package init(toTry place: ModelShelf.Place, for settings: RunSettings) throws {
+        let directory = try ModelDirectory(
+            place.folder, weights: settings.weightUse, precision: Precision(settings.precision), orStandInBeyond: SpeedProbe.largestModel,
+            ofAbout: SpeedProbe.sizeOfStandIn)
+        try self.init(place, directory)
+    }
+
+    /// The model with the frozen weights of a snapshot in place of its own.
+    init(_ place: ModelShelf.Place, holding weights: SafetensorsFile, as use: WeightUse, precision: Precision) throws {
+        let base = try ModelDirectory(place.folder, weights: use)
+        let transformer = try Transformer(
+            base.transformer.architecture, loading: SafetensorsCollection(weights), name: weights.name, use: use, precision: precision)
+        let directory = ModelDirectory(
+            configuration: base.configuration, generation: base.generation, tokenizer: base.tokenizer, transformer: transformer,
+            chatTemplate: base.chatTemplate)
+        try self.init(place, directory)
     }
 
     private init(_ place: ModelShelf.Place, _ directory: ModelDirectory) throws {
@@ -50,6 +68,11 @@ package struct OpenedModel: Sendable {
             ConversationFormat(named: name, template: template ?? directory.chatTemplate), tokenizer: directory.tokenizer)
     }
 
+    /// The conversation format and instruction of a run with these settings.
+    package func conversation(of settings: RunSettings) throws(ConversationError) -> ConversationEncoder {
+        try conversation(settings.conversation).instructed(settings.instruction)
+    }
+
     /// The model as a policy with the named conversation format, and with the adapter in a folder if one is named.
     ///
     /// - Throws: `ConversationError` or `AdapterError`.
@@ -66,7 +89,7 @@ package struct OpenedModel: Sendable {
     ///
     /// - Throws: `ConversationError`, or `SettingsError` if an adapter's target is not a layer of its own in this model.
     package func policy(_ cores: Cores, of settings: RunSettings) throws -> EmbeddedPolicy {
-        let conversation = try conversation(settings.conversation).instructed(settings.instruction)
+        let conversation = try conversation(of: settings)
         guard let configuration = AdapterConfiguration(settings.adapter) else {
             return EmbeddedPolicy(directory, name: name, conversation: conversation, cores: cores)
         }

@@ -3,6 +3,7 @@ import Backends
 import LanguageModel
 import Randomness
 package import Remote
+import Tensors
 import Texts
 
 /// A local or remote policy to train.
@@ -36,7 +37,9 @@ package struct TrainedPolicy: Sendable {
         switch model {
         case .here(let place):
             let opened: OpenedModel
-            do { opened = try OpenedModel(place, weights: settings.weightUse) } catch ModelDirectoryError.adapter(let path, let base) {
+            do {
+                opened = try OpenedModel(place, weights: settings.weightUse, precision: Precision(settings.precision))
+            } catch ModelDirectoryError.adapter(let path, let base) {
                 throw BadInput(
                     "\(path) is an adapter\(base.isEmpty ? "" : " of '\(base.shown)'"), not a model; if a run made it, continue from "
                         + "that run with --from RUN; else "
@@ -60,7 +63,7 @@ package struct TrainedPolicy: Sendable {
 
     /// The policy of a run: the one that is open already, else the model of that name.
     ///
-    /// - Throws: Also `BadInput` if the open policy has another adapter, conversation format or instruction than the run records.
+    /// - Throws: Also `BadInput` if the open policy has another adapter, precision, conversation format or instruction than the run records.
     package static func of(
         _ run: ComposedRun, opened: TrainedPolicy?, named name: String, environment: RunEnvironment, host: ProgramHost
     ) async throws -> TrainedPolicy {
@@ -71,10 +74,11 @@ package struct TrainedPolicy: Sendable {
         }
         try run.check(opened.model)
         guard run.settings.adapter == opened.settings.adapter, run.settings.instruction == opened.settings.instruction,
+            run.settings.precision == opened.settings.precision,
             [opened.settings.conversation, opened.conversation].contains(run.settings.conversation)
         else {
             throw BadInput(
-                "model '\(opened.model.name)' was opened with another adapter, conversation or instruction than the run has; "
+                "model '\(opened.model.name)' was opened with another adapter, precision, conversation or instruction than the run has; "
                     + "open it with the run's settings")
         }
         return opened

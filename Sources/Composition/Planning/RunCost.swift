@@ -145,7 +145,7 @@ public struct RunCost: Sendable, Encodable {
     /// The cost of a run on a model above `SpeedProbe.largestModel`, probed for some seconds; nil if the judge is remote.
     package init?(ofLarge place: ModelShelf.Place, in run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         guard run.task.judgePlace != .endpoint else { return nil }
-        let model = try OpenedModel(toTry: place, weights: run.settings.weightUse)
+        let model = try OpenedModel(toTry: place, for: run.settings)
         let policy = try model.policy(cores, of: run.settings)
         self.init(run, policy: policy, speed: try await SpeedProbe(model, as: policy, for: run, cores: cores, clock: clock))
     }

@@ -133,7 +133,7 @@ extension RunRequest {
                 if let note = asked.fileNote { notify(note) }
                 return try RunPlan(asked, trainedAt: name, vote: vote, tell: notify)
             }
-            let model = try OpenedModel(toTry: place, weights: asked.settings.weightUse)
+            let model = try OpenedModel(toTry: place, for: asked.settings)
             let policy = try model.policy(cores, of: asked.settings)
             try asked.check(policy)
             if asked.task.judgePlace == .endpoint {

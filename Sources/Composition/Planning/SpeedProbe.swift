@@ -59,7 +59,7 @@ package struct SpeedProbe: Sendable {
     /// Forward operations of the batch that is scored and trained on.
     private static let operationsOfBatch = 1e10
 
-    /// Probes a model from `OpenedModel(toTry:)`, as the policy that a run would train.
+    /// Probes a model from `OpenedModel(toTry:for:)`, as the policy that a run would train.
     package init(_ model: OpenedModel, as policy: EmbeddedPolicy, for run: ComposedRun, cores: Cores, clock: any WorldClock) async throws {
         if model.isStandIn {
             try await self.init(

@@ -22,7 +22,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
     public var parentRun: String?
     /// The path of a JSON file of settings, which is applied before `settings`.
     public var settingsFile: String?
-    /// Assignments of the form `key=value`, each key at most once.
+    /// Assignments of the form `key=value`, such as `precision=fastest`; each key at most once.
     public var settings: [String]
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined: Bool

@@ -77,8 +77,8 @@ package struct RunSetup: Sendable {
         var manifest = RunManifest(
             runID: ledger.runID, recipe: recipe, task: task, taskFile: composed.taskFile, preferences: composed.preferences?.file,
             model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
-            versions: Versions.all(for: composed.family, template: trained.template), createdAt: now, isGated: settings.gate.enabled,
-            confinement: programs.recorded)
+            versions: trained.versions(for: composed.family), createdAt: now, isGated: settings.gate.enabled, confinement: programs.recorded
+        )
         manifest.parentRun = parent?.manifest.runID
         let offersTools =
             composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
@@ -145,7 +145,7 @@ package struct RunSetup: Sendable {
 
     /// A note that the run began under other versions of the program; nil if it did not.
     package var versionsNote: String? {
-        let now = Versions.all(for: composed.family, template: trained.template)
+        let now = trained.versions(for: composed.family)
         let changed = manifest.versions.filter { $0.key != "verifier" && $0.value != now[$0.key] }.map {
             "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))"
         }.sorted()
@@ -180,6 +180,13 @@ package struct RunSetup: Sendable {
     package func run(events: @escaping @Sendable (LoopEvent) -> Void) async throws -> RunSummary {
         let loop = self.loop(events: events)
         return isResumed ? try await loop.resume() : try await loop.run(manifest)
+    }
+}
+
+extension TrainedPolicy {
+    /// The versions that decide its results on a task.
+    fileprivate func versions(for family: any TaskFamily) -> [String: String] {
+        Versions.all(for: family, template: template, precision: PrecisionInForce(of: policy))
     }
 }
 

@@ -4,6 +4,7 @@ package import Foundation
 package import LanguageModel
 package import Reports
 package import RunStore
+package import Tensors
 import Texts
 
 /// The weights of a stored run's incumbent, loaded with their base model.
@@ -16,14 +17,27 @@ package struct StoredWeights: IncumbentWeights {
 
     /// Reads the model, and the run's weights against it.
     ///
-    /// - Parameter use: The use of the base model under an adapter; fully trained weights overwrite the model's and are always `changing`.
-    package init(of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing) throws {
+    /// - Parameter use: The use of the model's weights; fully trained ones are frozen only if 8 bits or the precision need that.
+    package init(
+        of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing, precision: Precision = .exact
+    ) throws {
         baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
         let weights = try SafetensorsFile(data: Data(try store.weights(of: run.id)), name: "the weights of run \(run.id)")
-        opened = try OpenedModel(run.manifest.exactModel, on: shelf, weights: LowRankAdapter.isWritten(in: weights) ? use : .changing)
-        let transformer = opened.directory.transformer
-        adapter = try SnapshotForm.adapter(in: weights, of: transformer)
-        if adapter == nil { try transformer.load(SafetensorsCollection(weights), name: weights.name) }
+        let place = try shelf.place(run.manifest.exactModel)
+        switch (LowRankAdapter.isWritten(in: weights), use) {
+        case (true, .frozenIn8Bits):
+            // The adapter names the hash of unrounded weights, so those are read first, and released.
+            adapter = try SnapshotForm.adapter(in: weights, of: try OpenedModel(place, weights: .frozen).directory.transformer)
+            opened = try OpenedModel(place, weights: use, precision: precision)
+        case (true, _):
+            opened = try OpenedModel(place, weights: use, precision: precision)
+            adapter = try SnapshotForm.adapter(in: weights, of: opened.directory.transformer)
+        case (false, _) where use == .frozenIn8Bits || precision != .exact:
+            (opened, adapter) = (try OpenedModel(place, holding: weights, as: use, precision: precision), nil)
+        case (false, _):
+            (opened, adapter) = (try OpenedModel(place), nil)
+            try opened.directory.transformer.load(SafetensorsCollection(weights), name: weights.name)
+        }
     }
 
     package var isAdapter: Bool { adapter != nil }
@@ -83,5 +97,5 @@ package struct WeightsRecord {
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
     }
 
-    private static let lineageFile = "autodidact-lineage.json"
+    static let lineageFile = "autodidact-lineage.json"
 }

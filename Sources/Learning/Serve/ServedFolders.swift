@@ -41,7 +41,9 @@ final class ServedFolders: Sendable {
     /// Returns the model whose weights have this hash.
     func model(of weights: String) throws -> ServedModel {
         if weights == first.weights { return first.model }
-        var model = try ServedModel(place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen)
+        var model = try ServedModel(
+            place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen,
+            precision: first.model.computed.precision)
         (model.name, model.longName) = (first.model.name, first.model.longName)
         model.conversation = model.conversation.instructed(first.model.conversation.instruction ?? "")
         return model

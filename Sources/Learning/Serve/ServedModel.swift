@@ -27,6 +27,9 @@ struct ServedModel {
     /// Writes it to a folder, with its adapter merged.
     let save: @Sendable (URL) throws -> Void
 
+    /// The precision of its answers.
+    var computed: PrecisionInForce { PrecisionInForce(directory) }
+
     /// An engine that answers with it.
     func engine(_ limits: EmbeddedEngine.Limits, cores: Cores, weights: String? = nil) -> EmbeddedEngine {
         EmbeddedEngine(
@@ -34,8 +37,11 @@ struct ServedModel {
     }
 
     /// Opens a model by name or path, with an optional adapter.
-    init(_ name: String, adapterFolder path: String?, conversation format: String?, on shelf: ModelShelf, weights use: WeightUse) throws {
-        let opened = try OpenedModel(name, on: shelf, weights: use)
+    init(
+        _ name: String, adapterFolder path: String?, conversation format: String?, on shelf: ModelShelf, weights use: WeightUse,
+        precision: Precision
+    ) throws {
+        let opened = try OpenedModel(name, on: shelf, weights: use, precision: precision)
         directory = opened.directory
         conversation = try opened.conversation(format ?? ConversationFormat.automatic, adapterFolder: path)
         adapter = try path.map {
@@ -59,14 +65,15 @@ struct ServedModel {
     ///
     /// An adapter is not merged, so that the weights are exactly those that were measured.
     init(
-        incumbentOf run: RunOverview, in store: RunStore, storeOption: String, conversation format: String?, on shelf: ModelShelf
+        incumbentOf run: RunOverview, in store: RunStore, storeOption: String, conversation format: String?, on shelf: ModelShelf,
+        weights use: WeightUse, precision: Precision
     ) throws {
         if run.manifest.isTrainedElsewhere {
             throw BadInput(
                 "run \(run.id) was trained at a service, which keeps its weights; fetch them with "
                     + "'autodidact export \(run.id)\(storeOption) --model DIR', and serve that folder: 'autodidact serve --model DIR'")
         }
-        let weights = try StoredWeights(of: run, in: store, on: shelf, weights: .frozen)
+        let weights = try StoredWeights(of: run, in: store, on: shelf, weights: use, precision: precision)
         (directory, adapter) = (weights.opened.directory, weights.adapter)
         conversation = try weights.conversation(asIn: run.manifest, format: format)
         name = run.id
@@ -78,6 +85,7 @@ struct ServedModel {
             notes = ["no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")]
         }
         notes += run.caveats
+        if let note = computed.note(answeringFor: run.manifest) { notes.append(note) }
     }
 
     /// Returns the hash of the weights, as runs record it.

@@ -392,7 +392,10 @@ extension HTMLReport {
                             Standing(dossier.lineage)?.weightsHash ?? dossier.summary?.weightsHash
                                 ?? dossier.incumbentEvaluation?.weightsHash ?? "–"
                         )
-                    ] + manifest.versions.sorted { $0.key < $1.key }.map { ("version of \($0.key)", $0.value) }
+                    ]
+                    + manifest.versions.sorted { $0.key < $1.key }.map { key, value in
+                        ([RunManifest.precisionKey, RunManifest.arithmeticKey].contains(key) ? key : "version of \(key)", value)
+                    }
             )
             tag("h3") { "To run it again" }
             tag("pre", class: "command") { Markup(text: dossier.command ?? reproduction(of: dossier, settings)) }

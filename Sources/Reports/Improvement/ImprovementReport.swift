@@ -9,7 +9,9 @@ extension ImprovementResult {
     var basis: String {
         let rows =
             after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
-        return "Measured on \(rows): \(measure). Brackets hold 95 % intervals." + (constraintCaveat.map { " " + $0 } ?? "")
+        let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
+        return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals."
+            + (constraintCaveat.map { " " + $0 } ?? "")
     }
 
     var timeSpent: String {

@@ -133,6 +133,10 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var weightsHash = ""
     /// The base model as it was named.
     public var model = ""
+    /// The precision of all stages and of the test, `exact` or `fastest`; nil at a service, and for results of earlier releases, all exact.
+    public var precision: String?
+    /// The arithmetic of the test's matrix products, such as `bf16`; nil if `precision` is.
+    public var arithmetic: String?
     /// The user's file as it was named.
     public var file = ""
     /// The kind of job, as `--kind` names it.

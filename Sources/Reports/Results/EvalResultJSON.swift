@@ -28,6 +28,10 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
     public let notes: [String]?
     /// Whether any greedy response was judged.
     public let hasGreedy: Bool
+    /// The precision at which the model computed, `exact` or `fastest`; absent for a remote model.
+    public package(set) var precision: String?
+    /// The arithmetic of its matrix products, such as `bf16`; absent for a remote model.
+    public package(set) var arithmetic: String?
 
     /// The result of an evaluation.
     public init(model: String, task: String, result: EvaluationResult, leftOut: Int = 0, votedBy: String? = nil, notes: [String] = []) {
@@ -47,7 +51,7 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
     }
 
     private enum CodingKeys: CodingKey {
-        case model, task, n, k, meanAtK, passAtK, greedy, leftOut, votedBy, cutOff, notes
+        case model, task, n, k, meanAtK, passAtK, greedy, leftOut, votedBy, cutOff, notes, precision, arithmetic
     }
 
     /// A result as it was printed.
@@ -63,6 +67,8 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
         votedBy = try container.decodeIfPresent(String.self, forKey: .votedBy)
         cutOff = try container.decodeIfPresent(Int.self, forKey: .cutOff)
         notes = try container.decodeIfPresent([String].self, forKey: .notes)
+        precision = try container.decodeIfPresent(String.self, forKey: .precision)
+        arithmetic = try container.decodeIfPresent(String.self, forKey: .arithmetic)
     }
 
     /// Encodes the result, omitting unknown figures.
@@ -79,5 +85,7 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
         try container.encodeIfPresent(votedBy, forKey: .votedBy)
         try container.encodeIfPresent(cutOff, forKey: .cutOff)
         try container.encodeIfPresent(notes, forKey: .notes)
+        try container.encodeIfPresent(precision, forKey: .precision)
+        try container.encodeIfPresent(arithmetic, forKey: .arithmetic)
     }
 }

@@ -106,6 +106,10 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
     public let seconds: Seconds
     /// The adapter that was trained; absent if all weights were.
     public let adapter: AdapterSettings?
+    /// The precision at which the model computed, `exact` or `fastest`; absent at a service, and for runs of earlier releases.
+    public let precision: String?
+    /// The arithmetic of its matrix products, such as `bf16`; absent if `precision` is.
+    public let arithmetic: String?
     /// SHA-256 of the final incumbent's weights, the adapter's if one was trained.
     public let weightsHash: String
     /// The path of the HTML report.
@@ -152,6 +156,7 @@ public struct RunResultJSON: Sendable, Hashable, Codable {
         tokensTrained = records.reduce(0) { $0 + $1.tokensTrained }
         seconds = Seconds(summary)
         adapter = manifest.adapter
+        (precision, arithmetic) = (manifest.versions[RunManifest.precisionKey], manifest.versions[RunManifest.arithmeticKey])
         weightsHash = summary.weightsHash
         self.report = report
     }

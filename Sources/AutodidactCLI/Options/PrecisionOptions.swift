@@ -1,0 +1,29 @@
+public import ArgumentParser
+public import Tensors
+
+/// The precision of a local model's weights and products, for inference.
+struct PrecisionOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "The precision of a local model's weights: exact, or 8bit for a quarter of the memory of fp32 and slightly different answers.")
+    )
+    var weights = Weights.exact
+
+    @Option(
+        name: .customLong("precision"),
+        help: ArgumentHelp(
+            "\(Self.help), and 8 by 8 bits with --weights 8bit. (default: exact; for the result of a run, the one that it was tested at)",
+            valueName: "precision"))
+    var products: Precision?
+
+    static let help = "The precision of matrix products: exact is fp32; fastest is the 16 bits that this processor runs fastest"
+
+    enum Weights: String, CaseIterable, ExpressibleByArgument {
+        case exact
+        case eightBits = "8bit"
+    }
+
+    var uses8BitWeights: Bool { weights == .eightBits }
+}
+
+extension Precision: ExpressibleByArgument {}
