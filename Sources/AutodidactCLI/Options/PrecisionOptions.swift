@@ -9,14 +9,12 @@ struct PrecisionOptions: ParsableArguments {
     )
     var weights = Weights.exact
 
-    @Option(
-        name: .customLong("precision"),
-        help: ArgumentHelp(
-            "\(Self.help), and 8 by 8 bits with --weights 8bit. (default: exact; for the result of a run, the one that it was tested at)",
-            valueName: "precision"))
+    @Option(name: .customLong("precision"), help: ArgumentHelp(inferenceHelp, valueName: "precision"))
     var products: Precision?
 
     static let help = "The precision of matrix products: exact is fp32; fastest is the 16 bits that this processor runs fastest"
+    private static let inferenceHelp =
+        "\(help), and 8 by 8 bits with --weights 8bit. (default: exact; for the result of a run, the one that it was tested at)"
 
     enum Weights: String, CaseIterable, ExpressibleByArgument {
         case exact
