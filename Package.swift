@@ -242,7 +242,7 @@ let package = Package(
             name: "ImprovementTests",
             dependencies: [
                 "Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
-                "RunStore", "SQLiteAccess", "TaskLibrary",
+                "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors",
             ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
@@ -255,7 +255,7 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "LearningTests", dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "TestSupport"],
+            name: "LearningTests", dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "Tensors", "TestSupport"],
             swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),
