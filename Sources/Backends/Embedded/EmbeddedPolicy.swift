@@ -8,7 +8,8 @@ import Texts
 /// The embedded CPU engine as a policy: no server, starts in a second.
 ///
 /// Computation runs on the actor and on as many more threads as `cores` says; calls are served one after another. Sampling, scoring and
-/// gradients end early with `CancellationError` if their task is cancelled; an optimiser step is made whole or not at all.
+/// gradients end early with `CancellationError` if their task is cancelled; an optimiser step is made whole or not at all. The sampler's
+/// prefix cache spares the later turns of an episode from reading the earlier ones again; it is freed before gradients are computed.
 ///
 /// ```swift
 /// let model = try ModelDirectory(folder)
@@ -29,7 +30,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public nonisolated let adapter: LowRankAdapter?
     private let cores: Cores
     private let trainer: Trainer
-    private let sampler: Sampler
+    let sampler: Sampler
     private let form: SnapshotForm
 
     /// A policy over a model that was opened or made, or over an adapter of it; without a conversation it is asked in plain text.
@@ -148,6 +149,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     /// - Throws: `EmbeddedPolicyError`, or `CancellationError`, after which no gradients are held, those of earlier batches included.
     public func accumulateGradients(_ batch: TrainingBatch, objective: any Objective) async throws -> ObjectiveReport {
         let scoring = try batch.sequences.map { try scoringSequence($0.context, $0.targets) }
+        // The step that follows makes its contents useless, and the activations need the memory.
+        sampler.clearPrefixCache()
         do {
             let value = try await Cancellation.heeding {
                 let sharesPrefixes = batch.sharesPrefixes && trainer.canSharePrefixes(of: scoring)
@@ -192,6 +195,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// One AdamW step along the accumulated gradients.
     public func optimizerStep(_ parameters: OptimizerParameters) -> OptimizerReport {
+        sampler.clearPrefixCache()
         let outcome = trainer.step(
             AdamW.Settings(
                 learningRate: parameters.learningRate, beta1: parameters.beta1, beta2: parameters.beta2, epsilon: parameters.epsilon,
@@ -250,6 +254,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// Returns to a snapshot of this model, or of this adapter of it, bit for bit; accumulated gradients are cleared.
     public func restore(_ snapshot: PolicySnapshot) throws(EmbeddedPolicyError) {
+        sampler.clearPrefixCache()
         do {
             let weights = try SafetensorsFile(data: Data(snapshot.weights), name: "snapshot weights")
             let optimizer = try SafetensorsFile(data: Data(snapshot.optimizer), name: "snapshot optimizer")

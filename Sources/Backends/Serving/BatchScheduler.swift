@@ -41,17 +41,18 @@ struct BatchScheduler {
         return before - waiting.count
     }
 
-    /// Gives free rows to waiting sequences, until their prompts are longer together than a step should read; returns how many.
+    /// Gives free rows to waiting sequences, until their uncached tokens are more than a step should read; returns how many.
     mutating func admit(to batch: ContinuousBatch, promptTokens: Int) -> Int {
         var (taken, read) = (0, 0)
         var free = batch.freeRows
         while free > 0, taken < waiting.count, let request = requests[waiting[taken].request] {
             let entry = request.entry(waiting[taken].sequence, stopTokens: stopTokens)
+            let unread = batch.tokensToRead(of: entry)
             // One prompt alone is read, however long it is.
-            if read > 0 && read + entry.prompt.count > promptTokens { break }
+            if read > 0 && read + unread > promptTokens { break }
             batch.join(entry, id: nextID)
             placed[nextID] = waiting[taken]
-            (nextID, taken, read, free) = (nextID + 1, taken + 1, read + entry.prompt.count, free - 1)
+            (nextID, taken, read, free) = (nextID + 1, taken + 1, read + unread, free - 1)
         }
         waiting.removeFirst(taken)
         return taken

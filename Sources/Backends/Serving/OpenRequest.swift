@@ -1,6 +1,7 @@
 import Autodidact
 import LanguageModel
 import Randomness
+import Synchronization
 import Tensors
 
 /// A running request: the text of its sequences, which is reported as it becomes certain.
@@ -8,6 +9,7 @@ struct OpenRequest {
     private let request: GenerationRequest
     private let tokenizer: BPETokenizer
     private let events: AsyncStream<GenerationEvent>.Continuation
+    private let cachedTokens: RequestQueue.TokenCounter
     private var texts: [SequenceText]
     /// Sequences that have not ended.
     private(set) var open: Set<Int>
@@ -19,7 +21,7 @@ struct OpenRequest {
 
     init(_ arrival: RequestQueue.Arrival, tokenizer: BPETokenizer) {
         (request, self.tokenizer) = (arrival.request, tokenizer)
-        events = arrival.events
+        (events, cachedTokens) = (arrival.events, arrival.cachedTokens)
         open = Set(0..<request.sequences)
         texts = (0..<request.sequences).map { [request] sequence in
             let context = request.continuesText ? request.prompts[sequence / request.samples] : []
@@ -45,6 +47,8 @@ struct OpenRequest {
 
     /// Reports a step's outcome for a sequence; false if a stop string has ended it, so that it has to leave the batch.
     mutating func receive(_ outcome: BatchOutcome, of sequence: Int) -> Bool {
+        // A prompt counts once, however many samples it has.
+        if let cached = outcome.cachedTokens, sequence % request.samples == 0 { cachedTokens.count.add(cached, ordering: .releasing) }
         if let scores = outcome.prompt {
             let first = GeneratedToken(request.prompts[sequence / request.samples][0], logprob: nil)
             events.yield(.prompt(sequence: sequence, [first] + scores.map { GeneratedToken($0) }))

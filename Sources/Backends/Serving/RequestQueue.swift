@@ -8,6 +8,12 @@ final class RequestQueue: Sendable {
         let number: Int
         let request: GenerationRequest
         let events: AsyncStream<GenerationEvent>.Continuation
+        let cachedTokens: TokenCounter
+    }
+
+    /// A count that the engine raises and a ticket reads.
+    final class TokenCounter: Sendable {
+        let count = Atomic<Int>(0)
     }
 
     private struct State {
@@ -33,20 +39,22 @@ final class RequestQueue: Sendable {
 
     /// Accepts a request, to be answered by the weights of that name, or refuses it if the queue is full.
     func enter(_ request: GenerationRequest, weights: String? = nil) throws(GenerationRefusal) -> GenerationTicket {
-        let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
+        let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self), cached = TokenCounter()
         let outcome = state.withLock { state -> Result<Int, GenerationRefusal> in
             guard !state.isClosed else { return .failure(.stopped) }
             guard state.waiting + request.sequences <= waitingAtMost else { return .failure(.busy) }
             state.next += 1
             state.waiting += request.sequences
-            state.arrivals.append(Arrival(number: state.next, request: request, events: continuation))
+            state.arrivals.append(Arrival(number: state.next, request: request, events: continuation, cachedTokens: cached))
             return .success(state.next)
         }
         let number = try outcome.get()
         let cancel: @Sendable () -> Void = { [weak self] in self?.giveUp(number) }
         continuation.onTermination = { if case .cancelled = $0 { cancel() } }
         wakeupContinuation.yield()
-        return GenerationTicket(events: events, weights: weights, cancel: cancel)
+        var ticket = GenerationTicket(events: events, weights: weights, cancel: cancel)
+        ticket.cachedTokens = { cached.count.load(ordering: .acquiring) }
+        return ticket
     }
 
     /// The requests that arrived, and those that were cancelled, since the last call.

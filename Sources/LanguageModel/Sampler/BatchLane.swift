@@ -2,7 +2,7 @@ import Tensors
 
 /// The part of a continuous batch that one core works on.
 struct BatchLane {
-    private let passes: CachedPasses
+    private var passes: CachedPasses
     private let pool: BufferPool
     private var freeSlots: [Int]
     private var joining: [Row] = []
@@ -16,9 +16,8 @@ struct BatchLane {
         let id: Int
         let entry: BatchEntry
         let slot: Int
-        /// How many tokens were drawn, and the last of them.
-        var count = 0
-        var last: Int32 = 0
+        /// The tokens that were drawn.
+        var tokens: [Int32] = []
         /// The constraint on the next token, in its current state.
         var guide: (any TokenGuide)?
         /// Its tokens, if they are penalised.
@@ -29,47 +28,46 @@ struct BatchLane {
             penalized = PenalizedTokens(entry.penalties, prompt: entry.prompt)
         }
 
-        /// The draw of its next token, from a row of logits.
-        func draw(at row: Int) -> TokenDraw { TokenDraw(row: row, rule: entry.rule, key: entry.key, counter: count) }
-
-        /// Accepts the token drawn from a row of logits, or draws another if that one is not allowed.
-        mutating func take(_ first: DrawnToken, from logits: Tensor, at row: Int, pool: BufferPool, into outcome: inout BatchOutcome) {
-            var (token, open) = (first.token, (logits: logits, row: row))
-            if let penalized {
-                open = (penalized.logits(from: logits, row: row), 0)
-                token = open.logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: count, pool: pool).token
-            }
+        /// Draws its next token from a row of logits; nil if its constraint allows none.
+        func draw(from logits: Tensor, at row: Int, pool: BufferPool) -> BatchToken? {
+            let open = penalized.map { (logits: $0.logits(from: logits, row: row), row: 0) } ?? (logits: logits, row: row)
+            let first = open.logits.draw(row: open.row, rule: entry.rule, key: entry.key, counter: tokens.count, pool: pool)
+            var token = first.token
             if let guide, !guide.admits(token) {
                 let admitted = guide.admitted(insteadOf: token, from: open.logits, row: open.row) { logits, number in
                     // A counter that no position of a sequence uses.
-                    logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: count + number << 32, pool: pool)
+                    logits.draw(row: 0, rule: entry.rule, key: entry.key, counter: tokens.count + number << 32, pool: pool)
                 }
-                guard let admitted else {
-                    // Nothing that the vocabulary has may follow: the text is cut here.
-                    outcome.end = .length
-                    return
-                }
+                guard let admitted else { return nil }
                 token = admitted
             }
-            penalized?.append(token)
             // Its logprob is the model's own, whichever distribution it was drawn from.
-            let drawn = RankedToken(token: token, logprob: token == first.token ? first.logprob : logits.logprob(row: row, of: token))
-            outcome.drawn = BatchToken(chosen: drawn, alternatives: logits.mostProbable(entry.alternatives, row: row))
-            (count, last) = (count + 1, token)
+            let logprob = penalized == nil && token == first.token ? first.logprob : logits.logprob(row: row, of: token)
+            return BatchToken(
+                chosen: RankedToken(token: token, logprob: logprob), alternatives: logits.mostProbable(entry.alternatives, row: row))
+        }
+
+        /// Takes the next token; without one the text is cut here.
+        mutating func take(_ drawn: BatchToken?) -> BatchOutcome {
+            guard let token = drawn?.chosen.token else { return BatchOutcome(id: id, end: .length) }
+            var outcome = BatchOutcome(id: id, drawn: drawn)
+            penalized?.append(token)
+            tokens.append(token)
             if entry.stopTokens.contains(token) {
                 outcome.end = .stopToken
             } else if guide?.take(token) == false {
                 outcome.end = .stopTest
-            } else if count >= entry.maximumTokens {
+            } else if tokens.count >= entry.maximumTokens {
                 outcome.end = .length
             }
+            return outcome
         }
     }
 
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int) {
+    init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache) {
         let pool = BufferPool()
         self.pool = pool
-        passes = CachedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, pool: pool)
+        passes = CachedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, prefixes: prefixes, pool: pool)
         freeSlots = Array((0..<rows).reversed())
     }
 
@@ -86,64 +84,59 @@ struct BatchLane {
 
     /// Removes a sequence; returns false if it is not in this lane.
     mutating func leave(_ id: Int) -> Bool {
-        for rows in [\BatchLane.joining, \BatchLane.active] {
-            guard let place = self[keyPath: rows].firstIndex(where: { $0.id == id }) else { continue }
-            freeSlots.append(self[keyPath: rows].remove(at: place).slot)
-            return true
+        if let place = joining.firstIndex(where: { $0.id == id }) {
+            freeSlots.append(joining.remove(at: place).slot)
+        } else if let place = active.firstIndex(where: { $0.id == id }) {
+            release(active.remove(at: place), workers: nil)
+        } else {
+            return false
         }
-        return false
+        return true
     }
 
     /// Draws one token for every sequence, and reads the prompts of those that have joined.
     mutating func step(_ workers: WorkerGroup? = nil) -> [BatchOutcome] {
         var outcomes = decode(workers)
         outcomes += read(workers)
-        let ended = Set(outcomes.filter { $0.end != nil }.map(\.id))
-        active.removeAll { row in
-            guard ended.contains(row.id) else { return false }
-            freeSlots.append(row.slot)
-            return true
-        }
+        // There is an outcome for each active row, in order.
+        for place in outcomes.indices.reversed() where outcomes[place].end != nil { release(active.remove(at: place), workers: workers) }
         return outcomes
+    }
+
+    private mutating func release(_ row: Row, workers: WorkerGroup?) {
+        passes.keep(row.entry.prompt, sampled: row.tokens, slot: row.slot, workers: workers)
+        freeSlots.append(row.slot)
     }
 
     private mutating func decode(_ workers: WorkerGroup?) -> [BatchOutcome] {
         guard !active.isEmpty else { return [] }
-        let positions = active.map { Int32($0.entry.prompt.count + $0.count - 1) }
-        let logits = passes.advance(active.map(\.last), at: positions, slots: active.map(\.slot), workers: workers)
-        var outcomes: [BatchOutcome] = []
-        let drawn = logits.draw(active.indices.map { active[$0].draw(at: $0) }, pool: pool, workers: workers)
-        for index in active.indices {
-            var outcome = BatchOutcome(id: active[index].id)
-            active[index].take(drawn[index], from: logits, at: index, pool: pool, into: &outcome)
-            outcomes.append(outcome)
+        let positions = active.map { Int32($0.entry.prompt.count + $0.tokens.count - 1) }
+        let logits = passes.advance(active.compactMap(\.tokens.last), at: positions, slots: active.map(\.slot), workers: workers)
+        let drawn = Tape(pool: pool, workers: workers).mapRows(active.count) { [active, pool] in
+            active[$0].draw(from: logits, at: $0, pool: pool)
         }
-        return outcomes
+        return drawn.indices.map { active[$0].take(drawn[$0]) }
     }
 
     private mutating func read(_ workers: WorkerGroup?) -> [BatchOutcome] {
         guard !joining.isEmpty else { return [] }
-        var prompts: [(tokens: [Int32], slots: [Int])] = []
-        var places: [Int] = []
+        var (prompts, places) = ([CachedPasses.Prompt](), [Int]())
         for row in joining {
-            let known = prompts.firstIndex { $0.tokens == row.entry.prompt }
-            places.append(known ?? prompts.count)
-            if let known { prompts[known].slots.append(row.slot) } else { prompts.append((row.entry.prompt, [row.slot])) }
+            let place = prompts.firstIndex { $0.tokens == row.entry.prompt } ?? prompts.count
+            if place == prompts.count { prompts.append(.init(tokens: row.entry.prompt, slots: [])) }
+            prompts[place].slots.append(row.slot)
+            if row.entry.scoresPrompt { prompts[place].isScored = true }
+            places.append(place)
         }
-        let reading = passes.read(prompts, workers: workers)
-        let logits = reading.logitsOfNext()
-        let drawing = joining.indices.filter { joining[$0].entry.maximumTokens > 0 }
-        let drawn = zip(drawing, logits.draw(drawing.map { joining[$0].draw(at: places[$0]) }, pool: pool, workers: workers))
-        let tokens = Dictionary(uniqueKeysWithValues: drawn.map { ($0, $1) })
+        let results = passes.prefill(prompts, workers: workers), prefills = places.map { results[$0] }
+        let drawn = Tape(pool: pool, workers: workers).mapRows(joining.count) { [joining, pool] in
+            joining[$0].entry.maximumTokens > 0 ? joining[$0].draw(from: prefills[$0].logits, at: prefills[$0].row, pool: pool) : nil
+        }
         var outcomes: [BatchOutcome] = []
-        for (index, place) in zip(joining.indices, places) {
-            var (row, outcome) = (joining[index], BatchOutcome(id: joining[index].id))
-            if row.entry.scoresPrompt { outcome.prompt = Self.scores(of: row.entry, prompt: place, in: reading) }
-            if let token = tokens[index] {
-                row.take(token, from: logits, at: place, pool: pool, into: &outcome)
-            } else {
-                outcome.end = .length
-            }
+        for (index, var row) in joining.enumerated() {
+            var outcome = row.take(drawn[index])
+            outcome.cachedTokens = prompts[places[index]].slots[0] == row.slot ? prefills[index].cachedTokens : row.entry.prompt.count
+            if row.entry.scoresPrompt { outcome.prompt = scores(of: row.entry, prefills[index], workers: workers) }
             active.append(row)
             outcomes.append(outcome)
         }
@@ -152,20 +145,16 @@ struct BatchLane {
     }
 
     /// The logprobs of a prompt's own tokens but the first.
-    private static func scores(of entry: BatchEntry, prompt: Int, in reading: Prefill) -> [BatchToken] {
-        var tokens: [BatchToken] = []
+    private func scores(of entry: BatchEntry, _ prefill: Prefill, workers: WorkerGroup?) -> [BatchToken] {
         let scored = entry.prompt.count - 1
-        for start in stride(from: 0, to: scored, by: positionsAtOnce) {
-            let positions = start..<min(start + positionsAtOnce, scored)
-            let logits = reading.logits(ofPrompt: prompt, at: positions)
-            for (row, position) in positions.enumerated() {
-                let token = entry.prompt[position + 1]
-                tokens.append(
-                    BatchToken(
-                        chosen: RankedToken(token: token, logprob: logits.logprob(row: row, of: token)),
-                        alternatives: logits.mostProbable(entry.alternatives, row: row)))
+        return stride(from: 0, to: scored, by: Self.positionsAtOnce).flatMap { start in
+            let logits = passes.logits(of: prefill, at: start..<min(start + Self.positionsAtOnce, scored), workers: workers)
+            return Tape(pool: pool, workers: workers).mapRows(logits.rows) { row in
+                let token = entry.prompt[start + row + 1]
+                return BatchToken(
+                    chosen: RankedToken(token: token, logprob: logits.logprob(row: row, of: token)),
+                    alternatives: logits.mostProbable(entry.alternatives, row: row))
             }
         }
-        return tokens
     }
 }

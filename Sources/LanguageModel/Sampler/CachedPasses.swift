@@ -2,124 +2,156 @@ import Tensors
 
 /// The prefill and decode passes that fill the slots of a KV cache with prompts, and continue them by one token each.
 struct CachedPasses {
+    /// A prompt, and the slots that get its keys and values.
+    struct Prompt {
+        let tokens: [Int32]
+        /// At least one.
+        var slots: [Int]
+        /// Whether the logits of all its positions are wanted, so that none of them can be skipped.
+        var isScored = false
+    }
+
+    /// A prompt's part in a prefill pass.
+    private struct Reading {
+        /// Its index among the prompts.
+        let index: Int
+        /// The positions that come from the prefix cache.
+        let prefix: PrefixCache.Prefix
+        /// The first position that it computes; those between `prefix` and this one are computed for an earlier prompt of the pass.
+        let start: Int
+        /// Whether its positions before `start` are those of the prompt before it.
+        let forks: Bool
+    }
+
+    /// Tokens of prompts that pass through the model together, but for one that is longer; this bounds a pass's memory.
+    private static let promptTokens = 2048
+
     private let transformer: Transformer
     private let adapter: LowRankAdapter?
     private let pool: BufferPool
     private let cache: KVCache
+    private let prefixes: PrefixCache
+    /// Whether a pass was cancelled, after which the slots may hold anything.
+    private var wasCancelled = false
 
-    /// Passes over a cache of its own: so many sequences of at most `capacity` positions.
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, slots: Int, capacity: Int, pool: BufferPool) {
-        self.transformer = transformer
-        self.adapter = adapter
-        self.pool = pool
-        let a = transformer.architecture
-        cache = KVCache(
-            slots: slots, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity, pool: pool)
+    /// Passes over a KV cache of its own, so many sequences of at most `capacity` positions, and a prefix cache that others may share.
+    init(_ transformer: Transformer, adapter: LowRankAdapter?, slots: Int, capacity: Int, prefixes: PrefixCache, pool: BufferPool) {
+        (self.transformer, self.adapter, self.prefixes, self.pool) = (transformer, adapter, prefixes, pool)
+        cache = KVCache(transformer.cacheLayout, slots: slots, capacity: capacity, pool: pool)
     }
 
     /// How many sequences the cache holds.
     var slots: Int { cache.slots }
 
-    /// Each prompt passes through the model once, on all workers if there are any; its keys and values go to all of its slots.
-    func read(_ prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup? = nil) -> Prefill {
-        let packed = PackedSequences(lengths: prompts.map(\.tokens.count))
-        let tape = Tape(pool: pool, workers: workers), hidden = hiddenStates(tape, of: prompts, packed, rows: nil)
-        return Prefill(transformer: transformer, adapter: adapter, tape: tape, hidden: hidden, ranges: packed.ranges)
+    /// Fills the slots of prompts, and returns a result for each, in order.
+    ///
+    /// A prefix that the prefix cache holds is copied, and one that several prompts share is computed once. If a row's bits depend on its
+    /// batch, each prompt is computed whole, in the order given.
+    mutating func prefill(_ prompts: [Prompt], workers: WorkerGroup?) -> [Prefill] {
+        var order = Array(prompts.indices)[...], results = [Prefill?](repeating: nil, count: prompts.count)
+        if MatrixProduct.usesKernels { order.sort { prompts[$0].tokens.lexicographicallyPrecedes(prompts[$1].tokens) } }
+        while !order.isEmpty {
+            let readings = nextPass(of: prompts, in: order)
+            for (reading, result) in zip(readings, read(readings, of: prompts, workers: workers)) { results[reading.index] = result }
+            order = order.dropFirst(readings.count)
+        }
+        return results.compactMap(\.self)
     }
 
-    /// The same if only the next-token logits [n, V] of each prompt are needed, which saves most of the last block.
-    func logits(after prompts: [(tokens: [Int32], slots: [Int])], workers: WorkerGroup?) -> Tensor {
-        let packed = PackedSequences(lengths: prompts.map(\.tokens.count)), tape = Tape(pool: pool, workers: workers)
-        let hidden = hiddenStates(tape, of: prompts, packed, rows: packed.ranges.map { $0.upperBound - 1 })
-        // A pass that was cancelled has not dropped its other rows.
-        return transformer.logits(tape, tape.rows(Array(prompts.indices), of: hidden), adapter: adapter)
-    }
-
-    /// The keys and values of a prefix in each block.
-    func keysAndValues(of prefix: [Int32], workers: WorkerGroup?) -> [Transformer.KeysAndValues] {
-        var blocks: [Transformer.KeysAndValues] = []
+    /// The logits [n, V] at some positions of a prompt that is scored.
+    func logits(of prefill: Prefill, at positions: Range<Int>, workers: WorkerGroup?) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
-        _ = transformer.hiddenStates(tape, of: PackedPrefixes([prefix]), at: [prefix.count - 1], adapter: adapter) { blocks.append($1) }
-        return blocks
-    }
-
-    /// The logits [n, V] after prompts that continue a prefix whose keys and values are known; a prefix that they share is read once.
-    func logits(after prompts: [(tokens: [Int32], slots: [Int])], past: [Transformer.KeysAndValues], workers: WorkerGroup?) -> Tensor {
-        let start = past.first?.keys.rows ?? 0
-        let tree = PackedPrefixes(prompts.map(\.tokens), start: start), tape = Tape(pool: pool, workers: workers)
-        let (hidden, rows) = transformer.hiddenStates(tape, of: tree, at: tree.paths.compactMap(\.last), adapter: adapter, past: past) {
-            layer, block in
-            for (prompt, path) in zip(prompts, tree.paths) {
-                for slot in prompt.slots {
-                    if start > 0 {
-                        cache.store(keys: past[layer].keys, values: past[layer].values, rows: 0..<start, layer: layer, slot: slot, start: 0)
-                    }
-                    // A path consists of a few runs of consecutive rows.
-                    var first = 0
-                    for end in 1...path.count where end == path.count || path[end] != path[end - 1] + 1 {
-                        let run = path[first]..<path[end - 1] + 1
-                        cache.store(keys: block.keys, values: block.values, rows: run, layer: layer, slot: slot, start: start + first)
-                        first = end
-                    }
-                }
-            }
-        }
-        return transformer.logits(tape, tape.rows(rows, of: hidden), adapter: adapter)
-    }
-
-    private func hiddenStates(_ tape: Tape, of prompts: [(tokens: [Int32], slots: [Int])], _ packed: PackedSequences, rows: [Int]?)
-        -> Tensor
-    {
-        let headWidth = transformer.architecture.headWidth
-        return transformer.hiddenStates(
-            tape, tokens: prompts.flatMap(\.tokens), positions: packed.positions, adapter: adapter, rows: rows
-        ) { layer, queries, keys, values in
-            for (prompt, rows) in zip(prompts, packed.ranges) {
-                for slot in prompt.slots { cache.store(keys: keys, values: values, rows: rows, layer: layer, slot: slot, start: 0) }
-            }
-            return tape.attention(
-                q: queries.allColumns, k: keys.allColumns, v: values, headWidth: headWidth, sequences: packed,
-                window: transformer.architecture.attention(ofBlock: layer).window)
-        }
+        return transformer.logits(tape, tape.rows(positions.map { prefill.rows.lowerBound + $0 }, of: prefill.hidden), adapter: adapter)
     }
 
     /// Takes one token for each of some slots, at its position there; returns the next-token logits [n, V].
     ///
     /// - Parameter copies: Further slots that hold the same sequence as a row's, and get its key and value too.
-    func advance(
-        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], workers: WorkerGroup? = nil
+    mutating func advance(
+        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], workers: WorkerGroup?
     ) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
-        let headWidth = transformer.architecture.headWidth
-        let hidden = transformer.hiddenStates(
-            tape, tokens: tokens, positions: positions, adapter: adapter
-        ) { layer, queries, keys, values in
-            for (row, slot) in copies {
-                cache.store(keys: keys, values: values, rows: row..<row + 1, layer: layer, slot: slot, start: Int(positions[row]))
-            }
+        let places = copies.map { KVCache.Placement(rows: $0.row..<$0.row + 1, slot: $0.slot, start: Int(positions[$0.row])) }
+        let hidden = transformer.hiddenStates(tape, tokens: tokens, positions: positions, adapter: adapter) {
+            layer, queries, keys, values in
+            tape.store(keys: keys, values: values, at: places, in: cache, layer: layer)
             return tape.cachedAttention(
-                q: queries, k: keys, v: values, headWidth: headWidth, cache: cache, layer: layer, slots: slots, positions: positions,
+                q: queries, k: keys, v: values, cache: cache, layer: layer, slots: slots, positions: positions,
                 window: transformer.architecture.attention(ofBlock: layer).window)
         }
+        didPass(tokens.count)
         return transformer.logits(tape, hidden, adapter: adapter)
+    }
+
+    /// Offers the sequence of a slot to the prefix cache; its last sampled token has not passed through the model.
+    func keep(_ prompt: [Int32], sampled: [Int32], slot: Int, workers: WorkerGroup?) {
+        keep((prompt + sampled.dropLast())[...], slot: slot, on: Tape(pool: pool, workers: workers))
+    }
+
+    /// The first of some prompts, as many as one pass takes.
+    private func nextPass(of prompts: [Prompt], in order: ArraySlice<Int>) -> [Reading] {
+        var (readings, load) = ([Reading](), 0)
+        for index in order {
+            let tokens = prompts[index].tokens, skips = MatrixProduct.usesKernels && !prompts[index].isScored
+            var prefix = skips ? prefixes.prefix(of: tokens) : PrefixCache.Prefix()
+            var (start, forks) = (prefix.count, false)
+            if skips, let previous = readings.last {
+                let shared = tokens.dropLast().commonPrefixCount(with: prompts[previous.index].tokens)
+                if shared >= prefix.count {
+                    (prefix, start, forks) = (previous.prefix, shared, true)
+                    prefix.count = min(prefix.count, shared)
+                }
+            }
+            load += tokens.count - start
+            guard readings.isEmpty || load <= Self.promptTokens else { break }
+            readings.append(Reading(index: index, prefix: prefix, start: start, forks: forks))
+        }
+        return readings
+    }
+
+    /// One prefill pass, into the first slot of each prompt, from which the others are copied.
+    private mutating func read(_ readings: [Reading], of all: [Prompt], workers: WorkerGroup?) -> [Prefill] {
+        let tape = Tape(pool: pool, workers: workers), prompts = readings.map { all[$0.index] }
+        // Only these rows pass through the rest of the last block; each prompt has a range of them.
+        var (pass, wanted, ranges) = (PackedBranches(), [Int](), [Range<Int>]())
+        for (reading, prompt) in zip(readings, prompts) {
+            let own = prompt.tokens[reading.start...], first = wanted.count
+            let rows = pass.append(own, start: reading.start, slot: prompt.slots[0], forks: reading.forks, isKept: true)
+            wanted += prompt.isScored ? rows : rows.suffix(1)
+            ranges.append(first..<wanted.count)
+        }
+        tape.copy(zip(readings, prompts).flatMap { $0.prefix.copies(to: cache, slot: $1.slots[0]) })
+        let hidden = transformer.hiddenStates(tape, of: pass, cache: cache, adapter: adapter, rows: wanted)
+        didPass(pass.tokens.count, reused: readings.map(\.prefix.count))
+        tape.copy(
+            prompts.flatMap { prompt in
+                prompt.slots.dropFirst().map { (prompt.tokens.count, cache.region(slot: prompt.slots[0]), cache.region(slot: $0)) }
+            })
+        // Whole pages serve other prompts while this one is continued; the last page is still to grow.
+        for prompt in prompts { keep(prompt.tokens.dropLast(prompt.tokens.count % PrefixCache.pageSize), slot: prompt.slots[0], on: tape) }
+        let logits = transformer.logits(tape, tape.rows(ranges.map { $0.upperBound - 1 }, of: hidden), adapter: adapter)
+        return readings.indices.map { Prefill(logits: logits, row: $0, cachedTokens: readings[$0].start, hidden: hidden, rows: ranges[$0]) }
+    }
+
+    private mutating func didPass(_ tokens: Int, reused: [Int] = []) {
+        wasCancelled = wasCancelled || Cancellation.isCancelled
+        prefixes.count(computed: tokens, reused: reused)
+    }
+
+    private func keep(_ tokens: ArraySlice<Int32>, slot: Int, on tape: Tape) {
+        if !wasCancelled { prefixes.keep(tokens, from: cache, slot: slot, on: tape) }
     }
 }
 
-/// The result of a prefill.
+/// The result of a prefill for one prompt.
 struct Prefill {
-    fileprivate let transformer: Transformer
-    fileprivate let adapter: LowRankAdapter?
-    fileprivate let tape: Tape
-    /// [T, C], all prompts end to end.
+    /// The next-token logits [n, V] of the prompts of its pass.
+    let logits: Tensor
+    /// Its row of the logits.
+    let row: Int
+    /// How many of its first tokens did not pass through the model for it.
+    let cachedTokens: Int
+    /// The hidden states of its pass, and its rows among them: all positions if it is scored, else the last.
     fileprivate let hidden: Tensor
-    /// The rows of each prompt.
-    fileprivate let ranges: [Range<Int>]
-
-    /// The next-token logits [n, V] of each prompt.
-    func logitsOfNext() -> Tensor { logits(ranges.map { $0.upperBound - 1 }) }
-
-    /// The logits [n, V] at some positions of one prompt.
-    func logits(ofPrompt prompt: Int, at positions: Range<Int>) -> Tensor { logits(positions.map { ranges[prompt].lowerBound + $0 }) }
-
-    private func logits(_ rows: [Int]) -> Tensor { transformer.logits(tape, tape.rows(rows, of: hidden), adapter: adapter) }
+    fileprivate let rows: Range<Int>
 }

@@ -5,10 +5,13 @@ public import Tensors
 ///
 /// Each step draws one token for every sequence; those that have joined since the last one have their prompts read in it, and each has a
 /// rule, key and end of its own. A sequence is a function of weights, prompt, rule and key alone: on machines with our product kernels
-/// bit for bit the same as from `Sampler`, regardless of the rest of the batch.
+/// bit for bit the same as from `Sampler`, regardless of the rest of the batch. There a prefix cache keeps the keys and values of prompts
+/// and of sequences that have left, for later prompts that begin alike.
 public struct ContinuousBatch {
     /// The most positions that a sequence may take.
     public let capacity: Int
+    /// The keys and values of earlier sequences, which all lanes share.
+    package let prefixes: PrefixCache
     private let cores: Cores
     /// One for each core, or one alone, of which the cores work together.
     private let lanes: [Lane]
@@ -17,8 +20,8 @@ public struct ContinuousBatch {
     private final class Lane: Sendable {
         let work: Mutex<BatchLane>
 
-        init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int) {
-            work = Mutex(BatchLane(transformer, adapter: adapter, rows: rows, capacity: capacity))
+        init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache) {
+            work = Mutex(BatchLane(transformer, adapter: adapter, rows: rows, capacity: capacity, prefixes: prefixes))
         }
     }
 
@@ -37,9 +40,20 @@ public struct ContinuousBatch {
         transformer.prepare(cores: cores, forBackward: false)
         self.isTogether = isTogether
         let count = isTogether ? 1 : min(cores.count, rows)
-        lanes = (0..<count).map { lane in
-            Lane(transformer, adapter: adapter, rows: rows / count + (lane < rows % count ? 1 : 0), capacity: capacity)
+        prefixes = PrefixCache(transformer, adapter: adapter, bytes: Self.prefixCacheBytes(of: transformer, rows: rows, capacity: capacity))
+        lanes = (0..<count).map { [prefixes] lane in
+            Lane(transformer, adapter: adapter, rows: rows / count + (lane < rows % count ? 1 : 0), capacity: capacity, prefixes: prefixes)
         }
+    }
+
+    /// The most bytes that a batch's prefix cache takes: a quarter of its KV cache, or as many as a sampler's if that is more.
+    public static func prefixCacheBytes(of transformer: Transformer, rows: Int, capacity: Int) -> Int {
+        max(rows * transformer.cacheBytes(ofRow: capacity) / 4, Sampler.prefixCacheBytes(weights: transformer.parameters.count))
+    }
+
+    /// How many tokens of a sequence's prompt would pass through the model if it joined alone now.
+    package func tokensToRead(of entry: BatchEntry) -> Int {
+        entry.prompt.count - (entry.scoresPrompt ? 0 : prefixes.prefix(of: entry.prompt).count)
     }
 
     /// How many sequences can join before the next step.
@@ -47,7 +61,7 @@ public struct ContinuousBatch {
 
     /// Adds a sequence; there must be a free row, and room for its positions.
     ///
-    /// Sequences of one prompt that join together share its prefill, if they fit on one core.
+    /// Sequences that join together share the prefill of their common prefixes, if they are on one core or the cores work together.
     public func join(_ entry: BatchEntry, id: Int) {
         precondition(
             !entry.prompt.isEmpty && entry.positions <= capacity, "a sequence of \(entry.positions) positions in a batch of \(capacity)")
@@ -64,6 +78,7 @@ public struct ContinuousBatch {
 
     /// One token for every sequence; sequences that ended have left the batch.
     public func step() -> [BatchOutcome] {
+        prefixes.beginRound()
         let results = Mutex<[[BatchOutcome]]>(Array(repeating: [], count: lanes.count))
         if isTogether {
             WorkerGroup.with(cores) { [lanes] workers in
@@ -135,6 +150,8 @@ public struct BatchOutcome: Sendable {
     public let id: Int
     /// The prompt's tokens but the first, of which nothing is known; nil unless they were asked for and have just been read.
     public internal(set) var prompt: [BatchToken]?
+    /// How many of the prompt's first tokens were not computed for it, but cached or shared; nil unless it has just been read.
+    public internal(set) var cachedTokens: Int?
     /// The sampled token; nil if none was to be sampled.
     public internal(set) var drawn: BatchToken?
     /// Why it ended, after which it has left the batch; nil if it continues.

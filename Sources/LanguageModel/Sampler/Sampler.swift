@@ -7,7 +7,8 @@ import Texts
 /// Each core continues a shard of them; of a large model, whose weights come from memory, all cores continue one shard together. Within
 /// one, samples of one prompt share its prefill, finished ones leave the batch at once and waiting ones take their slots. A continuation is
 /// a function of weights, prompt, rule and key alone: on machines with our product kernels bit for bit, regardless of the rest of its
-/// batch.
+/// batch and of earlier calls. There a prefix cache keeps keys and values between calls, so that a prompt is only read from the first token
+/// in which it differs from earlier prompts and their continuations.
 public final class Sampler: Sendable {
     /// The model that is sampled from.
     public let transformer: Transformer
@@ -17,6 +18,8 @@ public final class Sampler: Sendable {
     public let cores: Cores
     /// Whether the cores continue one batch together, or one each.
     let isTogether: Bool
+    /// The keys and values of earlier prompts and continuations.
+    package let prefixes: PrefixCache
     private let pools: [BufferPool]
 
     /// The number of shards if a product's bits depend on its batch.
@@ -27,8 +30,8 @@ public final class Sampler: Sendable {
         self.init(transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights)
     }
 
-    /// A sampler whose cores work together or apart, regardless of the model's size.
-    package init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool) {
+    /// A sampler whose cores work together or apart, regardless of the model's size, and whose prefix cache may have another bound.
+    package init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool, prefixCacheBytes: Int? = nil) {
         precondition(
             adapter.map { $0.architecture == transformer.architecture } ?? true, "the adapter belongs to a model of other sizes")
         self.transformer = transformer
@@ -36,7 +39,15 @@ public final class Sampler: Sendable {
         self.cores = cores
         self.isTogether = isTogether
         pools = (0..<max(Self.shards, cores.count)).map { _ in BufferPool() }
+        let bytes = prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count)
+        prefixes = PrefixCache(transformer, adapter: adapter, bytes: bytes)
     }
+
+    /// The most bytes that the prefix cache takes for a model of so many weights: one for each, but 64 to 512 MiB.
+    public static func prefixCacheBytes(weights: Int) -> Int { min(max(weights, 64 << 20), 512 << 20) }
+
+    /// Frees the prefix cache, for instance before training; after a change of weights the next call does so by itself.
+    public func clearPrefixCache() { prefixes.removeAll() }
 
     /// Continues each request's prompt once for each of its keys, by at most `maximumTokens`, until a stop token is drawn or
     /// `stopTest`, given all tokens of a continuation so far, says that it is over.
@@ -70,8 +81,8 @@ public final class Sampler: Sendable {
             transformer: transformer, adapter: adapter, requests: requests, rule: rule, maximumTokens: maximumTokens,
             capacity: min(transformer.architecture.contextLength, longest + maximumTokens), stopTokens: stopTokens, stopTest: stopTest,
             nextTokens: Self.nextTokens(of: allowed), lastIsGreedy: lastIsGreedy,
-            prefix: transformer.canSharePrefixes(longest: longest) ? Self.commonPrefix(of: requests) : nil,
-            work: WorkBoard.current?.underWay)
+            prefixes: prefixes, work: WorkBoard.current?.underWay)
+        prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
             let most = transformer.rowsTogether(capacity: job.capacity, cores: cores)
@@ -105,13 +116,6 @@ public final class Sampler: Sendable {
             for (place, token) in tokens.enumerated() { next[Array(tokens[..<place]), default: []].insert(token) }
         }
         return next.mapValues { $0.sorted() }
-    }
-
-    /// The tokens that all prompts begin with, leaving each at least one of its own.
-    private static func commonPrefix(of requests: [ContinuationRequest]) -> [Int32] {
-        guard requests.count > 1 else { return [] }
-        let first = requests[0].prompt
-        return Array(first.prefix(requests.map { zip(first, $0.prompt.dropLast()).prefix { $0 == $1 }.count }.min() ?? 0))
     }
 
     /// The queue of each shard.

@@ -7,12 +7,10 @@ struct SamplingShard {
     private let job: SamplingJob
     private let queue: ContinuationQueue
     private let pool: BufferPool
-    private let passes: CachedPasses
+    private var passes: CachedPasses
     private let workers: WorkerGroup?
     private var freeSlots: [Int]
     private var active: [Row] = []
-    /// The keys and values of the job's prefix in each block, from the first prefill on.
-    private var past: [Transformer.KeysAndValues] = []
 
     /// A continuation in progress.
     private struct Row {
@@ -60,7 +58,8 @@ struct SamplingShard {
         self.queue = queue
         self.pool = pool
         let slots = max(1, min(queue.count, rows))
-        passes = CachedPasses(job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, pool: pool)
+        passes = CachedPasses(
+            job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, prefixes: job.prefixes, pool: pool)
         freeSlots = Array((0..<slots).reversed())
     }
 
@@ -79,43 +78,32 @@ struct SamplingShard {
             } else {
                 decode()
             }
-            active.removeAll { row in
+            active.removeAll { [job, passes, workers] row in
                 guard row.isFinished else { return false }
                 job.count(endAfter: row.sequence.tokens.count)
                 finish(row.entry, row.sequence)
+                passes.keep(job.requests[row.entry.request].prompt, sampled: row.sequence.tokens, slot: row.slot, workers: workers)
                 freeSlots.append(row.slot)
                 return true
             }
         }
     }
 
-    /// Fills free slots: each prompt passes through the model once, its keys and values go to the slots of all its samples, and the
-    /// first token of each is drawn.
+    /// Fills free slots: each prompt is read once, its keys and values go to the slots of all its samples, and the first token of each is
+    /// drawn.
     private mutating func prefill(_ entries: ArraySlice<ContinuationQueue.Entry>) {
-        var prompts: [(request: Int, slots: [Int])] = []
-        var rows: [(prompt: Int, row: Row)] = []
+        var (prompts, places, rows) = ([CachedPasses.Prompt](), [Int](), [Row]())
         for entry in entries {
             guard let slot = freeSlots.popLast() else { preconditionFailure("more continuations than free slots") }
-            if prompts.last?.request != entry.request { prompts.append((entry.request, [])) }
+            if rows.last?.entry.request != entry.request { prompts.append(.init(tokens: job.requests[entry.request].prompt, slots: [])) }
             prompts[prompts.count - 1].slots.append(slot)
-            rows.append((prompts.count - 1, Row(entry: entry, slot: slot)))
+            places.append(prompts.count - 1)
+            rows.append(Row(entry: entry, slot: slot))
         }
-        // Prompts are read in groups small enough to bound a pass's memory.
-        let skipped = job.prefix?.count ?? 0
-        let groups = Trainer.groups(Array(prompts.indices), tokens: Self.promptTokens) {
-            job.requests[prompts[$0].request].prompt.count - skipped
-        }
-        if let prefix = job.prefix, !prefix.isEmpty, past.isEmpty { past = passes.keysAndValues(of: prefix, workers: workers) }
-        for group in groups where !Cancellation.isCancelled {
-            let read = group.map { (Array(job.requests[prompts[$0].request].prompt[skipped...]), prompts[$0].slots) }
-            let logits =
-                job.prefix == nil ? passes.logits(after: read, workers: workers) : passes.logits(after: read, past: past, workers: workers)
-            guard !Cancellation.isCancelled else { return }
-            let first = active.count, own = rows.filter { group.contains($0.prompt) }
-            active += own.map(\.row)
-            draw(Array(first..<active.count), from: logits, at: own.map { $0.prompt - group[0] })
-        }
-        job.count(tokensOf: rows.count)
+        let prefills = passes.prefill(prompts, workers: workers)
+        guard !Cancellation.isCancelled else { return }
+        active += rows
+        draw(active.indices.suffix(rows.count), from: places.map { (prefills[$0].logits, prefills[$0].row) })
     }
 
     /// Continues every active row by one token; samples that are equal so far pass through the model as one.
@@ -137,24 +125,22 @@ struct SamplingShard {
         }
         let logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
         guard !Cancellation.isCancelled else { return }
-        draw(Array(active.indices), from: logits, at: active.compactMap(\.passRow))
-        job.count(tokensOf: active.count)
+        draw(active.indices, from: active.compactMap(\.passRow).map { (logits, $0) })
     }
 
     /// Draws the next tokens of some active rows, each from a row of logits.
-    private mutating func draw(_ members: [Int], from logits: Tensor, at rows: [Int]) {
-        let draws = zip(members, rows).map { member, row in
+    private mutating func draw(_ members: Range<Int>, from sources: [(logits: Tensor, row: Int)]) {
+        let draws = zip(members, sources).map { member, source in
             let (entry, tokens) = (active[member].entry, active[member].sequence.tokens), keys = job.requests[entry.request].keys
             let isGreedy = job.lastIsGreedy && entry.member == keys.count - 1
             return TokenDraw(
-                row: row, rule: isGreedy ? DrawRule(temperature: 0, topK: 0, topP: 1) : job.rule, key: keys[entry.member],
-                counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
+                from: source.logits, row: source.row, rule: isGreedy ? DrawRule(temperature: 0, topK: 0, topP: 1) : job.rule,
+                key: keys[entry.member], counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
         }
-        for (member, token) in zip(members, logits.draw(draws, pool: pool, workers: workers)) { active[member].take(token, job) }
+        let tokens = Tape(pool: pool, workers: workers).mapRows(draws.count) { [pool] in draws[$0].token(pool: pool) }
+        for (member, token) in zip(members, tokens) { active[member].take(token, job) }
+        job.count(tokensOf: members.count)
     }
-
-    /// Tokens of prompts that pass through the model together, but for one that is longer.
-    private static let promptTokens = 2048
 }
 
 /// The data that all shards of one sampling call share.
@@ -171,8 +157,7 @@ struct SamplingJob: Sendable {
     /// The tokens that may follow each prefix of a continuation; empty if decoding is not constrained.
     let nextTokens: [[Int32]: [Int32]]
     let lastIsGreedy: Bool
-    /// The tokens that all prompts begin with, which a shard reads once; nil if the model cannot share prefixes.
-    let prefix: [Int32]?
+    let prefixes: PrefixCache
     /// Counts each continuation as a unit, by its tokens; nil if progress is not reported.
     let work: LongWork?
 

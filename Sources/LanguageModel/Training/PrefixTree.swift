@@ -3,8 +3,8 @@ import Tensors
 /// Sequences to be scored, arranged so that each common beginning passes through the model once.
 ///
 /// Responses share their prompt, and the labels of a probe share the response too. In lexicographic order a sequence has most in common
-/// with the one before it, so one slot of a cache is enough: each sequence overwrites the keys and values from the first position at which
-/// it differs. On machines with our product kernels a logprob is bit for bit that of the sequence alone.
+/// with the one before it, so one slot of a cache is enough: it holds the last sequence of a pass, which the next pass branches off from.
+/// On machines with our product kernels a logprob is bit for bit that of the sequence alone.
 struct PrefixTree {
     /// The tokens that a sequence adds to the one before it.
     struct Branch {
@@ -34,7 +34,7 @@ struct PrefixTree {
         // The last target predicts nothing, so it need not pass through the model.
         let inputs = sequences.map { $0.context + $0.targets.dropLast() }
         let order = sequences.indices.filter { !sequences[$0].targets.isEmpty }.sorted { inputs[$0].lexicographicallyPrecedes(inputs[$1]) }
-        let shared = [0] + zip(order, order.dropFirst()).map { zip(inputs[$0], inputs[$1]).prefix { $0 == $1 }.count }
+        let shared = [0] + zip(order, order.dropFirst()).map { inputs[$0].commonPrefixCount(with: inputs[$1]) }
         let quota = (zip(order, shared).reduce(0) { $0 + inputs[$1.0].count - $1.1 } + limit - 1) / limit
         var (trees, path, done) = ([PrefixTree](), [(branch: Int, row: Int)](), 0)
         for (member, common) in zip(order, shared) {
@@ -54,39 +54,35 @@ struct PrefixTree {
         return trees
     }
 
-    /// Scores the tree in passes of few tokens.
+    /// Scores the tree in passes of few tokens, each on all workers if there are any.
     ///
     /// - Parameter record: Gets the targets of each pass with their logprobs, and how many sequences the pass completes.
     func score(
-        by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool, record: ([Target], [Float], _ sequences: Int) -> Void
+        by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool, workers: WorkerGroup? = nil,
+        record: ([Target], [Float], _ sequences: Int) -> Void
     ) {
-        let a = transformer.architecture, longest = branches.map { $0.start + $0.tokens.count }.max() ?? 0
-        let cache = KVCache(slots: 1, layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: longest, pool: pool)
+        let longest = branches.map { $0.start + $0.tokens.count }.max() ?? 0
+        let cache = KVCache(transformer.cacheLayout, slots: 1, capacity: longest, pool: pool)
         for group in Trainer.groups(Array(branches.indices), tokens: Trainer.tokensTogether, count: { branches[$0].tokens.count })
         where !Cancellation.isCancelled {
-            let own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }
-            let logprobs = own.isEmpty ? [] : Self.logprobs(of: own, after: cache, by: transformer, adapter: adapter, pool: pool)
+            let own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }, tape = Tape(pool: pool, workers: workers)
+            let logprobs = own.isEmpty ? [] : Self.logprobs(of: own, after: cache, by: transformer, adapter: adapter, on: tape)
             record(own.flatMap(\.targets), logprobs, group.count)
         }
     }
 
     private static func logprobs(
-        of branches: [Branch], after cache: KVCache, by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool
+        of branches: [Branch], after cache: KVCache, by transformer: Transformer, adapter: LowRankAdapter?, on tape: Tape
     ) -> [Float] {
-        let (a, tape) = (transformer.architecture, Tape(recording: false, pool: pool))
-        let ranges = PackedSequences(lengths: branches.map(\.tokens.count)).ranges
-        let positions = branches.flatMap { Int32($0.start)..<Int32($0.start + $0.tokens.count) }
-        let rows = zip(branches, ranges).flatMap { branch, range in branch.targets.map { range.lowerBound + $0.row } }
-        let wanted = Set(rows).sorted()
-        var places = [Int](repeating: 0, count: positions.count)
-        for (place, row) in wanted.enumerated() { places[row] = place }
-        let hidden = transformer.hiddenStates(
-            tape, tokens: branches.flatMap(\.tokens), positions: positions, adapter: adapter, rows: wanted
-        ) { layer, queries, keys, values in
-            tape.branchAttention(
-                q: queries, k: keys, v: values, headWidth: a.headWidth, cache: cache, layer: layer, branches: ranges, positions: positions,
-                window: a.attention(ofBlock: layer).window)
+        var (pass, rows) = (PackedBranches(), [Int]())
+        for (index, branch) in branches.enumerated() {
+            let own = pass.append(branch.tokens[...], start: branch.start, slot: 0, forks: index > 0, isKept: index == branches.count - 1)
+            rows += branch.targets.map { own.lowerBound + $0.row }
         }
+        let wanted = Set(rows).sorted()
+        var places = [Int](repeating: 0, count: pass.tokens.count)
+        for (place, row) in wanted.enumerated() { places[row] = place }
+        let hidden = transformer.hiddenStates(tape, of: pass, cache: cache, adapter: adapter, rows: wanted)
         let tokens = branches.flatMap { $0.targets.map(\.token) }
         return tape.selectedLogprobs(hidden, head: transformer.head, update: adapter?.head, rows: rows.map { places[$0] }, targets: tokens)
             .values

@@ -104,8 +104,13 @@ public final class Transformer: Sendable {
             let h_TC = normalized(tape, x_TC, block.norms.beforeAttention)
             let qkv = tape.project(h_TC, block.queryKeyValue, update: update?.queryKeyValue)
             let queries = scaled(tape, placed(tape, qkv.columns(0..<a.queryWidth), gain: block.headGains?.queries, block, positions))
-            let keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
+            var keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
             let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
+            if parameters.precision == .fastest {
+                // A KV cache holds fp16, so every pass attends over these numbers.
+                keys = tape.roundedToHalf(keys)
+                tape.roundToHalf(values)
+            }
             var attended = attend(layer, queries, keys, values)
             if let rows, layer == blocks.count - 1 { (attended, x_TC) = tape.keeping(rows, of: attended, x_TC) }
             x_TC = added(tape, attended, block.attentionOutput, update?.attentionOutput, block.norms.afterAttention, to: x_TC)
@@ -175,6 +180,15 @@ public final class Transformer: Sendable {
         hiddenStates(tape, tokens: tokens, positions: sequences.positions, adapter: adapter, rows: rows) { layer, queries, keys, values in
             tape.attention(
                 q: queries.allColumns, k: keys.allColumns, v: values, headWidth: architecture.headWidth, sequences: sequences,
+                window: architecture.attention(ofBlock: layer).window)
+        }
+    }
+
+    /// The hidden states of some rows of branches that continue the sequences in a KV cache.
+    func hiddenStates(_ tape: Tape, of pass: PackedBranches, cache: KVCache, adapter: LowRankAdapter?, rows: [Int]) -> Tensor {
+        hiddenStates(tape, tokens: pass.tokens, positions: pass.positions, adapter: adapter, rows: rows) { layer, queries, keys, values in
+            tape.branchAttention(
+                q: queries, k: keys, v: values, cache: cache, layer: layer, pass: pass,
                 window: architecture.attention(ofBlock: layer).window)
         }
     }
@@ -261,8 +275,8 @@ extension Transformer {
 }
 
 extension Transformer {
-    /// Floats of keys and values that the rows of a core may hold.
-    private static let cacheLimit = 1 << 25
+    /// Bytes of keys and values that the rows of a core may hold.
+    private static let cacheLimit = 1 << 27
 
     /// How many sequences of at most so many positions a core continues together.
     ///
@@ -270,10 +284,8 @@ extension Transformer {
     /// that they leave the caches without need. At least 8, even if their keys and values pass `cacheLimit`: fewer would read all
     /// weights for each token.
     public func rowsTogether(capacity: Int) -> Int {
-        let a = architecture
-        let slot = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
-        let balanced = 2 * parameters.count / max(slot, 1)
-        return max(8, min(max(32, min(balanced, 96)), Self.cacheLimit / max(slot, 1)))
+        let slot = max(cacheBytes(ofRow: capacity), 1), balanced = 2 * parameters.count * MemoryLayout<Float>.size / slot
+        return max(8, min(max(32, min(balanced, 96)), Self.cacheLimit / slot))
     }
 
     /// Whether all cores continue one batch together, so that a step reads the weights once: they come from memory, not from a cache.
@@ -284,20 +296,21 @@ extension Transformer {
     /// How many sequences of at most so many positions `cores` continue at the same time.
     public func rowsTogether(capacity: Int, cores: Cores) -> Int {
         guard sharesWeights else { return rowsTogether(capacity: capacity) * cores.count }
-        let a = architecture
-        let slot = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
+        let slot = max(cacheBytes(ofRow: capacity), 1)
         // Keys and values take no more memory than weights in fp32, unless that were too few rows to be worth reading the weights for.
-        return max(Self.fewestRows, min(parameters.count / max(slot, 1), Self.mostRows))
+        return max(Self.fewestRows, min(parameters.count * MemoryLayout<Float>.size / slot, Self.mostRows))
     }
 
     private static let fewestRows = 16
     private static let mostRows = 128
 
-    /// The bytes that the keys and values of a sequence of so many positions take.
-    public func cacheBytes(ofRow capacity: Int) -> Int {
+    /// The bytes that the keys and values of a sequence of so many positions take: half as many at the fastest precision.
+    public func cacheBytes(ofRow capacity: Int) -> Int { cacheLayout.bytes(ofSlot: capacity) }
+
+    /// The form of its keys and values in a cache.
+    var cacheLayout: KVCache.Layout {
         let a = architecture
-        let floats = KVCache.slotSize(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, capacity: capacity)
-        return floats * MemoryLayout<Float>.size
+        return KVCache.Layout(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, precision: parameters.precision)
     }
 }
 

@@ -1,6 +1,5 @@
 import CKernels
 import Randomness
-import Synchronization
 
 /// The rule by which a token is sampled from logits: temperature, top-k and top-p.
 public struct DrawRule: Sendable, Hashable {
@@ -20,19 +19,44 @@ public struct DrawRule: Sendable, Hashable {
     }
 }
 
-/// A draw that is to be made: from which row of logits, how, and with which number of which random stream.
+/// A draw that is to be made: from which row of which logits, how, and with which number of which random stream.
 package struct TokenDraw: Sendable {
-    let row: Int
-    let rule: DrawRule
-    let key: UInt64
-    let counter: Int
-
+    private let logits: Tensor
+    private let row: Int
+    private let rule: DrawRule
+    private let key: UInt64
+    private let counter: Int
     /// The only tokens that may be drawn; nil allows all.
-    let allowed: [Int32]?
+    private let allowed: [Int32]?
 
-    /// A draw from a row.
-    package init(row: Int, rule: DrawRule, key: UInt64, counter: Int, allowed: [Int32]? = nil) {
-        (self.row, self.rule, self.key, self.counter, self.allowed) = (row, rule, key, counter, allowed)
+    /// A draw from a row of logits [T, V].
+    package init(from logits: Tensor, row: Int, rule: DrawRule, key: UInt64, counter: Int, allowed: [Int32]? = nil) {
+        (self.logits, self.row, self.rule, self.key, self.counter, self.allowed) = (logits, row, rule, key, counter, allowed)
+    }
+
+    /// Makes the draw.
+    package func token(pool: BufferPool) -> DrawnToken {
+        guard let allowed else { return logits.draw(row: row, rule: rule, key: key, counter: counter, pool: pool) }
+        let all = unsafe logits.base + row * logits.width
+        let few = Tensor(allowed.map { unsafe all[Int($0)] }, shape: [1, allowed.count])
+        let chosen = few.draw(row: 0, rule: rule, key: key, counter: counter, pool: pool), token = allowed[Int(chosen.token)]
+        return DrawnToken(token: token, logprob: logits.logprob(row: row, of: token), drawnLogprob: chosen.drawnLogprob)
+    }
+}
+
+extension Tape {
+    /// The results of independent work on rows of logits, in order, on all workers if there are any.
+    ///
+    /// A row is the smallest piece: its sums over the vocabulary have a fixed order.
+    package func mapRows<Result: Sendable>(_ count: Int, _ body: @escaping @Sendable (Int) -> Result) -> [Result] {
+        guard workers != nil && count > 1 else { return (0..<count).map(body) }
+        return unsafe Array(unsafeUninitializedCapacity: count) { buffer, initialized in
+            nonisolated(unsafe) let results = unsafe buffer
+            share(count) { rows in
+                for row in rows { unsafe results.initializeElement(at: row, to: body(row)) }
+            }
+            initialized = count
+        }
     }
 }
 
@@ -51,14 +75,14 @@ extension Tensor {
     package func draw(row: Int, rule: DrawRule, key: UInt64, counter: Int, pool: BufferPool) -> DrawnToken {
         let V = width
         let logits = unsafe base + row * V
-        let total = unsafe ck_logsumexp(logits, V, 1)
         guard rule.temperature > 0 else {
-            let token = unsafe ck_argmax(logits, V)
+            let token = unsafe ck_argmax(logits, V), total = unsafe ck_logsumexp(logits, V, 1)
             return unsafe DrawnToken(token: Int32(token), logprob: logits[token] - total, drawnLogprob: 0)
         }
         let inverse = 1 / rule.temperature
         let probabilities = pool.storage(V)
         let temperedTotal = unsafe ck_softmax(logits, V, inverse, probabilities.base)
+        let total = rule.temperature == 1 ? temperedTotal : unsafe ck_logsumexp(logits, V, 1)
         let u = Philox.uniform(key: key, counter: UInt64(counter))
         var kept: Float = 1
         if rule.topK > 0 || rule.topP < 1 { kept = Self.truncate(probabilities, rule) }
@@ -70,33 +94,12 @@ extension Tensor {
             token: Int32(token), logprob: logits[token] - total, drawnLogprob: kept == 1 ? drawn : drawn - Float.logarithm(kept))
     }
 
-    /// Makes some draws, on all workers if there are any.
-    package func draw(_ draws: [TokenDraw], pool: BufferPool, workers: WorkerGroup?) -> [DrawnToken] {
-        @Sendable func drawn(_ draw: TokenDraw) -> DrawnToken {
-            guard let allowed = draw.allowed else {
-                return self.draw(row: draw.row, rule: draw.rule, key: draw.key, counter: draw.counter, pool: pool)
-            }
-            let logits = unsafe base + draw.row * width
-            let few = Tensor(allowed.map { unsafe logits[Int($0)] }, shape: [1, allowed.count])
-            let chosen = few.draw(row: 0, rule: draw.rule, key: draw.key, counter: draw.counter, pool: pool)
-            let token = allowed[Int(chosen.token)]
-            return DrawnToken(token: token, logprob: logprob(row: draw.row, of: token), drawnLogprob: chosen.drawnLogprob)
-        }
-        guard let workers else { return draws.map(drawn) }
-        let tokens = Mutex([DrawnToken?](repeating: nil, count: draws.count))
-        workers.forEach(draws.count) { index in
-            let token = drawn(draws[index])
-            tokens.withLock { $0[index] = token }
-        }
-        return tokens.withLock { $0.compactMap(\.self) }
-    }
-
     /// Sets the probabilities outside top-k and top-p to zero; returns the sum of the rest.
     ///
     /// Ties keep the lower index.
     private static func truncate(_ probabilities: Storage, _ rule: DrawRule) -> Float {
         let values = probabilities.floats
-        var order = values.indices.sorted { (values[$0], $1) > (values[$1], $0) }
+        var order = descendingOrder(of: values)
         if rule.topK > 0 { order = Array(order.prefix(rule.topK)) }
         if rule.topP < 1 {
             let mass = order.reduce(into: 0.0) { $0 += Double(values[$1]) }
@@ -115,6 +118,25 @@ extension Tensor {
             kept += Double(values[index])
         }
         return Float(kept)
+    }
+
+    /// The indices of probabilities, the largest first and equal ones in order.
+    ///
+    /// A radix sort of their bits, which rise with the value: comparisons over a large vocabulary would take as long as the model's pass.
+    private static func descendingOrder(of probabilities: [Float]) -> [Int] {
+        var (order, next) = (Array(probabilities.indices), Array(probabilities.indices))
+        for shift in stride(from: 0 as UInt32, to: 32, by: 8) {
+            func digit(_ index: Int) -> Int { Int(~probabilities[index].magnitude.bitPattern >> shift & 0xff) }
+            var starts = [Int](repeating: 0, count: 257)
+            for index in probabilities.indices { starts[digit(index) + 1] += 1 }
+            for digit in 1...256 { starts[digit] += starts[digit - 1] }
+            for index in order {
+                next[starts[digit(index)]] = index
+                starts[digit(index)] += 1
+            }
+            swap(&order, &next)
+        }
+        return order
     }
 }
 
