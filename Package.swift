@@ -255,7 +255,8 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "LearningTests", dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "Tensors", "TestSupport"],
+            name: "LearningTests",
+            dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "Tensors", "TestSupport"],
             swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),

@@ -50,7 +50,8 @@ def completions(client):
         for choice in piece.choices:
             texts[choice.index] += choice.text
         usage = piece.usage or usage
-    check(texts == [c.text for c in whole.choices] and usage == whole.usage, f"streamed: {texts}, {usage}")
+    check(texts == [c.text for c in whole.choices] and usage.total_tokens == whole.usage.total_tokens, f"streamed: {texts}, {usage}")
+    check(0 <= usage.prompt_tokens_details.cached_tokens <= usage.prompt_tokens == whole.usage.prompt_tokens, f"cached: {usage}")
     # The text is what its tokens say, and stops before a stop string.
     text = whole.choices[0].text
     check("".join(whole.choices[0].logprobs.tokens).startswith(text), f"tokens: {whole.choices[0].logprobs.tokens}")
@@ -118,7 +119,8 @@ def responses(client):
     text, last = "", None
     for event in client.responses.create(**asked, stream=True):
         text, last = text + (event.delta if event.type == "response.output_text.delta" else ""), event
-    check(text == whole.output_text == last.response.output_text and last.response.usage == whole.usage, f"streamed: {text!r}, {last}")
+    check(text == whole.output_text == last.response.output_text, f"streamed: {text!r}, {last}")
+    check(last.response.usage.total_tokens == whole.usage.total_tokens, f"streamed: {last.response.usage}")
     items = [{"role": "user", "content": "12 + 30"}, whole.output[0].model_dump(exclude_none=True), {"role": "user", "content": "And 3 + 4?"}]
     check(client.responses.create(**{**asked, "input": items}).usage.input_tokens > whole.usage.input_tokens, "earlier messages are not read")
     parsed = client.responses.parse(**{**asked, "max_output_tokens": 300}, text_format=Sum)

@@ -11,6 +11,8 @@ import Texts
 struct Bench {
     let model: BenchModel
     let cores: Cores
+    /// The batch sizes of training and sampling; nil for the usual ones.
+    var batches: [Int]?
     private let key = SeedTree(root: 0)("bench")
 
     /// Reports each figure of one kind of work as soon as it is known; training and GRPO also report their peak memory.
@@ -19,15 +21,20 @@ struct Bench {
     func measure(_ work: BenchWork, report: (BenchMeasurement) throws -> Void) async throws {
         switch work {
         case .train:
-            try report(try await Cancellation.heeding { training(sequences: 64, length: 64) })
-            try report(memory(batch: 64, length: 64))
+            for sequences in batches ?? [64] {
+                try report(try await Cancellation.heeding { training(sequences: sequences, length: 64) })
+                try report(memory(batch: sequences, length: 64))
+            }
         case .sample:
-            for sequences in model.isLarge ? [1, 32, 128, 256] : [1, 32, 64, 512] {
+            for sequences in batches ?? (model.isLarge ? [1, 32, 128, 256] : [1, 32, 64, 512]) {
                 try report(try await Cancellation.heeding { sampling(sequences: sequences, prompt: 16, new: model.isLarge ? 32 : 64) })
             }
         case .adapter:
-            try report(try await Cancellation.heeding { training(sequences: 32, length: 256, adapter: adapter()) })
-            try report(memory(batch: 32, length: 256))
+            for sequences in batches ?? [32] {
+                try report(try await Cancellation.heeding { training(sequences: sequences, length: 256, adapter: adapter()) })
+                try report(memory(batch: sequences, length: 256))
+            }
+            guard batches == nil else { return }
             try report(try await policyGradient(problems: 8, samplesPerProblem: 8, prompt: 24, new: 64, adapter: adapter()))
             try report(memory(batch: 64, length: 88))
         case .grpo:
@@ -37,34 +44,40 @@ struct Bench {
         case .machine:
             try report(bandwidth())
             try report(products())
+        case .cores: try await CoresBench(model: model, cores: cores).measure(report: report)
         case .sandbox, .scaling: break
         }
     }
 
     /// An adapter of the usual size, of all linear layers of the blocks.
-    private func adapter() -> LowRankAdapter {
+    func adapter() -> LowRankAdapter {
         let adapter = LowRankAdapter(model.directory.transformer.architecture, AdapterConfiguration(rank: 8, alpha: 16))
         adapter.initialize(key("adapter"))
         return adapter
     }
 
-    /// Times forward, backward and an AdamW step, of an adapter if one is given: the median of up to `steps` rounds after 2 to warm up.
-    func training(sequences: Int, length: Int, steps: Int = 7, adapter: LowRankAdapter? = nil) -> BenchMeasurement {
-        // Measured first, since it takes memory of its own.
-        let speeds = Roofline(model, rows: min(512, max(1, sequences * length / cores.count)), cores: cores)
-        ProcessMemory.forgetPeak()
+    /// Forward, backward and an AdamW step on random tokens, of an adapter if one is given.
+    func trainingStep(sequences: Int, length: Int, adapter: LowRankAdapter?) -> () -> Void {
         let trainer = Trainer(model.directory.transformer, adapter: adapter, cores: cores)
         let batch = model.sequences(sequences, length: length, key: key("train")).map {
             ScoringSequence(context: [$0[0]], targets: Array($0.dropFirst()))
         }
         let scale = -1 / Float(sequences * (length - 1))
-        let times = Stopwatch.times(steps, after: 2) {
+        return {
             // How many rounds there will be depends on how long the first takes.
             let round = LongWork("a round of training, batch \(sequences)", of: sequences, "sequences")
             defer { round.end() }
             _ = trainer.accumulateApart(batch) { _, logprobs in logprobs.map { $0.map { _ in scale } } }
             _ = trainer.step(AdamW.Settings(learningRate: 1e-4))
         }
+    }
+
+    /// Times training steps: the median of up to `steps` rounds after 2 to warm up.
+    func training(sequences: Int, length: Int, steps: Int = 7, adapter: LowRankAdapter? = nil) -> BenchMeasurement {
+        // Measured first, since it takes memory of its own.
+        let speeds = Roofline(model, rows: min(512, max(1, sequences * length / cores.count)), cores: cores)
+        ProcessMemory.forgetPeak()
+        let times = Stopwatch.times(steps, after: 2, trainingStep(sequences: sequences, length: length, adapter: adapter))
         // The backward pass takes two products for each forward one, or one with frozen weights; attention takes five for its two.
         let products = adapter == nil ? 3.0 : 2
         let work = products * model.sizes.productOperations + 3.5 * model.sizes.attentionOperations(positions: Double(length + 1) / 2)
@@ -74,18 +87,25 @@ struct Bench {
             blas: speeds.blas.map { $0 / work })
     }
 
-    /// Times sampling `new` tokens after each prompt: the best of 3 rounds, or of fewer if they are slow.
-    func sampling(sequences: Int, prompt: Int, new: Int) -> BenchMeasurement {
+    /// Sampling of `new` tokens after each of some random prompts.
+    func samplingRound(sequences: Int, prompt: Int, new: Int) -> () -> Void {
         let sampler = Sampler(model.directory.transformer, cores: cores)
         let requests = model.sequences(sequences, length: prompt, key: key("prompts")).enumerated().map { index, tokens in
             ContinuationRequest(prompt: tokens, keys: [key("sample", index).key])
         }
         let rule = DrawRule(temperature: 1, topK: 0, topP: 1)
-        let times = Stopwatch.times(3) {
+        return {
             let round = LongWork("a round of sampling, batch \(sequences)", of: sequences, "sequences")
             defer { round.end() }
+            // Every round has the same prompts, and is to read them.
+            sampler.clearPrefixCache()
             _ = sampler.sample(requests, rule: rule, maximumTokens: new, stopTokens: [])
         }
+    }
+
+    /// Times sampling `new` tokens after each prompt: the best of 3 rounds, or of fewer if they are slow.
+    func sampling(sequences: Int, prompt: Int, new: Int) -> BenchMeasurement {
+        let times = Stopwatch.times(3, samplingRound(sequences: sequences, prompt: prompt, new: new))
         let together = model.directory.transformer.rowsTogether(capacity: prompt + new, cores: cores)
         let rows = min(together / cores.count, (sequences + cores.count - 1) / cores.count),
             context = Double(prompt) + Double(new) / 2

@@ -68,7 +68,7 @@ struct BenchModel: Sendable {
     }
 
     /// Bytes of keys and values that one position takes.
-    var cacheBytes: Double { 8 * Double(sizes.layers * sizes.keyHeads * sizes.headWidth) }
+    var cacheBytes: Double { Double(directory.transformer.cacheBytes(ofRow: KVCache.panel) / KVCache.panel) }
 
     /// Random token sequences.
     func sequences(_ count: Int, length: Int, key: SeedTree) -> [[Int32]] {

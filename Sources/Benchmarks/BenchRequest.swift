@@ -10,7 +10,7 @@ public import Tensors
 /// for figure in try await BenchRequest(work: .sample, model: "seedling").run() { print(figure.batch, figure.value, figure.unit) }
 /// ```
 public struct BenchRequest: Sendable, Hashable, Codable {
-    /// The work to measure; nil for everything except `adapter` and `scaling`.
+    /// The work to measure; nil for everything except `adapter`, `cores` and `scaling`.
     public var work: BenchWork?
     /// A local model or one of the hub; nil for synthetic models with random weights.
     public var model: String?
@@ -20,9 +20,13 @@ public struct BenchRequest: Sendable, Hashable, Codable {
     public var uses8BitWeights = false
     /// The precision of `model`, for work that does not train its weights; nil for exact.
     public var precision: Precision?
+    /// The batch sizes of `train`, `sample` or `adapter`, which then leaves its GRPO step out; nil for the usual ones.
+    public var batches: [Int]?
 
     /// The names of the synthetic models.
     public static let syntheticModels = BenchModel.sizes.map(\.name)
+
+    private static let batchSizes = 1...4096
 
     /// A request.
     public init(work: BenchWork? = nil, model: String? = nil, only: String? = nil) {
@@ -60,10 +64,16 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         }
         if model != nil && only != nil { throw BadInput("--model and --only exclude each other; name one") }
         if uses8BitWeights && (model == nil || work?.changesWeights != false) {
-            throw BadInput("--weights is for --model with --work sample, adapter, encode or machine")
+            throw BadInput("--weights is for --model with --work sample, adapter, cores, encode or machine")
         }
         if precision == .fastest && (model == nil || work?.changesWeights != false) {
-            throw BadInput("--precision fastest is for --model with --work sample, adapter, encode or machine")
+            throw BadInput("--precision fastest is for --model with --work sample, adapter, cores, encode or machine")
+        }
+        if batches != nil && ![.train, .sample, .adapter].contains(work) {
+            throw BadInput("--batch is for --work train, sample or adapter")
+        }
+        if let batch = batches?.first(where: { !Self.batchSizes.contains($0) }) {
+            throw BadInput("--batch is \(batch); allowed: from 1 up to \(Self.batchSizes.upperBound)")
         }
         guard model != nil || only != nil else { return }
         if work == .scaling { throw BadInput("--work scaling measures models of its own; leave --model and --only out") }
@@ -79,7 +89,7 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         for asked in model == nil ? [asked] : [asked.filter { !$0.changesWeights }, asked.filter(\.changesWeights)] {
             for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen) {
                 environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))")
-                let bench = Bench(model: model, cores: environment.cores)
+                let bench = Bench(model: model, cores: environment.cores, batches: batches)
                 for kind in asked { try await bench.measure(kind, report: report) }
             }
         }
@@ -122,6 +132,8 @@ public enum BenchWork: String, CaseIterable, Sendable, Codable {
     case sandbox
     /// Training and sampling against batch, length, model size and cores; takes minutes, and is measured only on request.
     case scaling
+    /// The speed-up from one core to all, and the parallelism for 32; measured only on request.
+    case cores
 
     /// Whether the model's own weights are trained.
     var changesWeights: Bool { self == .train || self == .grpo }
@@ -151,7 +163,8 @@ public struct BenchMeasurement: Encodable, Sendable {
     /// The value if only matrix products and attention took time, at the speed of our kernels on the model's shapes.
     ///
     /// For sampling, memory bandwidth may be the tighter bound. For matrix products it is the speed of OpenBLAS, for bandwidth that of a
-    /// core's own cache, and for peak memory the size of weights, gradients and optimiser state. It is nil for tokenizers and sandboxes.
+    /// core's own cache, and for peak memory the size of weights, gradients and optimiser state. It is nil for tokenizers,
+    /// sandboxes and parallelism; for a speed-up it is the number of cores.
     public let roofline: Double?
     /// The same with OpenBLAS's products.
     public let rooflineOpenBLAS: Double?

@@ -6,7 +6,7 @@ import Texts
 
 /// The speed of a model's matrix products alone on all cores: the upper bound for a measurement.
 struct Roofline: Sendable {
-    /// Floating-point operations a second of our kernels.
+    /// Operations a second of our kernels, in the arithmetic of the model's precision.
     let kernels: Double
     /// Of OpenBLAS (Accelerate on Apple platforms); nil if it is not installed.
     let blas: Double?
@@ -41,9 +41,13 @@ struct Roofline: Sendable {
             let speed =
                 speeds[shape]
                 ?? best(cores) {
-                    MatrixProduct.measuredFlops(M: M, N: N, K: K, repetitions: repetitions, usingBLAS: usingBLAS) { work in
-                        Stopwatch.seconds(work)
+                    func elapsed(_ work: () -> Void) -> Double { Stopwatch.seconds(work) }
+                    let weights = model.directory.transformer.parameters
+                    guard !usingBLAS, weights.arithmetic != .float32, let form = weights.frozen else {
+                        return MatrixProduct.measuredFlops(
+                            M: M, N: N, K: K, repetitions: repetitions, usingBLAS: usingBLAS, elapsed: elapsed)
                     }
+                    return form.measuredOperations(at: weights.precision, M: M, N: N, K: K, repetitions: repetitions, elapsed: elapsed)
                 }
             speeds[shape] = speed
             seconds += 2 * Double(N * K) / speed

@@ -53,7 +53,8 @@ public struct ServeLimits: Sendable, Hashable {
         let context = context ?? min(positions, Self.defaultContext)
         let rows = EmbeddedEngine.rows(of: transformer, context: context, cores: cores, cacheBytes: Self.cacheBytes)
         let limits = EmbeddedEngine.Limits(context: context, rows: sequences ?? rows, waiting: waiting)
-        let (kept, memory) = (limits.rows * transformer.cacheBytes(ofRow: context), ProcessInfo.processInfo.physicalMemory)
+        let prefixes = ContinuousBatch.prefixCacheBytes(of: transformer, rows: limits.rows, capacity: context)
+        let (kept, memory) = (limits.rows * transformer.cacheBytes(ofRow: context) + prefixes, ProcessInfo.processInfo.physicalMemory)
         guard kept < memory else {
             throw BadInput(
                 "\(limits.rows) sequences of \(context) tokens would need a KV cache of \(kept >> 20) MiB, and this machine has "

@@ -170,7 +170,8 @@ public final class Parameters: Sendable {
         version.add(1, ordering: .sequentiallyConsistent)
     }
 
-    var currentVersion: Int { version.load(ordering: .sequentiallyConsistent) }
+    /// How often the values have changed.
+    package var currentVersion: Int { version.load(ordering: .sequentiallyConsistent) }
 }
 
 /// A parameter matrix W [rows, columns] in the packed form of the product kernel, renewed when the parameters change.

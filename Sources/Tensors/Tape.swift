@@ -116,7 +116,7 @@ public final class Tape {
         /// The addend for a product: the slot itself, or nil while it is fresh.
         var addend: UnsafePointer<Float>? { isFresh ? nil : unsafe UnsafePointer(base) }
 
-        }
+    }
 
     /// The slot with zeros written if it was fresh, for operations that only add.
     func zeroed(_ slot: GradientSlot) -> GradientSlot {

@@ -139,6 +139,13 @@ struct LibraryRequestTests {
         #expect(try scratch.text("atlas/ATLAS.md").contains("rlg"))
     }
 
+    @Test("a benchmark takes the batch sizes that it is given")
+    func benchBatches() async throws {
+        var request = BenchRequest(work: .adapter, only: "0.83M")
+        request.batches = [1]
+        #expect(try await request.run().map { "\($0.name)/\($0.batch)" } == ["adapter_train_tokens_per_s/1", "peak_rss_mb/1"])
+    }
+
     @Test("a benchmark passes on each figure that it returns")
     func bench() async throws {
         var received: [String] = []

@@ -89,6 +89,8 @@ public struct GenerationTicket: Sendable {
     public let cancel: @Sendable () -> Void
     /// An identifier of the weights that answer it; nil if the engine reports none.
     public let weights: String?
+    /// Returns how many tokens of the prompts a prefix cache has served so far; the count is final once every sequence has had an event.
+    public var cachedTokens: @Sendable () -> Int = { 0 }
 
     /// Creates a ticket.
     public init(events: AsyncStream<GenerationEvent>, weights: String? = nil, cancel: @escaping @Sendable () -> Void) {

@@ -7,8 +7,8 @@ struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench", abstract: "Measure the speed of the engine on this machine, beside the roofline of its matrix products.",
         discussion: """
-            Leave the machine otherwise idle: times are wall times. Without --work it measures everything but scaling, which takes some \
-            minutes, and longer for a large model. Each figure is printed as soon as it is known, the quick ones first.
+            Leave the machine otherwise idle: times are wall times. Without --work it measures everything but adapter, cores and scaling, \
+            in some minutes, and longer for a large model. Each figure is printed as soon as it is known, the quick ones first.
             """)
 
     @Option(help: ArgumentHelp("Measure only this model: \(BenchRequest.syntheticModels.joined(separator: " or ")).", valueName: "model"))
@@ -20,6 +20,9 @@ struct BenchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Measure only this work.", valueName: "work"))
     var work: BenchWork?
 
+    @Option(help: ArgumentHelp("Measure --work train, sample or adapter at this batch size; may be repeated.", valueName: "sequences"))
+    var batch: [Int] = []
+
     @OptionGroup var precision: PrecisionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
@@ -29,6 +32,7 @@ struct BenchCommand: AsyncParsableCommand {
     private var request: BenchRequest {
         var request = BenchRequest(work: work, model: model, only: only)
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        request.batches = batch.isEmpty ? nil : batch
         return request
     }
 

@@ -1,5 +1,7 @@
 package import Autodidact
 package import Backends
+import LanguageModel
+import Tensors
 
 /// An estimate of a run's peak memory: the peak of the speed probe, plus the known allocations of a whole run.
 ///
@@ -10,6 +12,8 @@ package struct MemoryEstimate: Sendable, Hashable {
     package let probed: Double
     /// Activations of an optimiser step of the run's size, beyond those of the probed step.
     package let activations: Double
+    /// The bound of the sampler's prefix cache, which is freed before a step.
+    package private(set) var prefixCache = 0.0
     /// The snapshots that are held: base, incumbent, candidate, and one that is being written.
     package let snapshots: Double
     /// The episodes that are held at once, of training and of an evaluation.
@@ -18,7 +22,9 @@ package struct MemoryEstimate: Sendable, Hashable {
     package let store: Double
 
     /// In MB.
-    package var megabytes: Double { (probed + Self.process + (activations + snapshots + episodes + store) * Self.allocators) / 1e6 }
+    package var megabytes: Double {
+        (probed + Self.process + (max(activations, prefixCache) + snapshots + episodes + store) * Self.allocators) / 1e6
+    }
 
     /// Memory that the probe does not touch: code pages that a whole run reads, per-thread pools, records and their texts.
     private static let process = 30e6
@@ -74,5 +80,7 @@ extension MemoryEstimate {
             copies: 1 + Int(most { Double($0.critics) }), snapshot: Int(Double(policy.snapshotBytes) * speed.scale.learned),
             episodes: held + Double(evaluated),
             tokens: speed.sizes.tokensThroughModel)
+        prefixCache = Double(
+            Sampler.prefixCacheBytes(weights: Int(Double(policy.model.transformer.parameters.count) * speed.scale.parameters)))
     }
 }

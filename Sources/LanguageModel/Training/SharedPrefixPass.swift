@@ -51,30 +51,17 @@ extension Trainer {
 }
 
 extension Transformer {
-    /// The keys and values of some positions in one block.
-    typealias KeysAndValues = (keys: Tensor, values: Columns)
-
     /// Whether sequences of up to `longest` tokens give the same bits in a prefix tree as alone.
     func canSharePrefixes(longest: Int) -> Bool {
         MatrixProduct.usesKernels && (0..<architecture.layers).allSatisfy { architecture.attention(ofBlock: $0).window ?? .max >= longest }
     }
 
     /// The hidden states of some rows of a prefix tree, with the place of each wanted row among them.
-    ///
-    /// - Parameters:
-    ///   - past: For each block, the keys and values of the positions before the tree's first; empty if there are none.
-    ///   - observe: Receives the keys and values of each block.
-    func hiddenStates(
-        _ tape: Tape, of tree: PackedPrefixes, at wanted: [Int], adapter: LowRankAdapter?, past: [KeysAndValues] = [],
-        observe: (_ layer: Int, KeysAndValues) -> Void = { _, _ in }
-    ) -> (hidden: Tensor, rows: [Int]) {
+    func hiddenStates(_ tape: Tape, of tree: PackedPrefixes, at wanted: [Int], adapter: LowRankAdapter?) -> (hidden: Tensor, rows: [Int]) {
         let kept = Set(wanted).sorted(), places = Dictionary(uniqueKeysWithValues: zip(kept, 0...))
         let hidden = hiddenStates(tape, tokens: tree.tokens, positions: tree.positions, adapter: adapter, rows: kept.isEmpty ? nil : kept) {
-            layer, queries, keys, values in
-            observe(layer, (keys, values))
-            return tape.attention(
-                q: queries, k: keys.allColumns, v: values, headWidth: architecture.headWidth, tree: tree,
-                past: past.isEmpty ? nil : (past[layer].keys.allColumns, past[layer].values))
+            _, queries, keys, values in
+            tape.attention(q: queries, k: keys.allColumns, v: values, headWidth: architecture.headWidth, tree: tree)
         }
         return (hidden, wanted.compactMap { places[$0] })
     }

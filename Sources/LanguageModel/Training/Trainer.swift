@@ -266,9 +266,9 @@ extension Trainer {
     private func scoreTogether(_ sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>) {
         let trees = PrefixTree.shards(of: sequences, limit: Self.shards)
         work?.advance(by: sequences.count(where: \.targets.isEmpty))
-        cores.forEach(trees.count) { shard in
+        WorkerGroup.forEach(trees.count, on: cores) { shard, workers in
             pools.lending { pool in
-                trees[shard].score(by: transformer, adapter: adapter, pool: pool) { targets, logprobs, completed in
+                trees[shard].score(by: transformer, adapter: adapter, pool: pool, workers: workers) { targets, logprobs, completed in
                     results.withLock { for (target, logprob) in zip(targets, logprobs) { $0[target.member][target.offset] = logprob } }
                     work?.advance(by: completed)
                 }

@@ -101,7 +101,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let metadata = ResponseMetadata(
             plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
             model: model.name, fingerprint: ticket.weights ?? model.fingerprint,
-            logprobs: LogprobFormatter { [engine] in engine.spelling(of: $0) }, solved: solved)
+            logprobs: LogprobFormatter { [engine] in engine.spelling(of: $0) }, cachedTokens: ticket.cachedTokens, solved: solved)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         let writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts) { [journal, clock, work] responses in
             defer { withExtendedLifetime(work) {} }

@@ -59,6 +59,7 @@ struct ChoicesFormat: EndpointFormat {
         var members: [String: JSONNode] = [
             "prompt_tokens": .number("\(prompt)"), "completion_tokens": .number("\(completion)"),
             "total_tokens": .number("\(prompt + completion)"),
+            "prompt_tokens_details": .object(["cached_tokens": .number("\(head.cachedTokens())")]),
         ]
         if head.solved != nil { members["completion_tokens_details"] = .object(["reasoning_tokens": .number("\(reasoning)")]) }
         return .object(members)

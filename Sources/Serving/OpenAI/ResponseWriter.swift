@@ -60,7 +60,8 @@ struct ResponseWriter: Sendable {
 
     /// Counts the tokens, also those of a response that was cancelled.
     private func count(_ sequences: [SequenceOutput]) {
-        counts.add(promptTokens: promptTokens, completionTokens: sequences.reduce(0) { $0 + $1.tokens.count })
+        let generated = sequences.reduce(0) { $0 + $1.tokens.count }
+        counts.add(promptTokens: promptTokens, cachedTokens: ticket.cachedTokens(), completionTokens: generated)
     }
 }
 
@@ -96,6 +97,8 @@ struct ResponseMetadata: Sendable {
     let model: String
     let fingerprint: String?
     let logprobs: LogprobFormatter
+    /// Returns how many prompt tokens came from the engine's prefix cache.
+    let cachedTokens: @Sendable () -> Int
     /// The solver's result, if the request has a reasoning effort.
     var solved: SolvedAnswer?
 }

@@ -148,7 +148,7 @@ struct ResponsesFormat: EndpointFormat {
             let (input, output) = (head.plan.promptTokens, reasoning + sequence.tokens.count)
             members["usage"] = .object([
                 "input_tokens": .number("\(input)"), "output_tokens": .number("\(output)"), "total_tokens": .number("\(input + output)"),
-                "input_tokens_details": .object(["cached_tokens": .number("0"), "cache_write_tokens": .number("0")]),
+                "input_tokens_details": .object(["cached_tokens": .number("\(head.cachedTokens())"), "cache_write_tokens": .number("0")]),
                 "output_tokens_details": .object(["reasoning_tokens": .number("\(reasoning)")]),
             ])
             if let solved = head.solved { members.merge(solved.members) { $1 } }

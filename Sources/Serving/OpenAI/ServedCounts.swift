@@ -10,6 +10,7 @@ final class ServedCounts: Sendable {
     private struct State {
         var requests: [Request: Int] = [:]
         var promptTokens = 0
+        var cachedTokens = 0
         var completionTokens = 0
     }
 
@@ -19,9 +20,10 @@ final class ServedCounts: Sendable {
     func add(path: String?, status: Int) { state.withLock { $0.requests[Request(path: path ?? "other", status: status), default: 0] += 1 } }
 
     /// Counts the tokens of a completion.
-    func add(promptTokens: Int, completionTokens: Int) {
+    func add(promptTokens: Int, cachedTokens: Int, completionTokens: Int) {
         state.withLock {
             $0.promptTokens += promptTokens
+            $0.cachedTokens += cachedTokens
             $0.completionTokens += completionTokens
         }
     }
@@ -39,6 +41,7 @@ final class ServedCounts: Sendable {
             "autodidact_served_requests_total", "Requests that were answered, by path and status.",
             requests.sorted { $0.labels < $1.labels })
             + metric("autodidact_served_prompt_tokens_total", "Prompt tokens of all requests.", [("", state.promptTokens)])
+            + metric("autodidact_served_cached_tokens_total", "Prompt tokens that came from the prefix cache.", [("", state.cachedTokens)])
             + metric("autodidact_served_completion_tokens_total", "Generated tokens of all requests.", [("", state.completionTokens)])
     }
 }

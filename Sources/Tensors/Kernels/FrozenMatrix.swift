@@ -24,6 +24,20 @@ public enum FrozenForm: Int32, Sendable, Hashable, CaseIterable {
         default: self == .int8 && ck_rounded_size(1, 1) > 0 ? .int8By16 : .float32
         }
     }
+
+    /// The speed of x · Wᵀ with such a matrix on one core, in operations a second; `elapsed` measures seconds.
+    package func measuredOperations(
+        at precision: Precision, M: Int, N: Int, K: Int, repetitions: Int, elapsed: (() -> Void) -> Double
+    ) -> Double {
+        let matrix = FrozenMatrix(rows: N, columns: K, form: self, precision: precision), tape = Tape(recording: false)
+        let a = Storage(count: M * K), c = Storage(count: M * N)
+        a.fill(0.5)
+        let seconds = elapsed {
+            for _ in 0..<repetitions { unsafe matrix.multiply(M: M, a.base, stride: K, .transposed, into: c.base, addend: nil, on: tape) }
+        }
+        withExtendedLifetime((a, c)) {}
+        return 2 * Double(M * N * K) * Double(repetitions) / seconds
+    }
 }
 
 /// A matrix W [N, K] that no longer changes: held once, in the panels of the product kernels, for x · Wᵀ and y · W alike.

@@ -15,7 +15,7 @@ extension Tape {
             zip(slots, positions).allSatisfy { $1 >= 0 && cache.holds(Int($1) + 1, slot: $0) }, "a slot or position is outside the cache")
         let y = make([q.rows, q.width], requiresGradient: false)
         let (D, keyHeads, isHalf) = (cache.layout.headWidth, cache.layout.keyHeads, cache.layout.isHalf)
-        let group = q.width / k.width, cores = workers?.count ?? 1, longest = Int(positions.max() ?? 0) + 1, pool = pool
+        let group = q.width / k.width, cores = coreCount, longest = Int(positions.max() ?? 0) + 1, pool = pool
         if !isHalf && longest <= window ?? .max && (cores == 1 || slots.count >= 2 * cores) {
             attendByRows(q, k, v, cache: cache, layer: layer, slots: slots, positions: positions, longest: longest, into: y)
             return y

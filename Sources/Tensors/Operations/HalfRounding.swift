@@ -20,7 +20,7 @@ extension Tape {
     private func round(_ x: Columns, into y: StridedRows) {
         // Reading `x` here computes it again if it was forgotten, before several workers ask for it.
         nonisolated(unsafe) let source = StridedRows(x), target = y
-        share(x.tensor.rows) { rows in
+        share(x.tensor.rows, floats: x.width) { rows in
             for row in rows { unsafe ck_round_to_half(x.width, source[row, 0], target[row, 0]) }
         }
     }

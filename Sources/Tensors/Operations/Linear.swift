@@ -99,7 +99,9 @@ extension Tape {
         }
         let packed = pool.storage(ck_packed_size(K, N))
         nonisolated(unsafe) let b = unsafe b
-        share(N, unit: Int(CK_PANEL), floats: K) { unsafe ck_pack(b + $0.lowerBound, bStride, K, $0.count, 0, packed.base + $0.lowerBound * K) }
+        share(N, unit: Int(CK_PANEL), floats: K) {
+            unsafe ck_pack(b + $0.lowerBound, bStride, K, $0.count, 0, packed.base + $0.lowerBound * K)
+        }
         unsafe shareProduct(M: M, N: N, K: K, a, stride: aStride, transposedLeft: true, packed, into: c, stride: N, addend: addend)
     }
 

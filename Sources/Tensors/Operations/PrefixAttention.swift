@@ -17,8 +17,8 @@ package struct PackedPrefixes: Sendable {
     package private(set) var paths: [[Int]]
     private(set) var branches: [Branch] = []
 
-    /// Packs sequences whose first token has the position `start`.
-    package init(_ sequences: [[Int32]], start: Int = 0) {
+    /// Packs sequences.
+    package init(_ sequences: [[Int32]]) {
         paths = sequences.map { _ in [] }
         // In lexicographic order a sequence shares its longest prefix with its predecessor.
         let order = sequences.indices.sorted { sequences[$0].lexicographicallyPrecedes(sequences[$1]) }
@@ -29,7 +29,7 @@ package struct PackedPrefixes: Sendable {
             let rows = tokens.count..<tokens.count + sequence.count - shared
             paths[index] = (previous.map { paths[$0].prefix(shared) } ?? []) + Array(rows)
             tokens += sequence[shared...]
-            positions += Int32(start + shared)..<Int32(start + sequence.count)
+            positions += Int32(shared)..<Int32(sequence.count)
             if !rows.isEmpty { branches.append(Branch(rows: rows, path: paths[index])) }
             previous = index
         }
@@ -40,15 +40,10 @@ extension Tape {
     /// Causal grouped-query attention over a prefix tree: each row attends over its own path.
     ///
     /// A row has the same bits as under `attention` on whole sequences. `q`: [T, H·D]; `k`, `v`: K·D wide; returns [T, H·D].
-    ///
-    /// - Parameter past: Keys and values of the positions before the tree's first; only for tapes that do not record.
-    package func attention(
-        q: Tensor, k: Columns, v: Columns, headWidth D: Int, tree: PackedPrefixes, past: (keys: Columns, values: Columns)? = nil
-    ) -> Tensor {
+    package func attention(q: Tensor, k: Columns, v: Columns, headWidth D: Int, tree: PackedPrefixes) -> Tensor {
         let T = q.rows, W = k.width, keyHeads = W / D, group = q.width / W, scale = 1 / Float(D).squareRoot()
         precondition(q.width % W == 0 && W % D == 0 && v.width == W, "heads do not divide")
         precondition(tree.tokens.count == T && k.tensor.rows == T && v.tensor.rows == T, "\(tree.tokens.count) packed rows for \(T)")
-        precondition(past == nil || !isRecording, "past keys and values have no backward pass")
         let y = make([T, q.width], requiresGradient: q.requiresGradient || k.tensor.requiresGradient || v.tensor.requiresGradient)
         let pool = pool, branches = tree.branches, logsumexps = pool.storage(keyHeads * group * T)
         let blocks = queryBlocks(of: branches.map(\.rows.count), heads: keyHeads)
@@ -56,9 +51,9 @@ extension Tape {
             for (index, head, own) in blocks[some] {
                 let branch = branches[index], first = branch.rows.lowerBound + own.lowerBound
                 let path = Array(branch.path.dropLast(branch.rows.count - own.upperBound))
-                let keys = Self.gathered(path, of: k, after: past?.keys, head: head, width: D, pool: pool)
-                let values = Self.gathered(path, of: v, after: past?.values, head: head, width: D, pool: pool)
-                let n = path.count + (past?.keys.tensor.rows ?? 0)
+                let keys = Self.gathered(path, of: k, head: head, width: D, pool: pool)
+                let values = Self.gathered(path, of: v, head: head, width: D, pool: pool)
+                let n = path.count
                 let panels = pool.storage(ck_packed_size(D, n)), scratch = pool.storage(ck_attend_scratch(n))
                 unsafe ck_pack(keys.base, D, D, n, 1, panels.base)
                 for member in head * group..<(head + 1) * group {
@@ -81,8 +76,8 @@ extension Tape {
             share(parts.count * cuts) { tasks in
                 for (item, cut) in tasks.map({ $0.quotientAndRemainder(dividingBy: cuts) }) {
                     let (branch, head) = (branches[item / keyHeads], item % keyHeads), n = branch.path.count
-                    let keys = Self.gathered(branch.path, of: k, after: nil, head: head, width: D, pool: pool)
-                    let values = Self.gathered(branch.path, of: v, after: nil, head: head, width: D, pool: pool)
+                    let keys = Self.gathered(branch.path, of: k, head: head, width: D, pool: pool)
+                    let values = Self.gathered(branch.path, of: v, head: head, width: D, pool: pool)
                     let scratch = pool.storage(ck_attend_backward_scratch(n, D))
                     let first = branch.rows.lowerBound, place = first * q.width + head * group * D
                     unsafe ck_attend_backward(
@@ -111,19 +106,10 @@ extension Tape {
         return y
     }
 
-    /// One head of all rows of `past` and then of some rows of `columns`, contiguous: [n, width].
-    private static func gathered(_ rows: [Int], of columns: Columns, after past: Columns?, head: Int, width: Int, pool: BufferPool)
-        -> Storage
-    {
-        let before = past?.tensor.rows ?? 0, copy = pool.storage((before + rows.count) * width)
-        if let past {
-            let source = unsafe past.base + head * width, stride = past.stride
-            for row in 0..<before { unsafe (copy.base + row * width).update(from: source + row * stride, count: width) }
-        }
-        let source = unsafe columns.base + head * width, stride = columns.stride
-        for (place, row) in rows.enumerated() {
-            unsafe (copy.base + (before + place) * width).update(from: source + row * stride, count: width)
-        }
+    /// One head of some rows of `columns`, contiguous: [n, width].
+    private static func gathered(_ rows: [Int], of columns: Columns, head: Int, width: Int, pool: BufferPool) -> Storage {
+        let copy = pool.storage(rows.count * width), source = unsafe columns.base + head * width, stride = columns.stride
+        for (place, row) in rows.enumerated() { unsafe (copy.base + place * width).update(from: source + row * stride, count: width) }
         return copy
     }
 }

@@ -21,8 +21,8 @@ struct SharedPrefixTests {
 
     @Test("a tree has each shared position once")
     func packing() {
-        let tree = PackedPrefixes([[1, 2, 4], [1, 2, 3, 5], [1, 2], [7]], start: 10)
-        #expect(tree.tokens == [1, 2, 3, 5, 4, 7] && tree.positions == [10, 11, 12, 13, 12, 10])
+        let tree = PackedPrefixes([[1, 2, 4], [1, 2, 3, 5], [1, 2], [7]])
+        #expect(tree.tokens == [1, 2, 3, 5, 4, 7] && tree.positions == [0, 1, 2, 3, 2, 0])
         #expect(tree.paths == [[0, 1, 4], [0, 1, 2, 3], [0, 1], [5]])
     }
 

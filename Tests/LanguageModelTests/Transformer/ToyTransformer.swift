@@ -5,11 +5,13 @@ import Tensors
 /// Small decoders with weights large enough that their distributions are worth sampling.
 enum ToyTransformer {
     static func make(
-        vocabulary: Int = 37, layers: Int = 2, heads: Int = 4, keyHeads: Int = 2, headWidth: Int = 8, contextLength: Int = 64,
+        vocabulary: Int = 37, width: Int = 20, feedForward: Int = 24, layers: Int = 2, heads: Int = 4, keyHeads: Int = 2,
+        headWidth: Int = 8, contextLength: Int = 64,
         tiesHead: Bool = true, family: ToyFamily = .qwen3, deviation: Double = 0.3
     ) -> Transformer {
         var architecture = Architecture(
-            vocabulary: vocabulary, width: 20, feedForward: 24, layers: layers, heads: heads, keyHeads: keyHeads, headWidth: headWidth,
+            vocabulary: vocabulary, width: width, feedForward: feedForward, layers: layers, heads: heads, keyHeads: keyHeads,
+            headWidth: headWidth,
             rotaryScaling: family.scaling, contextLength: contextLength, tiesHead: tiesHead,
             normalizesHeads: family == .qwen3 || family == .gemma3, biases: family.biases)
         family.shape(&architecture)

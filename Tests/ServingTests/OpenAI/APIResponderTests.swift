@@ -24,7 +24,7 @@ struct APIResponderTests {
         let expected = """
             {"choices":[{"finish_reason":"length","index":0,"logprobs":null,"text":"abcd"}],"created":0,\
             "id":"cmpl-00000000000000010000000000000002","model":"m","object":"text_completion","system_fingerprint":"fp",\
-            "usage":{"completion_tokens":4,"prompt_tokens":3,"total_tokens":7}}
+            "usage":{"completion_tokens":4,"prompt_tokens":3,"prompt_tokens_details":{"cached_tokens":0},"total_tokens":7}}
             """
         #expect(try answer.json == JSONNode.read(expected), "\(answer.text)")
     }
@@ -35,7 +35,8 @@ struct APIResponderTests {
         let expected = """
             {"choices":[{"finish_reason":"length","index":0,"logprobs":null,"message":{"content":"ab","refusal":null,"role":"assistant"}}],\
             "created":0,"id":"chatcmpl-00000000000000010000000000000002","model":"m","object":"chat.completion",\
-            "system_fingerprint":"fp","usage":{"completion_tokens":2,"prompt_tokens":6,"total_tokens":8}}
+            "system_fingerprint":"fp",\
+            "usage":{"completion_tokens":2,"prompt_tokens":6,"prompt_tokens_details":{"cached_tokens":0},"total_tokens":8}}
             """
         #expect(answer.status == 200)
         #expect(try answer.json == JSONNode.read(expected), "\(answer.text)")
@@ -71,8 +72,7 @@ struct APIResponderTests {
         #expect(choices.compactMap { $0.at("index") } == (0..<6).map { .number("\($0)") })
         let texts = choices.compactMap { $0.at("text") }
         #expect(texts[0] == texts[4] && texts[1] == texts[5] && texts[0] == texts[2])
-        #expect(
-            json.at("usage") == .object(["prompt_tokens": .number("3"), "completion_tokens": .number("18"), "total_tokens": .number("21")]))
+        #expect(["prompt", "completion", "total"].compactMap { json.at("usage", $0 + "_tokens") } == [3, 18, 21].map { .number("\($0)") })
         let single = try await APIAnswer.post(CompletionRequestTests.completion("\"max_tokens\": 3, \"seed\": 7", prompt: "[121]")).json
         #expect(single.at("choices", "0", "text") == texts[2])
         // Without a seed nothing is drawn twice.
