@@ -1,26 +1,21 @@
-"""Tokens a second that llama.cpp samples from the same weights in fp32, keys and values in fp32 too, as one JSON object.
+"""Tokens a second that llama.cpp samples from the same weights, as one JSON object of values and of the settings that gave them.
 
-usage: llama_speed.py FOLDER THREADS [fp32|8bit]
+usage: llama_speed.py SAMPLER SCRATCH FOLDER THREADS 16bit|8bit NEW BATCH…
 
-64 new tokens after 16 for 1 and for 32 sequences, each drawn by llama.cpp's own sampler; the best of 3. Where a form is named, 32 new
-tokens of a large model for 1, 32 and 128 sequences; 8bit is Q8_0.
+NEW tokens after 16 for each batch, by SAMPLER, the program of llama_sample.c. Short runs of a part of the model choose the fastest type of
+the weights (F32, F16 or BF16; for 8bit Q8_0), then the KV cache's type and flash attention. SCRATCH keeps these choices
+and the GGUF files for later rounds.
 """
-import ctypes
 import json
 import os
+import subprocess
 import sys
-import tempfile
-import time
 
 import gguf
-import llama_cpp
-import numpy
 import torch
 from safetensors.torch import load_file
 
-folder, threads = sys.argv[1], int(sys.argv[2])
-form = sys.argv[3] if len(sys.argv) > 3 else None
-batches, new = ((1, 32, 128), 32) if form else ((1, 32), 64)
+sampler, scratch, folder, threads, form, new = sys.argv[1:7]
 NAMES = {
     "input_layernorm": "attn_norm", "self_attn.q_proj": "attn_q", "self_attn.k_proj": "attn_k", "self_attn.v_proj": "attn_v",
     "self_attn.o_proj": "attn_output", "self_attn.q_norm": "attn_q_norm", "self_attn.k_norm": "attn_k_norm",
@@ -32,8 +27,8 @@ with open(os.path.join(folder, "config.json")) as file:
     config = json.load(file)
 
 
-def convert(target):
-    """The model directory as a GGUF file."""
+def convert(target, kind, blocks, size):
+    """The first blocks of the model and the first `size` tokens of its vocabulary, as a GGUF file with matrices of this kind."""
     with open(os.path.join(folder, "tokenizer.json")) as file:
         vocabulary = json.load(file)["model"]["vocab"]
     family, heads = config["model_type"], config["num_attention_heads"]
@@ -41,7 +36,7 @@ def convert(target):
         sys.exit(f"error: {folder}/config.json says model_type {family}; llama.cpp is measured with llama and qwen3")
     head_width = config.get("head_dim") or config["hidden_size"] // heads
     writer = gguf.GGUFWriter(target, family)
-    writer.add_block_count(config["num_hidden_layers"])
+    writer.add_block_count(blocks)
     writer.add_context_length(config["max_position_embeddings"])
     writer.add_embedding_length(config["hidden_size"])
     writer.add_feed_forward_length(config["intermediate_size"])
@@ -52,19 +47,20 @@ def convert(target):
     writer.add_rope_dimension_count(head_width)
     writer.add_layer_norm_rms_eps(config["rms_norm_eps"])
     writer.add_rope_freq_base(config.get("rope_theta") or config["rope_parameters"]["rope_theta"])
-    writer.add_vocab_size(config["vocab_size"])
-    tokens = sorted(vocabulary, key=vocabulary.get)
-    tokens += [f"<unused {i}>" for i in range(config["vocab_size"] - len(tokens))]
+    writer.add_vocab_size(size)
+    tokens = sorted(vocabulary, key=vocabulary.get)[:size]
+    tokens += [f"<unused {i}>" for i in range(size - len(tokens))]
     writer.add_tokenizer_model("gpt2")
     writer.add_tokenizer_pre("gpt-2")
     writer.add_token_list(tokens)
     writer.add_token_types([gguf.TokenType.NORMAL] * len(tokens))
     writer.add_token_merges([f"{tokens[1]} {tokens[2]}"])
     for name, values in load_file(os.path.join(folder, "model.safetensors")).items():
-        values = values.to(torch.float32).numpy()
         name = name.removeprefix("model.").removesuffix(".weight")
         if name.startswith("layers."):
             _, block, part = name.split(".", 2)
+            if int(block) >= blocks:
+                continue
             name = f"blk.{block}.{NAMES[part]}"
             if family == "llama" and part in ("self_attn.q_proj", "self_attn.k_proj"):
                 # There the pairs that are rotated together are neighbours.
@@ -72,9 +68,11 @@ def convert(target):
                 values = halves.swapaxes(1, 2).reshape(values.shape)
         else:
             name = {"embed_tokens": "token_embd", "norm": "output_norm", "lm_head": "output"}[name]
-        if form == "8bit" and values.ndim == 2:
-            kind = gguf.GGMLQuantizationType.Q8_0
-            writer.add_tensor(f"{name}.weight", gguf.quants.quantize(values, kind), raw_dtype=kind)
+            values = values[:size] if values.ndim == 2 else values
+        values = values.to(torch.float32).numpy()
+        if values.ndim == 2:
+            form = gguf.GGMLQuantizationType[kind]
+            writer.add_tensor(f"{name}.weight", gguf.quants.quantize(values, form), raw_dtype=form)
         else:
             writer.add_tensor(f"{name}.weight", values)
     writer.write_header_to_file()
@@ -83,51 +81,46 @@ def convert(target):
     writer.close()
 
 
-def speed(model, vocabulary, sequences):
-    parameters = llama_cpp.llama_context_default_params()
-    parameters.n_ctx = 96 * sequences
-    parameters.n_batch = parameters.n_ubatch = max(32, 16 * sequences)
-    parameters.n_seq_max = sequences
-    parameters.n_threads = parameters.n_threads_batch = threads
-    parameters.type_k = parameters.type_v = 0  # GGML_TYPE_F32
-    parameters.no_perf = True
-    best = float("inf")
-    for _ in range(3):
-        context = llama_cpp.llama_init_from_model(model, parameters)
-        sampler = llama_cpp.llama_sampler_chain_init(llama_cpp.llama_sampler_chain_default_params())
-        llama_cpp.llama_sampler_chain_add(sampler, llama_cpp.llama_sampler_init_dist(1))
-        batch = llama_cpp.llama_batch_init(16 * sequences, 0, 1)
-        generator = numpy.random.default_rng(0)
-        prompts = generator.integers(1, vocabulary, (sequences, 16))
-
-        def decode(rows):
-            batch.n_tokens = len(rows)
-            for i, (token, position, sequence, wanted) in enumerate(rows):
-                batch.token[i], batch.pos[i], batch.n_seq_id[i] = int(token), position, 1
-                batch.seq_id[i][0] = sequence
-                batch.logits[i] = wanted
-            assert llama_cpp.llama_decode(context, batch) == 0
-
-        start = time.perf_counter()
-        decode([(prompts[s, i], i, s, int(i == 15)) for s in range(sequences) for i in range(16)])
-        last = [llama_cpp.llama_sampler_sample(sampler, context, 16 * s + 15) for s in range(sequences)]
-        for step in range(new - 1):
-            decode([(last[s], 16 + step, s, 1) for s in range(sequences)])
-            last = [llama_cpp.llama_sampler_sample(sampler, context, s) for s in range(sequences)]
-        best = min(best, time.perf_counter() - start)
-        llama_cpp.llama_batch_free(batch)
-        llama_cpp.llama_sampler_free(sampler)
-        llama_cpp.llama_free(context)
-    return sequences * new / best
+def model_file(kind, is_probe):
+    blocks, size = config["num_hidden_layers"], config["vocab_size"]
+    if is_probe:
+        # About 30 million weights: quick, and still more than the caches hold.
+        width = config["hidden_size"]
+        blocks, size = max(1, min(blocks, 30_000_000 // (3 * width * (width + config["intermediate_size"])))), min(size, 2048)
+    path = os.path.join(scratch, f"{kind}-{blocks}-{size}.gguf")
+    if not os.path.exists(path):
+        convert(path, kind, blocks, size)
+    return path
 
 
-# Kept by name: a callback that is collected would be called all the same.
-quiet = llama_cpp.llama_log_callback(lambda *_: None)
-llama_cpp.llama_log_set(quiet, ctypes.c_void_p(0))
-llama_cpp.llama_backend_init()
-with tempfile.TemporaryDirectory() as scratch:
-    path = os.path.join(scratch, "model.gguf")
-    convert(path)
-    model = llama_cpp.llama_model_load_from_file(path.encode(), llama_cpp.llama_model_default_params())
-    print(json.dumps({f"sample_tokens_per_s/{n}": speed(model, config["vocab_size"], n) for n in batches}))
-    llama_cpp.llama_model_free(model)
+def speed(choice, batch, is_probe):
+    kind, *options = choice
+    sizes = (batch, 16, new, 3) if not is_probe else (1, 4, 8, 3) if batch == 1 else (min(batch, 32), 2, 4, 2)
+    return float(subprocess.check_output([sampler, model_file(kind, is_probe), threads, *map(str, sizes), *options]))
+
+
+def choose(batch):
+    """The type of the weights, and the last two arguments of the sampler."""
+    path = os.path.join(scratch, f"{form}-{min(batch, 32)}.json")
+    if not os.path.exists(path):
+        speeds = {}
+
+        def best(choices):
+            speeds.update({choice: speed(choice, batch, True) for choice in choices if choice not in speeds})
+            return max(speeds, key=speeds.get)
+
+        kind = best([(kind, "f16", "flash") for kind in (["Q8_0"] if form == "8bit" else ["F32", "F16", "BF16"])])[0]
+        choice = best([(kind, cache, attention) for cache in ("f16", "bf16", "f32") for attention in ("flash", "plain")])
+        with open(path, "w") as file:
+            json.dump(choice, file)
+    with open(path) as file:
+        return json.load(file)
+
+
+os.makedirs(scratch, exist_ok=True)
+values, settings = {}, {}
+for batch in map(int, sys.argv[7:]):
+    choice, key = choose(batch), f"sample_tokens_per_s/{batch}"
+    values[key] = speed(choice, batch, False)
+    settings[key] = f"{choice[0]}, KV {choice[1]}" + (", flash attention" if choice[2] == "flash" else "")
+print(json.dumps({"values": values, "settings": settings}))

@@ -2,7 +2,8 @@
 
 usage: table.py RESULTS.jsonl
 
-Each line of the input: {"model": …, "side": "ours" or a peer's name, "values": {name/batch: value}}; rounds follow each other.
+Each line of the input: {"round": …, "model": …, "side": "ours" or a peer's name, "values": {name/batch: value}}, and for a peer
+"settings": {name/batch: text}. Of several lines of a side in one round, the best value counts.
 """
 import json
 import statistics
@@ -10,7 +11,8 @@ import sys
 
 WORK = [
     ("adapter_grpo_step_s/64", "GRPO step of an adapter, 64 completions of 64 tokens", "TRL", "s"),
-    ("adapter_train_tokens_per_s/32", "training an adapter, 32 × 256 tokens", "PEFT", "tokens/s"),
+    ("rows_per_s/8", "real rows learned, batches of 8", "TRL", "rows/s"),
+    ("adapter_train_tokens_per_s/8", "training an adapter, 8 × 256 tokens", "PEFT", "tokens/s"),
     ("grpo_step_s/256", "GRPO step, 256 completions of 48 tokens", "TRL", "s"),
     ("train_tokens_per_s/64", "training, 64 × 64 tokens", "PyTorch", "tokens/s"),
     ("sample_tokens_per_s/64", "sampling, batch 64", "transformers", "tokens/s"),
@@ -22,7 +24,7 @@ WORK = [
     ("sample_tokens_per_s/32", "sampling, batch 32", "llama.cpp", "tokens/s"),
     ("sample_tokens_per_s/128", "sampling, batch 128", "llama.cpp", "tokens/s"),
     ("peak_rss_mb/64", "peak memory of training, 64 × 64 tokens", "PyTorch", "MB"),
-    ("peak_rss_mb/32", "peak memory of training an adapter, 32 × 256 tokens", "PEFT", "MB"),
+    ("peak_rss_mb/8", "peak memory of training an adapter, 8 × 256 tokens", "PEFT", "MB"),
     ("peak_rss_mb/64", "peak memory of GRPO with an adapter, 64 completions", "TRL", "MB"),
     ("peak_rss_mb/256", "peak memory of GRPO, 256 completions", "TRL", "MB"),
 ]
@@ -31,24 +33,37 @@ WORK = [
 def text(value, unit):
     if unit == "s":
         return f"{value:.2f}"
-    return f"{float(f'{value:.3g}'):,.0f}"
+    return f"{value:.3g}" if value < 99.5 else f"{float(f'{value:.3g}'):,.0f}"
+
+
+def best_of_rounds(model, side, key, unit):
+    """For each round, the best value and its settings."""
+    found = {}
+    for run in runs:
+        if run["model"] == model and run["side"] == side and key in run["values"]:
+            found.setdefault(run["round"], []).append((run["values"][key], run.get("settings", {}).get(key)))
+    return {number: (min if unit in ("s", "MB") else max)(pairs, key=lambda pair: pair[0]) for number, pairs in found.items()}
 
 
 runs = [json.loads(line) for line in open(sys.argv[1])]
 models = list(dict.fromkeys(run["model"] for run in runs))
-print("| work | model | Autodidact | peer | | ratio |")
-print("|---|---|---|---|---|---|")
+print("| work | model | Autodidact | peer | | ratio | n |")
+print("|---|---|---|---|---|---|---|")
 for key, name, peer, unit in WORK:
     for model in models:
-        ours = [run["values"][key] for run in runs if run["model"] == model and run["side"] == "ours" and key in run["values"]]
-        theirs = [run["values"][key] for run in runs if run["model"] == model and run["side"] == peer and key in run["values"]]
-        if not ours or not theirs:
+        our_rounds, their_rounds = best_of_rounds(model, "ours", key, unit), best_of_rounds(model, peer, key, unit)
+        rounds = [number for number in our_rounds if number in their_rounds]
+        if not rounds:
             continue
+        ours, theirs = [our_rounds[number][0] for number in rounds], [their_rounds[number][0] for number in rounds]
+        settings = " or ".join(dict.fromkeys(their_rounds[number][1] for number in rounds))
         # Less is better for seconds and memory; rounds are paired, so the spread of ratios says how far to trust them.
         pairs = [b / a if unit in ("s", "MB") else a / b for a, b in zip(ours, theirs)]
-        spread = f" ({min(pairs):.1f} to {max(pairs):.1f})" if len(pairs) > 1 else ""
+        spread = f" ({min(pairs):.2f} to {max(pairs):.2f})" if len(pairs) > 1 else ""
         print(
             f"| {name} | {model} | {text(statistics.median(ours), unit)} {unit} | {text(statistics.median(theirs), unit)} {unit} "
-            f"| {peer} | {statistics.median(pairs):.1f} ×{spread} |"
+            f"| {peer} ({settings}) | {statistics.median(pairs):.2f} ×{spread} | {len(pairs)} |"
         )
-    sys.stdout.flush()
+lengths = {run["side"]: run["values"]["tokens_per_row"] for run in runs if "tokens_per_row" in run["values"]}
+if len(lengths) == 2:
+    print(f"\nA real row has {lengths['ours']:.1f} tokens for Autodidact and {lengths['TRL']:.1f} for TRL.")

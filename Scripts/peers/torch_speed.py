@@ -1,11 +1,14 @@
-"""Speed of PyTorch and transformers on a model directory, as one JSON object.
+"""Speed of PyTorch and transformers on a model directory, as one JSON object of values and of the settings that gave them.
 
-usage: torch_speed.py train|sample|sample-large|adapter FOLDER THREADS
+usage: torch_speed.py train|sample FOLDER THREADS fp32|bf16
+       torch_speed.py sample-large FOLDER THREADS BATCH…
+       torch_speed.py adapter FOLDER THREADS
 
 train: forward, backward and AdamW on 64 sequences of 64 tokens, the median of 7 steps after 3, and the peak of resident memory.
 sample: generate() of 64 new tokens after 16, for batches of 64 and 512, the best of 3.
-sample-large: the same of 32 new tokens, for batches of 1, 32 and 256, one run after one.
-adapter: forward, backward and AdamW of an adapter of PEFT on 32 sequences of 256 tokens, one step after one, and the peak of memory.
+sample-large: the same of 32 new tokens, in the faster precision for each batch; the best of 3, or of fewer once 5 seconds have passed.
+adapter: forward, backward and AdamW of an adapter of PEFT on 8 sequences of 256 tokens, in the faster precision, and the peak of memory.
+The gradient is accumulated over micro-batches. The fastest of them stands for all, and none begins once 10 seconds have passed.
 """
 import json
 import resource
@@ -13,14 +16,17 @@ import sys
 import time
 
 import torch
+from precision import TYPES, fastest
 from transformers import AutoModelForCausalLM
 
 work, folder, threads = sys.argv[1], sys.argv[2], int(sys.argv[3])
 torch.set_num_threads(threads)
 torch.manual_seed(0)
-model = AutoModelForCausalLM.from_pretrained(folder, dtype=torch.float32)
-vocabulary = model.config.vocab_size
-result = {}
+values, settings = {}, {}
+
+
+def load(precision):
+    return AutoModelForCausalLM.from_pretrained(folder, dtype=TYPES[precision])
 
 
 def seconds(body):
@@ -29,46 +35,70 @@ def seconds(body):
     return time.perf_counter() - start
 
 
+def best_seconds(body, most, limit):
+    times = []
+    while len(times) < most and sum(times) < limit:
+        times.append(seconds(body))
+    return min(times)
+
+
+def backward(model, tokens, precision):
+    with torch.autocast("cpu", dtype=torch.bfloat16, enabled=precision == "bf16"):
+        loss = model(input_ids=tokens, labels=tokens, use_cache=False).loss
+    loss.backward()
+
+
+def report(key, value, setting):
+    values[key], settings[key] = value, setting
+
+
+def peak_megabytes():
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6
+
+
 if work == "train":
+    # Weights that are trained stay in fp32: bf16 means mixed precision.
+    model, precision = load("fp32"), sys.argv[4]
     optimizer = torch.optim.AdamW(model.parameters(), 1e-4)
-    tokens = torch.randint(1, vocabulary, (64, 64))
+    tokens = torch.randint(1, model.config.vocab_size, (64, 64))
 
     def step():
-        model(input_ids=tokens, labels=tokens).loss.backward()
+        backward(model, tokens, precision)
         optimizer.step()
         optimizer.zero_grad()
 
     times = [seconds(step) for _ in range(10)][3:]
-    result["train_tokens_per_s/64"] = tokens.numel() / sorted(times)[3]
-    result["peak_rss_mb/64"] = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6
+    report("train_tokens_per_s/64", tokens.numel() / sorted(times)[3], precision)
+    report("peak_rss_mb/64", peak_megabytes(), precision)
 elif work == "adapter":
     from peft import LoraConfig, get_peft_model
 
-    model = get_peft_model(model, LoraConfig(r=8, lora_alpha=16, target_modules="all-linear"))
+    precision = fastest(folder, 256, trains=True)
+    model = get_peft_model(load(precision).train(), LoraConfig(r=8, lora_alpha=16, target_modules="all-linear"))
     optimizer = torch.optim.AdamW([p for p in model.parameters() if p.requires_grad], 1e-4)
-    tokens = torch.randint(1, vocabulary, (32, 256))
-
-    def step():
-        model(input_ids=tokens, labels=tokens).loss.backward()
-        optimizer.step()
-        optimizer.zero_grad()
-
-    step()
-    result["adapter_train_tokens_per_s/32"] = tokens.numel() / seconds(step)
-    result["peak_rss_mb/32"] = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6
+    micro = 2 if model.num_parameters() < 1e9 else 1
+    tokens = torch.randint(1, model.config.vocab_size, (micro, 256))
+    backward(model, tokens[:1, :8], precision)
+    optimizer.step()
+    total = 8 // micro * best_seconds(lambda: backward(model, tokens, precision), 8 // micro, 10) + seconds(optimizer.step)
+    report("adapter_train_tokens_per_s/8", 8 * 256 / total, f"{precision}, micro-batches of {micro}")
+    report("peak_rss_mb/8", peak_megabytes(), f"{precision}, micro-batches of {micro}")
 else:
-    model.eval()
     is_large = work == "sample-large"
-    new = 32 if is_large else 64
-    for batch in (1, 32, 256) if is_large else (64, 512):
-        prompt = torch.randint(1, vocabulary, (batch, 16))
+    new, model = 32 if is_large else 64, None
+    for batch in map(int, sys.argv[4:]) if is_large else (64, 512):
+        precision = fastest(folder, batch, trains=False) if is_large else sys.argv[4]
+        if model is None or model.dtype != TYPES[precision]:
+            model = None  # Frees the weights before the next are loaded.
+            model = load(precision).eval()
+        prompt = torch.randint(1, model.config.vocab_size, (batch, 16))
 
-        def generate():
+        def generate(prompt=prompt, new=new):
             with torch.no_grad():
                 model.generate(
                     prompt, attention_mask=torch.ones_like(prompt), max_new_tokens=new, min_new_tokens=new, do_sample=True, top_k=0
                 )
 
-        times = [seconds(generate) for _ in range(2 if is_large else 3)]
-        result[f"sample_tokens_per_s/{batch}"] = batch * new / (times[-1] if is_large else min(times))
-print(json.dumps(result))
+        generate(prompt[:1, :2], 2)
+        report(f"sample_tokens_per_s/{batch}", batch * new / best_seconds(generate, 3, 5 if is_large else float("inf")), precision)
+print(json.dumps({"values": values, "settings": settings}))

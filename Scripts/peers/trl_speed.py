@@ -1,9 +1,13 @@
-"""Seconds of one GRPO step of TRL on a model directory, as one JSON object: 256 completions of at most 48 tokens in groups of 8.
+"""Speed of TRL on a model directory, as one JSON object of values and of the settings that gave them.
 
-usage: trl_speed.py FOLDER THREADS [adapter]
+usage: trl_speed.py grpo FOLDER THREADS fp32|bf16
+       trl_speed.py adapter FOLDER THREADS
+       trl_speed.py rows FOLDER THREADS ROWS.jsonl
 
-The reward counts digits, so that rewards differ within a group; nothing is learnt. The median of 4 steps after 2. With `adapter`, one step
-after one that trains an adapter of PEFT on 64 completions of 64 tokens.
+grpo: seconds of a GRPO step on 256 completions of at most 48 tokens in groups of 8, the median of 4 steps after 2. The reward counts
+digits, so that rewards differ within a group; nothing is learnt.
+adapter: one such step of an adapter of PEFT on 64 completions of 64 tokens, with micro-batches of 8, in the faster precision.
+rows: rows a second in one epoch of SFT on the training rows that rows.py chose, with the adapter and batch of `autodidact improve`.
 """
 import json
 import random
@@ -14,24 +18,16 @@ import time
 
 import torch
 from datasets import Dataset
-from transformers import TrainerCallback
-from trl import GRPOConfig, GRPOTrainer
+from peft import LoraConfig
+from precision import TYPES, fastest
+from rows import ALPHA, BATCH, RANK, training_rows
+from transformers import AutoModelForCausalLM, AutoTokenizer, TrainerCallback
+from trl import GRPOConfig, GRPOTrainer, SFTConfig, SFTTrainer
 
-folder, threads = sys.argv[1], int(sys.argv[2])
-has_adapter = sys.argv[3:] == ["adapter"]
-batch, new, steps = (64, 64, 2) if has_adapter else (256, 48, 6)
-more = {}
-if has_adapter:
-    from peft import LoraConfig
-
-    more = {"peft_config": LoraConfig(r=8, lora_alpha=16, target_modules="all-linear")}
+work, folder, threads = sys.argv[1], sys.argv[2], int(sys.argv[3])
 torch.set_num_threads(threads)
 random.seed(0)
-
-
-def problem():
-    a, b, c = (random.randint(1, 20) for _ in range(3))
-    return {"prompt": f"numbers {a} {b} {c} target {a + b - c}\n"}
+precision = sys.argv[4] if work == "grpo" else fastest(folder, 256, trains=True)
 
 
 class Clock(TrainerCallback):
@@ -45,36 +41,69 @@ class Clock(TrainerCallback):
         self.times.append(time.perf_counter() - self.start)
 
 
-lengths = []
+def load(precision):
+    """The model after one short pass, which brings its weights into memory."""
+    model = AutoModelForCausalLM.from_pretrained(folder, dtype=TYPES[precision])
+    with torch.no_grad():
+        model(input_ids=torch.ones(1, 2, dtype=torch.long))
+    return model
 
 
-def reward(completions, completion_ids, **_):
-    lengths.extend(map(len, completion_ids))
-    return [sum(letter.isdigit() for letter in completion) / new for completion in completions]
+def problem():
+    a, b, c = (random.randint(1, 20) for _ in range(3))
+    return {"prompt": f"numbers {a} {b} {c} target {a + b - c}\n"}
+
+
+def policy_gradient(common):
+    has_adapter = work == "adapter"
+    batch, micro, new, steps = (64, 8, 64, 1) if has_adapter else (256, 256, 48, 6)
+
+    def reward(completions, **_):
+        return [sum(letter.isdigit() for letter in completion) / new for completion in completions]
+
+    GRPOTrainer(
+        # Weights that are trained stay in fp32: for them bf16 means mixed precision.
+        model=load(precision if has_adapter else "fp32"),
+        args=GRPOConfig(
+            per_device_train_batch_size=micro, gradient_accumulation_steps=batch // micro, num_generations=8, max_completion_length=new,
+            max_steps=steps, beta=0.0, temperature=1.0, generation_kwargs={"min_new_tokens": new} if has_adapter else None, **common,
+        ),
+        train_dataset=Dataset.from_list([problem() for _ in range(4000)]),
+        reward_funcs=reward,
+        callbacks=[clock],
+        peft_config=LoraConfig(r=8, lora_alpha=16, target_modules="all-linear") if has_adapter else None,
+    ).train()
+    peak = {f"peak_rss_mb/{batch}": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6}
+    if has_adapter:
+        return {f"adapter_grpo_step_s/{batch}": clock.times[0], **peak}, f"{precision}, micro-batches of {micro}"
+    steady = sorted(clock.times[2:])
+    return {f"grpo_step_s/{batch}": (steady[1] + steady[2]) / 2, **peak}, precision
+
+
+def fine_tuning(common):
+    tokenizer = AutoTokenizer.from_pretrained(folder)
+    if not tokenizer.chat_template:
+        sys.exit(f"error: {folder} has no chat template, so the two sides would get different prompts; name a chat model")
+    rows = [
+        {"prompt": [{"role": "user", "content": row["prompt"]}], "completion": [{"role": "assistant", "content": row["answer"]}]}
+        for row in training_rows(sys.argv[4])
+    ]
+    trainer = SFTTrainer(
+        model=load(precision), args=SFTConfig(per_device_train_batch_size=BATCH, num_train_epochs=1, **common),
+        train_dataset=Dataset.from_list(rows), processing_class=tokenizer, callbacks=[clock],
+        peft_config=LoraConfig(r=RANK, lora_alpha=ALPHA, target_modules="all-linear"),
+    )
+    trainer.train()
+    tokens = sum(map(len, trainer.train_dataset["input_ids"]))
+    return {f"rows_per_s/{BATCH}": len(rows) / sum(clock.times), "tokens_per_row": tokens / len(rows)}, precision
 
 
 clock = Clock()
-GRPOTrainer(
-    model=folder,
-    args=GRPOConfig(
-        output_dir=tempfile.mkdtemp(), per_device_train_batch_size=batch, num_generations=8, max_completion_length=new, max_steps=steps,
-        learning_rate=1e-4, beta=0.0, temperature=1.0, report_to=[], use_cpu=True, bf16=False, save_strategy="no",
-        gradient_checkpointing=False, disable_tqdm=True, logging_steps=10**6,
-        generation_kwargs={"min_new_tokens": new} if has_adapter else None,
-    ),
-    train_dataset=Dataset.from_list([problem() for _ in range(4000)]),
-    reward_funcs=reward,
-    callbacks=[clock],
-    **more,
-).train()
-steady = sorted(clock.times[2:])
-name = "adapter_grpo_step_s" if has_adapter else "grpo_step_s"
-print(
-    json.dumps(
-        {
-            f"{name}/{batch}": clock.times[-1] if has_adapter else (steady[1] + steady[2]) / 2,
-            "mean_completion_tokens": sum(lengths) / len(lengths),
-            f"peak_rss_mb/{batch}": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6,
-        }
+with tempfile.TemporaryDirectory() as output:
+    values, setting = (fine_tuning if work == "rows" else policy_gradient)(
+        dict(
+            output_dir=output, learning_rate=1e-4, report_to=[], use_cpu=True, bf16=precision == "bf16", save_strategy="no",
+            gradient_checkpointing=False, disable_tqdm=True, logging_steps=10**6,
+        )
     )
-)
+print(json.dumps({"values": values, "settings": dict.fromkeys(values, setting)}))
