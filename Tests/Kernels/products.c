@@ -23,7 +23,7 @@ static const char *const form_names[] = {"fp32", "bf16", "int8"};
 static const long shapes[][3] = {
     {1, 1, 1},    {1, 70, 577}, {1, 32, 256},  {2, 33, 264}, {2, 64, 63},  {3, 31, 257}, {4, 65, 64},  {5, 17, 129},
     {6, 32, 65},  {7, 48, 7},   {8, 33, 128},  {9, 15, 255}, {10, 34, 31}, {11, 16, 33}, {12, 64, 72}, {13, 33, 513},
-    {25, 97, 40}, {97, 33, 66}, {277, 33, 10}, {3, 290, 2},  {270, 3, 260},
+    {25, 97, 40}, {97, 33, 66}, {277, 33, 10}, {3, 290, 2},  {270, 3, 260}, {3, 64, 72},
 };
 
 static long panel_count(long rows) { return (rows + CK_PANEL - 1) / CK_PANEL; }
@@ -257,7 +257,7 @@ void check_products(void) {
                     bool adds = (s + form + back) % 2;
                     check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], adds);
                     // Few rows have paths of their own.
-                    if (shapes[s][0] <= 2) check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], !adds);
+                    if (shapes[s][0] <= 4) check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], !adds);
                 }
                 check_product(product, EXTREME, 14, 3, 300, false);
             }
