@@ -144,7 +144,7 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
         o.step = pieces ? 64 * LINES_AT_ONCE : 0;
         fetched += o.step * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
         if (pieces && fetched >= bytes) pieces--, next += distance, fetched = 0;
-        if (form != STRIP) few_rows_tile(form, b->rows, &o);
+        if (form != STRIP) few_rows_tile(form, b->rows - i, &o);
         else dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
     }
     if (is_last && !is_whole) store_sums(b->rows, b->columns, b->sums, b->C, b->ldc, 0);
