@@ -280,7 +280,7 @@ extension SpeedProbe {
         let scored = scoring * factor(head: answer, positions: whole / 2)
         let trained = max(training, scoring) * factor(head: answer, positions: whole / 2)
         readingSecondsPerPrompt = prompt * read
-        // Each turn but the first reads the earlier turns again.
+        // At worst each turn but the first reads the earlier turns again, if the prefix cache has no room for them.
         samplingSecondsPerEpisode =
             sizes.tokensPerEpisode * writing * factor(head: 1, positions: whole - sizes.tokensPerEpisode / 2) + (turns - 1) * whole / 2
             * read

@@ -31,8 +31,8 @@ extension Tape {
         let (panel, group) = (Int(CK_PANEL), Int(CK_DOT_ROWS)), panels = (N + panel - 1) / panel
         let wanted = max((pieceCount + panels - 1) / panels, (M + Self.blockRows - 1) / Self.blockRows)
         let height = ((M + wanted - 1) / wanted + group - 1) / group * group, blocks = (M + height - 1) / height
-        // Few rows take as long as the weights need to arrive.
-        share(blocks * panels, floats: (min(height, M) + 8) * panel * K / 16) { tiles in
+        // Few rows take as long as the weights need to arrive, and a short K as long as the outputs do.
+        share(blocks * panels, floats: (min(height, M) + 8) * panel * (K / 16 + 3)) { tiles in
             for block in tiles.lowerBound / panels...(tiles.upperBound - 1) / panels {
                 let own = tiles.clamped(to: block * panels..<(block + 1) * panels), first = (own.lowerBound - block * panels) * panel
                 body(block * height..<min(M, (block + 1) * height), first..<min(N, first + own.count * panel))
