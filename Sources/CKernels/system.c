@@ -9,8 +9,14 @@ void ck_return_large_blocks(int bytes) { (void)bytes; }
 #endif
 
 #include <sched.h>
+#include <time.h>
 
 void ck_wait(long turn) {
+    if (turn > 8000) {
+        // An interruption only shortens the pause.
+        (void)nanosleep(&(struct timespec){0, 50000}, 0);
+        return;
+    }
     if (turn > 4000) {
         sched_yield();
         return;

@@ -42,7 +42,7 @@ typedef struct {
     void (*gelu_backward)(long, long, int, const float *, const float *, float *);
     void (*attend_window)(long, long, long, long, long, const float *, long, const float *, const float *, long, float, float *, long, float *, float *);
     void (*attend_window_backward)(long, long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, float *, float *, float *, long, long, long, float *);
-void (*narrow)(long, const float *, uint16_t *, long);
+    void (*narrow)(long, const float *, uint16_t *, long);
     void (*widen)(long, const uint16_t *, float *);
     void (*round_to_half)(long, const float *, float *);
     void (*rotate)(long, long, long, const float *, long, const int32_t *, const float *, const float *, float *, long);

@@ -48,7 +48,9 @@ public struct ServeRequest: Sendable {
     public var limits: ServeLimits
     /// The settings for learning from feedback; nil to only serve.
     public var learning: LearningRequest?
-    /// The precision of answers and of training runs; nil for the one at which a run or an exported adapter was tested, else exact.
+    /// The precision of answers; nil for the one at which a run or an exported adapter was tested, else exact.
+    ///
+    /// A server that learns is exact: it merges promoted adapters into the weights, and rounding those would lose small updates.
     public var precision: Precision?
     /// Whether the weights of any source are quantised to 8 bits.
     public var uses8BitWeights = false
@@ -106,7 +108,10 @@ public struct ServeRequest: Sendable {
     private func opened(environment: RunEnvironment, storeOption: String, store openStore: () throws -> RunStore) async throws
         -> ServedModel
     {
-        let shelf = try environment.shelf()
+        if learning != nil && precision == .fastest {
+            throw BadInput("--precision fastest: --learn serves the exact weights that its gate has tested; leave one of them out")
+        }
+        let shelf = try environment.shelf(), precision = learning == nil ? precision : .exact
         func model(_ name: String, adapter: String? = nil, weights: WeightUse = .frozen) async throws -> ServedModel {
             try await shelf.fetch([name], environment: environment)
             let use = uses8BitWeights ? .frozenIn8Bits : weights

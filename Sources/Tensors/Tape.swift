@@ -115,7 +115,6 @@ public final class Tape {
         var base: UnsafeMutablePointer<Float> { unsafe storage.base + offset }
         /// The addend for a product: the slot itself, or nil while it is fresh.
         var addend: UnsafePointer<Float>? { isFresh ? nil : unsafe UnsafePointer(base) }
-
     }
 
     /// The slot with zeros written if it was fresh, for operations that only add.

@@ -34,8 +34,8 @@ extension CommandLineTests {
                 let rounded = try await announcement("--weights", "8bit", in: place)
                 #expect(rounded.contains("precision fastest in \(Self.in8Bits)") && rounded.contains("8-bit weights"), "\(rounded)")
                 #expect(try await announcement("seedling", in: place).contains("precision exact"))
-                let learning = try await place.run("serve", "--port", "0", "--learn", "--learn-set", "adapter.rank=0")
-                #expect(learning.failed(2, naming: "--precision exact"), "\(learning)")
+                let learning = try await announcement("--learn", in: place)
+                #expect(learning.contains("precision exact in fp32") && learning.contains("may differ slightly"), "\(learning)")
             }
         }
 

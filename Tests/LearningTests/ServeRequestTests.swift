@@ -55,26 +55,6 @@ struct ServeRequestTests {
         }
     }
 
-    @Test(
-        "a server at the fastest precision trains an adapter at it, and keeps it for the new weights",
-        .enabled(if: MatrixProduct.usesKernels))
-    func learnsFastest() async throws {
-        try await withTemporaryFolder { folder in
-            var request = Self.request(learning: Self.eager(epochs: 1))
-            request.precision = .fastest
-            let store = try RunStore(folder: folder)
-            let report = try await request.run(in: store) { server in
-                try await server.correct("When do you close?", to: "We close at 6.")
-                return try await server.report { !$0.decisions.isEmpty }
-            }
-            let manifest = try store.run("last").manifest
-            #expect(report.decisions.map(\.outcome) == ["promoted"], "\(report.decisions)")
-            #expect(manifest.versions["precision"] == "fastest" && manifest.adapter?.rank == 16)
-            let (precision, weights) = try await request.run(in: store) { ($0.precision, try await $0.report().weights) }
-            #expect(precision == .fastest && weights == report.weights)
-        }
-    }
-
     @Test("a server of the last run can be restarted after its own training has added a run")
     func last() async throws {
         try await withTemporaryFolder { folder in
@@ -138,7 +118,8 @@ struct ServeRequestTests {
         #expect(await message { $0.learning = LearningRequest() }.contains("run store"))
         #expect(await message { $0.learning = LearningRequest(lessonsPerRound: 0) }.hasPrefix("--learn-after is 0"))
         #expect(await message { $0.learning = LearningRequest(task: TaskRequest(verifier: "exact")) }.contains("without --task"))
-        #expect(await message { $0.learning = LearningRequest(settings: ["precision=fastest"]) }.contains("with --precision"))
+        #expect(await message { ($0.learning, $0.precision) = (LearningRequest(), .fastest) }.contains("--learn serves the exact weights"))
+        #expect(await message { $0.learning = LearningRequest(settings: ["precision=fastest"]) }.contains("--learn-set precision"))
         for path in ["/none", "/usr"] {
             #expect(await message { $0.learning = LearningRequest(runner: .childProcess(URL(fileURLWithPath: path))) }.contains(path))
         }

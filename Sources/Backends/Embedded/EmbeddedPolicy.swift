@@ -214,6 +214,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public var weightsHash: String { form.hash }
 
     /// A copy that no longer learns: of the weights, or of the adapter's, which shares the model.
+    ///
+    /// A copy of the weights themselves is exact, whatever the precision of the original.
     public func frozen() -> any Policy { duplicate() }
 
     /// A copy that learns on its own, with a fresh optimiser.

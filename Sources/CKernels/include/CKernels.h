@@ -244,7 +244,8 @@ void ck_adamw(long n, float *w, const float *g, float *m, float *v, float gradie
 
 // MARK: Memory
 
-// One turn of a spin wait for another core: a short pause at first, and from a few thousand turns on a yield to the scheduler.
+// One turn of a spin wait for another core: a short pause at first, from a few thousand turns on a yield to the scheduler,
+// and after some milliseconds a short sleep.
 void ck_wait(long turn);
 
 // From now on the system's allocator gives blocks of so many bytes or more back to the system when they are freed. Only glibc needs this,

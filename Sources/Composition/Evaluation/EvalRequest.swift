@@ -150,6 +150,9 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     ) async throws -> [MeasuredPolicy] {
         if names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: names[0].name) }
         let keys = try host.environment.keys(for: names), precision = try precision ?? Precision(testedWithAdapter: adapter)
+        if precision != .exact && self.precision == nil {
+            host.environment.notify("note: measuring at precision \(precision.rawValue), at which the adapter was tested; see --precision")
+        }
         var measured: [MeasuredPolicy] = []
         for (place, name) in names.enumerated() {
             var policy = try await MeasuredPolicy(

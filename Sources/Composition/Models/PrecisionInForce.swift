@@ -8,15 +8,17 @@ package import Tensors
 package struct PrecisionInForce: Sendable, Hashable, CustomStringConvertible {
     package let precision: Precision
     package let arithmetic: Arithmetic
+    /// Whether the weights are rounded to 8 bits, which processors without integer products still multiply in fp32.
+    package var has8BitWeights = false
 
     /// fp32 throughout, as in all runs that record no precision.
     package static let exact = PrecisionInForce(precision: .exact, arithmetic: .float32)
 
-    package var description: String { "\(precision.rawValue) (\(arithmetic.rawValue))" }
+    package var description: String { "\(precision.rawValue) (\(arithmetic.rawValue)\(has8BitWeights ? ", 8-bit weights" : ""))" }
 
     /// Returns a note if these answers differ from those with which a run's result was tested.
     package func note(answeringFor manifest: RunManifest) -> String? {
-        if [.int8, .int8By16].contains(arithmetic) { return "answers with 8-bit weights differ slightly from those that were tested" }
+        if has8BitWeights { return "answers with 8-bit weights differ slightly from those that were tested" }
         let tested = PrecisionInForce(recordedIn: manifest.versions)
         guard self != tested else { return nil }
         return "run \(manifest.runID) was tested at precision \(tested); answers at \(self) may differ slightly"
@@ -26,7 +28,8 @@ package struct PrecisionInForce: Sendable, Hashable, CustomStringConvertible {
 extension PrecisionInForce {
     /// That of a loaded model.
     package init(_ model: ModelDirectory) {
-        self.init(precision: model.transformer.parameters.precision, arithmetic: model.transformer.parameters.arithmetic)
+        let weights = model.transformer.parameters
+        self.init(precision: weights.precision, arithmetic: weights.arithmetic, has8BitWeights: weights.frozen == .int8)
     }
 
     /// That of a policy; nil for a remote one.

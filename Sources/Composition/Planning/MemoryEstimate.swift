@@ -80,7 +80,7 @@ extension MemoryEstimate {
             copies: 1 + Int(most { Double($0.critics) }), snapshot: Int(Double(policy.snapshotBytes) * speed.scale.learned),
             episodes: held + Double(evaluated),
             tokens: speed.sizes.tokensThroughModel)
-        prefixCache = Double(
-            Sampler.prefixCacheBytes(weights: Int(Double(policy.model.transformer.parameters.count) * speed.scale.parameters)))
+        let weights = Int(Double(policy.model.transformer.parameters.count) * speed.scale.parameters)
+        prefixCache = Double(Sampler.prefixCacheBytes(weights: weights, forEpisodes: speed.sizes.turnsPerEpisode > 1))
     }
 }

@@ -41,6 +41,13 @@ struct PageTree<Page> {
         return (count, path.compactMap { nodes[$0].page })
     }
 
+    /// Whether tokens continue a whole sequence that ends within a page; a shared system prompt does not count.
+    func isContinued(by tokens: ArraySlice<Int32>) -> Bool {
+        let (path, count) = path(of: tokens)
+        return count < tokens.count && path.last.map { nodes[$0].tokens.count < Self.pageSize } == true
+            && count == path.reduce(0) { $0 + nodes[$1].tokens.count }
+    }
+
     /// Adds the pages of a sequence from page `first` on, except those that it already has; none if an earlier page is missing.
     mutating func insert(_ pages: [Page], from first: Int, of tokens: ArraySlice<Int32>) {
         var (path, count) = path(of: tokens)

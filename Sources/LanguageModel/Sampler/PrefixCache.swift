@@ -9,6 +9,7 @@ import Tensors
 ///
 /// - Eviction: the least recently used page goes first, but none that the current round has used. Turns of more episodes than fit then
 ///   find the pages of some, whereas plain LRU would evict each just before its use.
+/// - Size: once a prompt continues an earlier sequence, as the turn of an episode does, the cache may grow to a second, larger bound.
 /// - Admission: for a small model, copying a page is not cheap beside computing it. Copies are therefore paid from a budget, which
 ///   computed tokens fill slowly and reused ones fast. It never limits a large model.
 package final class PrefixCache: Sendable {
@@ -40,6 +41,8 @@ package final class PrefixCache: Sendable {
         var versions: [Int] = []
         /// Pages that are being filled.
         var reserved = 0
+        /// The most pages.
+        var capacity: Int
         /// The bytes that may still be copied into the cache.
         var budget: Int
         var statistics = Statistics()
@@ -55,19 +58,20 @@ package final class PrefixCache: Sendable {
     private let parameters: [Parameters]
     private let layout: KVCache.Layout
     private let pageBytes: Int
-    /// The most pages.
-    private let capacity: Int
+    /// The most pages once sequences are continued.
+    private let capacityForEpisodes: Int
     /// Hands the memory of an evicted page to the next.
     private let pool = BufferPool()
     private let state: Mutex<State>
 
-    /// An empty cache of at most so many bytes; it stays empty if a row's bits depend on its batch.
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, bytes: Int) {
+    /// An empty cache of at most so many bytes, or `more` for episodes; it stays empty if a row's bits depend on its batch.
+    init(_ transformer: Transformer, adapter: LowRankAdapter?, bytes: Int, forEpisodes more: Int? = nil) {
         parameters = [transformer.parameters] + (adapter.map { [$0.parameters] } ?? [])
         layout = transformer.cacheLayout
         pageBytes = layout.bytes(ofSlot: Self.pageSize)
-        capacity = MatrixProduct.usesKernels ? bytes / max(pageBytes, 1) : 0
-        state = Mutex(State(budget: capacity * pageBytes))
+        let pages = [bytes, more ?? bytes].map { [pageBytes] in MatrixProduct.usesKernels ? $0 / max(pageBytes, 1) : 0 }
+        capacityForEpisodes = pages[1]
+        state = Mutex(State(capacity: pages[0], budget: pages[0] * pageBytes))
     }
 
     /// The tokens that were computed and reused so far.
@@ -86,6 +90,10 @@ package final class PrefixCache: Sendable {
             state.versions = versions
             state.tree.beginRound()
             for prompt in prompts { _ = state.tree.match(prompt[...]) }
+            if state.capacity < capacityForEpisodes && prompts.contains(where: { state.tree.isContinued(by: $0[...]) }) {
+                state.budget += (capacityForEpisodes - state.capacity) * pageBytes
+                state.capacity = capacityForEpisodes
+            }
         }
     }
 
@@ -122,7 +130,7 @@ package final class PrefixCache: Sendable {
         state.withLock { state in
             state.statistics.computed += computed
             state.statistics.reused += reused.reduce(0, +)
-            state.budget = min(state.budget + earned, capacity * pageBytes)
+            state.budget = min(state.budget + earned, state.capacity * pageBytes)
         }
     }
 
@@ -131,7 +139,7 @@ package final class PrefixCache: Sendable {
         let held = state.tree.match(tokens).count, first = held / Self.pageSize
         var end = first
         while max(held, end * Self.pageSize) < tokens.count && state.budget >= pageBytes {
-            guard state.tree.count + state.reserved < capacity || state.tree.evict() else { break }
+            guard state.tree.count + state.reserved < state.capacity || state.tree.evict() else { break }
             state.budget -= pageBytes
             state.reserved += 1
             end += 1

@@ -39,12 +39,16 @@ public final class Sampler: Sendable {
         self.cores = cores
         self.isTogether = isTogether
         pools = (0..<max(Self.shards, cores.count)).map { _ in BufferPool() }
-        let bytes = prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count)
-        prefixes = PrefixCache(transformer, adapter: adapter, bytes: bytes)
+        let bounds = [false, true].map { prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count, forEpisodes: $0) }
+        prefixes = PrefixCache(transformer, adapter: adapter, bytes: bounds[0], forEpisodes: bounds[1])
     }
 
     /// The most bytes that the prefix cache takes for a model of so many weights: one for each, but 64 to 512 MiB.
-    public static func prefixCacheBytes(weights: Int) -> Int { min(max(weights, 64 << 20), 512 << 20) }
+    ///
+    /// Episodes of several turns get four times as much.
+    public static func prefixCacheBytes(weights: Int, forEpisodes: Bool = false) -> Int {
+        min(max(weights, 64 << 20), 512 << 20) * (forEpisodes ? 4 : 1)
+    }
 
     /// Frees the prefix cache, for instance before training; after a change of weights the next call does so by itself.
     public func clearPrefixCache() { prefixes.removeAll() }

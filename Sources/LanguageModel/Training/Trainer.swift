@@ -144,12 +144,8 @@ extension Trainer {
         cores.forEach(factors.count) { factors[$0].pack(forBackward: forBackward) }
     }
 
-    /// A tape for one shard; with an adapter the head has no gradient, so that keeping its logits changes no bit.
-    private func tape(lane: Int, pool: BufferPool, workers: WorkerGroup) -> Tape {
-        let tape = Tape(pool: pool, gradients: lanes[lane], workers: workers)
-        tape.keepsLogits = adapter != nil
-        return tape
-    }
+    /// Whether a shard keeps its logits for its backward pass, which changes no bit if the head is frozen and a row's bits are its own.
+    private var keepsLogits: Bool { adapter != nil && MatrixProduct.usesKernels }
 
     /// Shard by shard, those of a lane in turn.
     private func pass(_ sequences: [ScoringSequence], evaluate: SlopesOfSome) -> [[Float]] {
@@ -160,7 +156,8 @@ extension Trainer {
             for shard in stride(from: lane, to: plan.shards.count, by: lanes.count) where !Cancellation.isCancelled {
                 let places = plan.shards[shard], own = places.map { sequences[$0] }
                 pools.lending { pool in
-                    let tape = tape(lane: lane, pool: pool, workers: workers)
+                    let tape = Tape(pool: pool, gradients: lanes[lane], workers: workers)
+                    tape.keepsLogits = keepsLogits
                     let output = forward(tape, own), values = output.values
                     guard !Cancellation.isCancelled else { return }
                     var start = 0
@@ -186,7 +183,7 @@ extension Trainer {
         WorkerGroup.forEach(plan.shards.count, on: cores) { shard, workers in
             guard !Cancellation.isCancelled else { return }
             let pool = pools.take()
-            let tape = tape(lane: shard % lanes.count, pool: pool, workers: workers)
+            let tape = Tape(pool: pool, gradients: lanes[shard % lanes.count], workers: workers)
             let output = forward(tape, plan.shards[shard].map { sequences[$0] })
             Self.scatter(output.values, over: plan.shards[shard], of: sequences, into: logprobs)
             passes.withLock { $0[shard] = Pass(tape: tape, output: output, pool: pool) }
@@ -307,12 +304,14 @@ extension Trainer {
     /// The bytes of activations that a step over so many tokens holds at once: of each shard that is between its forward and its backward
     /// pass, if the objective's slopes are separable.
     ///
-    /// A batch beyond `activationLimit` goes through in parts, so that the limit is the most.
+    /// A batch beyond `activationLimit` goes through in parts, so that the limit is the most, beside the logits that are kept.
     public func activationBytes(ofStepOver tokens: Int) -> Int {
         let perToken = transformer.architecture.activationsPerToken + 1
         let together = min(cores.count, lanes.count)
         let most = min(tokens, activationLimit / perToken)
-        return (most * together + Self.shards - 1) / Self.shards * perToken * MemoryLayout<Float>.size
+        let held = (most * together + Self.shards - 1) / Self.shards
+        let logits = keepsLogits ? min(held * transformer.architecture.vocabulary, together * Tape.logitsKept) : 0
+        return (held * perToken + logits) * MemoryLayout<Float>.size
     }
 }
 

@@ -156,8 +156,8 @@ public struct Architecture: Sendable, Hashable {
     /// K·D.
     var keyWidth: Int { keyHeads * headWidth }
 
-    /// Floats that a forward pass keeps of each token for the backward pass: of each block its input, fused projections, attention, gates,
-    /// ups and their activations, and the input of each norm after a part of the block; the rest is computed again.
+    /// The most floats that a forward pass keeps of each token for the backward pass: of each block its input, fused projections,
+    /// attention, gates, ups and their activations, and the input of each norm after a part of the block.
     package var activationsPerToken: Int {
         let stream = normPlacement == .before ? 2 * width : 4 * width
         return layers * (stream + 2 * queryWidth + 2 * keyWidth + (activation.isGated ? 3 : 2) * feedForward) + 2 * width

@@ -119,8 +119,8 @@ public final class Transformer: Sendable {
             x_TC = added(tape, s_TF, block.down, update?.down, block.norms.afterFeedForward, to: x_TC)
             // A fifth of a block's activations; computing it again takes a hundredth of the products' time.
             for tensor in [h_TC, queries, keys, g_TC] { tape.forget(tensor) }
-            // Another fifth, whose exponentials cost little only beside the wide products of a large model.
-            if sharesWeights { tape.forget(s_TF) }
+            // Another fifth, but with exponentials: worth it if the model is large, as those with adapters usually are.
+            if sharesWeights || adapter != nil { tape.forget(s_TF) }
         }
         return normalized(tape, x_TC, finalNorm)
     }

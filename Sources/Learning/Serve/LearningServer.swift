@@ -34,10 +34,9 @@ struct LearningServer: Sendable {
         // A served run may have its own conversation format, which further training must keep.
         let usual = opened.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
         let format = request.conversation ?? (opened.conversation.format.name == usual ? nil : opened.conversation.format.name)
-        try learning.check(precision: opened.computed.precision)
         let plan = LearningPlan(
             learning, conversation: format, instruction: opened.conversation.instruction,
-            taught: try ModelCardFile.tasks(in: opened.origin), precision: opened.computed.precision)
+            taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try openStore()
         let (lock, use) = (try LearningLock(in: runs), try UseStore(folder: runs.folder))

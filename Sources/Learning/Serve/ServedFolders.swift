@@ -41,9 +41,7 @@ final class ServedFolders: Sendable {
     /// Returns the model whose weights have this hash.
     func model(of weights: String) throws -> ServedModel {
         if weights == first.weights { return first.model }
-        var model = try ServedModel(
-            place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen,
-            precision: first.model.computed.precision)
+        var model = try ServedModel(place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen)
         (model.name, model.longName) = (first.model.name, first.model.longName)
         model.conversation = model.conversation.instructed(first.model.conversation.instruction ?? "")
         return model

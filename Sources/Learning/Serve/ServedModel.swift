@@ -39,7 +39,7 @@ struct ServedModel {
     /// Opens a model by name or path, with an optional adapter.
     init(
         _ name: String, adapterFolder path: String?, conversation format: String?, on shelf: ModelShelf, weights use: WeightUse,
-        precision: Precision
+        precision: Precision = .exact
     ) throws {
         let opened = try OpenedModel(name, on: shelf, weights: use, precision: precision)
         directory = opened.directory

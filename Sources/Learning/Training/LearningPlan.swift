@@ -3,7 +3,6 @@ import Composition
 import Foundation
 import Systems
 import TaskLibrary
-import Tensors
 
 /// The run that each round of learning starts, and the lessons that it waits for.
 struct LearningPlan: Sendable {
@@ -18,13 +17,9 @@ struct LearningPlan: Sendable {
     var runner: LearningRequest.Runner
 
     private static let fewestLessons = 150, retainedProblems = 80
-    /// The adapter that runs at the fastest precision train unless the user names one; it needs a higher rate than all weights do.
-    private static let adapter = (rank: 16, learningRate: 1e-3)
 
-    /// - Parameters:
-    ///   - taught: The tasks that the card of the served model lists.
-    ///   - precision: That of the server. The fastest needs frozen weights, so its runs train an adapter.
-    init(_ learning: LearningRequest, conversation: String?, instruction: String?, taught: [String], precision: Precision = .exact) {
+    /// - Parameter taught: The tasks that the card of the served model lists.
+    init(_ learning: LearningRequest, conversation: String?, instruction: String?, taught: [String]) {
         let task = learning.task.name
         var settings = ["generations=1"]
         if let conversation { settings.append("conversation=\(conversation)") }
@@ -32,19 +27,13 @@ struct LearningPlan: Sendable {
         let retained = learning.retain.isEmpty ? taught.filter { $0 != task }.flatMap(RunRequest.protecting) : learning.retain
         if !retained.isEmpty { settings.append("retention.tasks=" + retained.joined(separator: ",")) }
         settings += learning.settings
-        func isGiven(_ key: String) -> Bool { learning.settings.contains { $0.hasPrefix(key) } }
-        func assign(_ key: String, _ value: some Numeric) {
-            if !isGiven(key) { settings.append("\(key)=\(value)") }
+        func assign(_ key: String, _ value: Int) {
+            if !learning.settings.contains(where: { $0.hasPrefix(key) }) { settings.append("\(key)=\(value)") }
         }
         // Few lessons are held out, so each is sampled as often as the problems of other runs.
         if task == nil { assign("evaluation.samplesPerProblem", EvaluationSettings().samplesPerProblem) }
         // Every round evaluates all retained tasks twice.
         if !retained.isEmpty { assign("retention.problems", Self.retainedProblems) }
-        if precision != .exact { settings.append("precision=\(precision.rawValue)") }
-        if precision != .exact && !isGiven("adapter.rank") {
-            assign("adapter.rank", Self.adapter.rank)
-            assign("recipe.learningRate", Self.adapter.learningRate)
-        }
         request = RunRequest(
             recipe: FromUse.card.slug, task: learning.task, settings: settings, isUnconfined: task != nil && learning.isUnconfined)
         (lessons, window, runner) = (learning.lessonsPerRound, learning.window, learning.runner)
@@ -95,15 +84,6 @@ extension LearningRequest {
         [("learn-after", lessonsPerRound, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)]
     }
 
-    /// Throws `BadInput` if the runs could not train at the server's precision.
-    func check(precision: Precision) throws {
-        let rank = SettingsChanges(assignments: settings.filter { SettingsChanges.key(of: $0) == "adapter.rank" })
-        guard precision != .exact, !rank.assignments.isEmpty,
-            try !rank.applied(to: SettingsTree(defaults: RunSettings())).resolved().adapter.isUsed
-        else { return }
-        throw BadInput("--learn-set adapter.rank=0 trains all weights, and precision fastest needs an adapter; use --precision exact")
-    }
-
     /// Throws `BadInput` for settings that are out of range or would have no effect.
     func check(in environment: RunEnvironment) throws(BadInput) {
         try checkRanges(Self.ranges(lessonsPerRound: lessonsPerRound, window: window))
@@ -111,7 +91,7 @@ extension LearningRequest {
             throw BadInput("--learn-set instruction would not apply to the served model; serve a run that has the instruction")
         }
         if settings.contains(where: { SettingsChanges.key(of: $0) == "precision" }) {
-            throw BadInput("--learn-set precision would not apply to the served model; name it with --precision")
+            throw BadInput("--learn-set precision would not apply to the served model, which is exact; leave it out")
         }
         if task.name == nil, let option = task.firstGiven(judgeKeyFile: environment.judgeKeyFile) {
             throw BadInput("\(option) would have no effect without --task")

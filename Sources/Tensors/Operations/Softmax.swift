@@ -146,7 +146,7 @@ extension Tape {
     /// Floats of logits held at once: small enough for the second-level cache beside the head.
     private static let logitsAtOnce = 1 << 17
     /// The most floats of logits that are kept for a backward pass: 256 MiB.
-    private static let logitsKept = 1 << 26
+    package static let logitsKept = 1 << 26
     /// Rows for which a large head is worth reading.
     private static let rowsAtLeast = 128
 }

@@ -16,7 +16,16 @@ struct PrecisionAgreementTests {
 
     @Test("bit for bit, with an adapter", .enabled(if: MatrixProduct.usesKernels), arguments: ToyFamily.allCases, Precision.allCases)
     func agreement(family: ToyFamily, precision: Precision) throws {
-        let transformer = try ToyTransformer.frozen(family, precision: precision), adapter = ToyAdapter.make(transformer)
+        Self.expectAgreement(try ToyTransformer.frozen(family, precision: precision))
+    }
+
+    @Test("with weights of fewer bits, too", .enabled(if: MatrixProduct.usesKernels), arguments: [FrozenForm.bfloat16, .int8])
+    func agreement(form: FrozenForm) throws {
+        Self.expectAgreement(try ToyTransformer.frozen(.llama3, precision: .fastest, form: form, width: 264))
+    }
+
+    private static func expectAgreement(_ transformer: Transformer) {
+        let adapter = ToyAdapter.make(transformer)
         func sampled(_ requests: [ContinuationRequest], cores: Int) -> [[SampledSequence]] {
             Sampler(transformer, adapter: adapter, cores: Cores(cores), isTogether: cores > 1)
                 .sample(requests, rule: Self.rule, maximumTokens: 5, stopTokens: [])
@@ -78,8 +87,9 @@ struct PrecisionAgreementTests {
 
 extension ToyTransformer {
     /// A family's decoder with frozen weights and 160 positions.
-    static func frozen(_ family: ToyFamily, precision: Precision) throws -> Transformer {
-        let live = make(contextLength: 160, family: family), frozen = Transformer(live.architecture, frozen: .float32, precision: precision)
+    static func frozen(_ family: ToyFamily, precision: Precision, form: FrozenForm = .float32, width: Int = 20) throws -> Transformer {
+        let live = make(width: width, contextLength: 160, family: family)
+        let frozen = Transformer(live.architecture, frozen: form, precision: precision)
         try frozen.load(SafetensorsCollection(SafetensorsFile(data: SafetensorsWriter.data(tensors: live.namedArrays))), name: "toy")
         return frozen
     }

@@ -67,6 +67,21 @@ struct PrefixCacheTests {
         #expect(sampler.prefixes.statistics.computed == 2 * 32 + 24 * 100 && sampled == Self.sample(prompts, by: alone, tokens: 1))
     }
 
+    @Test("the cache grows for a prompt that continues a sequence, and not for one that only begins as it did")
+    func growth() {
+        let prefixes = PrefixCache(Self.transformer, adapter: nil, bytes: 2 * Self.pageBytes, forEpisodes: 8 * Self.pageBytes)
+        let pool = BufferPool(), cache = KVCache(Self.transformer.cacheLayout, slots: 1, capacity: 160, pool: pool)
+        func pages(after tokens: [Int32]) -> Int {
+            prefixes.beginRound(awaiting: [tokens])
+            prefixes.keep(tokens[...], from: cache, slot: 0, on: Tape(pool: pool, workers: nil))
+            return prefixes.bytes / Self.pageBytes
+        }
+        let first = Self.tokens(40, 0)
+        #expect(pages(after: first) == 2)
+        #expect(pages(after: first.prefix(36) + [first[36] ^ 1] + Self.tokens(90, 1)) == 2)
+        #expect(pages(after: first + Self.tokens(90, 1)) == 5)
+    }
+
     @Test("a cache that is too small keeps its bound and its results, and serves some episodes", arguments: [1, 3, 6])
     func bound(pages: Int) {
         let sampler = Self.sampler(cores: 2, bytes: pages * Self.pageBytes + 1)
