@@ -71,7 +71,8 @@ package final class PrefixCache: Sendable {
         pageBytes = layout.bytes(ofSlot: Self.pageSize)
         let pages = [bytes, more ?? bytes].map { [pageBytes] in MatrixProduct.usesKernels ? $0 / max(pageBytes, 1) : 0 }
         capacityForEpisodes = pages[1]
-        state = Mutex(State(capacity: pages[0], budget: pages[0] * pageBytes))
+        // A small model would spend a tenth of its first calls on filling the whole cache.
+        state = Mutex(State(capacity: pages[0], budget: min(pages[0] * pageBytes, max(transformer.parameters.count, 2 << 20))))
     }
 
     /// The tokens that were computed and reused so far.
