@@ -88,9 +88,16 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         // The user's model is loaded once for work on frozen weights, and once for the rest.
         for asked in model == nil ? [asked] : [asked.filter { !$0.changesWeights }, asked.filter(\.changesWeights)] {
             for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen) {
-                environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))")
+                let computed = PrecisionInForce(model.directory), precision = computed == .exact ? "" : " at precision \(computed)"
+                environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))\(precision)")
                 let bench = Bench(model: model, cores: environment.cores, batches: batches)
-                for kind in asked { try await bench.measure(kind, report: report) }
+                for kind in asked {
+                    try await bench.measure(kind) { measurement in
+                        var figure = measurement
+                        (figure.precision, figure.arithmetic) = (computed.precision, computed.arithmetic)
+                        try report(figure)
+                    }
+                }
             }
         }
     }
@@ -168,6 +175,10 @@ public struct BenchMeasurement: Encodable, Sendable {
     public let roofline: Double?
     /// The same with OpenBLAS's products.
     public let rooflineOpenBLAS: Double?
+    /// The precision of the model; nil for sandboxes, and for `scaling`, which is exact.
+    public internal(set) var precision: Precision?
+    /// The arithmetic of the model's matrix products; nil if `precision` is.
+    public internal(set) var arithmetic: Arithmetic?
 
     /// The share of the roofline that is reached, from 0 to 1 if the roofline holds.
     public var share: Double? { roofline.map { unit == "s" || unit == "MB" ? $0 / value : value / $0 } }

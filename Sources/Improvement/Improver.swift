@@ -267,7 +267,7 @@ private struct StageModel {
         let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
         for assignment in assignments {
             let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
-            if key == "precision" { throw BadInput("--set precision: it holds for the test too; name it with --precision") }
+            if key == "precision" { throw BadInput("--set precision would not reach the final test; name it with --precision") }
             if reserved.contains(where: key.hasPrefix) {
                 throw BadInput(
                     "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")

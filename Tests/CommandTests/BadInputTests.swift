@@ -135,6 +135,7 @@ extension CommandLineTests {
             ("study nft --quick --model seedlin", ["'seedlin'", "did you mean 'seedling'"]),
             ("study --atlas --output nowhere", ["nowhere"]),
             ("bench --only 7B", ["7B", "0.83M"]),
+            ("plan --set precision=fast", ["precision", "allowed: exact, fastest"]),
             ("bench --work sample --batch 0", ["--batch is 0", "from 1 up to 4096"]),
             ("bench --work grpo --batch 8", ["--batch is for --work train, sample or adapter"]),
             ("pretrain --steps 0", ["--steps", "from 1 up"]),

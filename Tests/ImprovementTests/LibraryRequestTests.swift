@@ -143,7 +143,9 @@ struct LibraryRequestTests {
     func benchBatches() async throws {
         var request = BenchRequest(work: .adapter, only: "0.83M")
         request.batches = [1]
-        #expect(try await request.run().map { "\($0.name)/\($0.batch)" } == ["adapter_train_tokens_per_s/1", "peak_rss_mb/1"])
+        let figures = try await request.run()
+        #expect(figures.map { "\($0.name)/\($0.batch)" } == ["adapter_train_tokens_per_s/1", "peak_rss_mb/1"])
+        #expect(figures.allSatisfy { $0.precision == .exact && $0.arithmetic == .float32 })
     }
 
     @Test("a benchmark passes on each figure that it returns")

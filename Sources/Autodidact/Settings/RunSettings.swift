@@ -84,7 +84,7 @@ public struct RunSettings: Sendable, Hashable, Codable {
         try CountLimits.check(maximumTokens, key: "maximumTokens", from: 0, upTo: CountLimits.repetitions)
         try adapter.validate()
         if precision != .exact && !adapter.isUsed {
-            throw .noEffect(key: "precision", because: "it needs a local model with an adapter; set adapter.rank, or leave it out")
+            throw .noEffect(key: "precision", because: "it needs a local model with an adapter; add --set adapter.rank=16, or leave it out")
         }
         try evaluation.validate()
         if evaluation.stopsEarly && generations > 1 {
@@ -137,6 +137,15 @@ public enum RunPrecision: String, Sendable, Hashable, Codable, CaseIterable {
     case exact
     /// The 16-bit arithmetic that the processor runs fastest.
     case fastest
+
+    /// Decodes a name; the error for another one lists the allowed names.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.singleValueContainer()
+        guard let known = Self(rawValue: try container.decode(String.self)) else {
+            throw DecodingError.dataCorruptedError(in: container, debugDescription: Self.allCases.map(\.rawValue).joined(separator: ", "))
+        }
+        self = known
+    }
 }
 
 /// The settings for gradient computation in the embedded engine.

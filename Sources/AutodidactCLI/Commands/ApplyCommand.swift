@@ -42,9 +42,9 @@ struct ApplyCommand: AsyncParsableCommand {
             }
             let unanswered =
                 summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
-            try console.show(
-                summary, text: "\(counted(summary.rows, "row")) written to \(summary.output), answered by run \(summary.runID)\(unanswered)"
-            )
+            let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
+            let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
+            try console.show(summary, text: "\(written), answered by run \(summary.runID)\(precision)\(unanswered)")
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)

@@ -20,7 +20,9 @@ struct BenchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Measure only this work.", valueName: "work"))
     var work: BenchWork?
 
-    @Option(help: ArgumentHelp("Measure --work train, sample or adapter at this batch size; may be repeated.", valueName: "sequences"))
+    @Option(
+        help: ArgumentHelp(
+            "Measure --work train, sample or adapter at this batch size; repeat the option for more.", valueName: "sequences"))
     var batch: [Int] = []
 
     @OptionGroup var precision: PrecisionOptions

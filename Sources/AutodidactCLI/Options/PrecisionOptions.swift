@@ -12,9 +12,9 @@ struct PrecisionOptions: ParsableArguments {
     @Option(name: .customLong("precision"), help: ArgumentHelp(inferenceHelp, valueName: "precision"))
     var products: Precision?
 
-    static let help = "The precision of matrix products: exact is fp32; fastest is the 16 bits that this processor runs fastest"
+    static let help = "The precision of matrix products: exact, or fastest for the 16-bit type that is fastest on this processor"
     private static let inferenceHelp =
-        "\(help), and 8 by 8 bits with --weights 8bit. (default: exact; for the result of a run, the one that it was tested at)"
+        "\(help) (8 bits with --weights 8bit). (default: that at which a run or an exported adapter was tested, else exact)"
 
     enum Weights: String, CaseIterable, ExpressibleByArgument {
         case exact

@@ -97,7 +97,7 @@ struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The system message of every conversation; the same as --set instruction=…", valueName: "text"))
     var instruction: String?
 
-    @Option(help: "\(PrecisionOptions.help), and needs an adapter; the same as --set precision=… (default: exact)")
+    @Option(help: "\(PrecisionOptions.help). Fastest needs an adapter. The same as --set precision=… (default: exact)")
     var precision: Precision?
 
     @Option(

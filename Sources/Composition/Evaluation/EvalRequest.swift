@@ -150,9 +150,6 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     ) async throws -> [MeasuredPolicy] {
         if names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: names[0].name) }
         let keys = try host.environment.keys(for: names), precision = try precision ?? Precision(testedWithAdapter: adapter)
-        if precision != .exact && self.precision == nil {
-            host.environment.notify("note: measuring at precision \(precision.rawValue), at which the adapter was tested; see --precision")
-        }
         var measured: [MeasuredPolicy] = []
         for (place, name) in names.enumerated() {
             var policy = try await MeasuredPolicy(
@@ -160,6 +157,10 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision, key: keys[place], settings: backend, host: host)
             if let answers { policy.keep(answers) }
             measured.append(policy)
+        }
+        if let computed = measured.compactMap({ PrecisionInForce(of: $0.policy) }).first, computed != .exact {
+            let reason = self.precision == nil && precision != .exact ? ", since the adapter was tested at \(precision.rawValue)" : ""
+            host.environment.notify("note: measuring at precision \(computed)\(reason)")
         }
         return measured
     }

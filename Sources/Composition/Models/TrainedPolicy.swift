@@ -63,7 +63,7 @@ package struct TrainedPolicy: Sendable {
 
     /// The policy of a run: the one that is open already, else the model of that name.
     ///
-    /// - Throws: Also `BadInput` if the open policy has another adapter, precision, conversation format or instruction than the run records.
+    /// - Throws: Also `BadInput` if the open policy's adapter, precision, conversation format or instruction is not the recorded one.
     package static func of(
         _ run: ComposedRun, opened: TrainedPolicy?, named name: String, environment: RunEnvironment, host: ProgramHost
     ) async throws -> TrainedPolicy {
