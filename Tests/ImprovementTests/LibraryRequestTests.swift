@@ -10,6 +10,7 @@ import RunStore
 import Synchronization
 import Systems
 import TaskLibrary
+import Tensors
 import Testing
 
 /// The library's counterparts of the commands, called as another package calls them: only public declarations are used.

@@ -2,6 +2,7 @@ import ArgumentParser
 import Autodidact
 import Composition
 import Improvement
+import Tensors
 
 struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -207,6 +207,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public func snapshot() -> PolicySnapshot {
         let work = LongWork("taking a snapshot", of: 0)
         defer { work.end() }
+        // The copies would otherwise add to the gigabytes that a large model's steps have left in their pools.
+        if model.transformer.parameters.count >= WeightUse.uncached { trainer.pools.drain() }
         return PolicySnapshot(weights: [UInt8](form.weights), optimizer: [UInt8](OptimizerState(trainer).data))
     }
 

@@ -123,6 +123,9 @@ package final class PoolStack: Sendable {
     /// Gives a pool back for the next.
     package func giveBack(_ pool: BufferPool) { idle.withLock { $0.append(pool) } }
 
+    /// Frees the pools at rest.
+    package func drain() { idle.withLock { $0 = [] } }
+
     /// Floats that the pools at rest hold.
     package var held: Int { idle.withLock { $0.reduce(0) { $0 + $1.held } } }
 
