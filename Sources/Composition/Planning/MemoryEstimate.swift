@@ -12,7 +12,7 @@ package struct MemoryEstimate: Sendable, Hashable {
     package let probed: Double
     /// Activations of an optimiser step of the run's size, beyond those of the probed step.
     package let activations: Double
-    /// The bound of the sampler's prefix cache, which is freed before a step.
+    /// The sampler's prefix cache, which is freed before a step.
     package private(set) var prefixCache = 0.0
     /// The snapshots that are held: base, incumbent, candidate, and one that is being written.
     package let snapshots: Double
@@ -80,7 +80,15 @@ extension MemoryEstimate {
             copies: 1 + Int(most { Double($0.critics) }), snapshot: Int(Double(policy.snapshotBytes) * speed.scale.learned),
             episodes: held + Double(evaluated),
             tokens: speed.sizes.tokensThroughModel)
-        let weights = Int(Double(policy.model.transformer.parameters.count) * speed.scale.parameters)
-        prefixCache = Double(Sampler.prefixCacheBytes(weights: weights, forEpisodes: speed.sizes.turnsPerEpisode > 1))
+        let (transformer, hasTurns) = (policy.model.transformer, speed.sizes.turnsPerEpisode > 1)
+        let weights = Int(Double(transformer.parameters.count) * speed.scale.parameters)
+        let bound = Double(Sampler.prefixCacheBytes(weights: weights, forEpisodes: hasTurns))
+        if speed.scale.parameters > 1 {
+            prefixCache = bound
+        } else if hasTurns {
+            // Without turns a small model keeps few sequences, and the probe's peak includes those.
+            let episode = transformer.cacheBytes(ofRow: Int(speed.sizes.tokensThroughModel))
+            prefixCache = min(bound, max(held, Double(evaluated)) * Double(episode))
+        }
     }
 }
