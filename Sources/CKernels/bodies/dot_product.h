@@ -152,7 +152,7 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
 
 static void kernel_dot_gemm(int type, int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest,
                             float *C, long ldc, const float *addend) {
-    __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL];
+    __attribute__((aligned(64))) float sums[CK_BLOCK_ROWS * CK_PANEL];
     __attribute__((aligned(64))) u16 strip[CHUNK];
     long size = ck_panel_size(form, K), row_size = row_size_of(form);
     for (long i = 0, rows; i < M; i += rows) {
@@ -181,7 +181,7 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
 
 static void kernel_dot_gemm_back(int form, long M, long N, long K, const void *rounded, const void *panels, const float *largest,
                                  long start, long columns, float *C, long ldc, const float *addend) {
-    __attribute__((aligned(64))) float sums[BLOCK_ROWS * CK_PANEL], ones[CK_PANEL];
+    __attribute__((aligned(64))) float sums[CK_BLOCK_ROWS * CK_PANEL], ones[CK_PANEL];
     __attribute__((aligned(64))) u16 strip[CHUNK];
     for (int c = 0; c < CK_PANEL; c++) ones[c] = 1;
     long size = ck_panel_size(form, K), row_size = row_size_of(form);

@@ -135,7 +135,7 @@ INLINE void frozen_row(int form, long panel_count, long K, const float *a, const
 
 INLINE void frozen_product(int form, long M, long N, long K, const float *A, long lda, const char *panels, float *C, long ldc,
                            const float *addend) {
-    float sums[BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
+    float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
     if (M == 1) {
         long size = ck_panel_size(form, K);
         for (long j = 0; j < N; j += PANELS_AT_ONCE * CK_PANEL) {
@@ -175,7 +175,7 @@ static void kernel_frozen_gemm(int form, long M, long N, long K, const float *A,
 // Columns `start` to `start + columns` of y · W [M, K]; `start` is a multiple of 32.
 INLINE void frozen_product_back(int form, long M, long N, long K, const float *Y, long ldy, const char *panels, long start, long columns,
                                 float *C, long ldc, const float *addend) {
-    float sums[BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
+    float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
     long size = ck_panel_size(form, K);
     for (long i = 0, rows; i < M; i += rows) {
         rows = block_of(M, i, TILE_ROWS);

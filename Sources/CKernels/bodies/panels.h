@@ -24,12 +24,9 @@ INLINE v16 frozen_load(int form, const char *panel, long K, long k, long c) {
     return v16_load((const float *)panel + k * CK_PANEL + c);
 }
 
-// Rows of A that go through a product together.
-enum { BLOCK_ROWS = 264 };
-
 // How many of the M - start rows go through together next: about as many each time, a multiple of `unit` but for the last.
 INLINE long block_of(long M, long start, long unit) {
-    long blocks = (M - start + BLOCK_ROWS - 1) / BLOCK_ROWS, rows = (M - start + blocks - 1) / blocks;
+    long blocks = (M - start + CK_BLOCK_ROWS - 1) / CK_BLOCK_ROWS, rows = (M - start + blocks - 1) / blocks;
     rows = (rows + unit - 1) / unit * unit;
     return M - start < rows ? M - start : rows;
 }

@@ -37,6 +37,9 @@ enum { CK_FLOAT32, CK_BFLOAT16, CK_INT8 };
 // Numbers of a row that share a scale if they are held as bytes.
 #define CK_SCALED 64
 
+// Rows of A that go through a product together; each such block reads the weights once.
+#define CK_BLOCK_ROWS 264
+
 // Bytes that a panel takes; W takes one for each 32 rows begun.
 long ck_panel_size(int form, long K);
 

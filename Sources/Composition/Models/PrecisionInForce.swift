@@ -26,19 +26,19 @@ package struct PrecisionInForce: Sendable, Hashable, CustomStringConvertible {
 }
 
 extension PrecisionInForce {
-    /// That of a loaded model.
+    /// The precision of a loaded model.
     package init(_ model: ModelDirectory) {
         let weights = model.transformer.parameters
         self.init(precision: weights.precision, arithmetic: weights.arithmetic, has8BitWeights: weights.frozen == .int8)
     }
 
-    /// That of a policy; nil for a remote one.
+    /// The precision of a policy; nil if the policy is remote.
     package init?(of policy: any Policy) {
         guard let embedded = policy as? EmbeddedPolicy else { return nil }
         self.init(embedded.model)
     }
 
-    /// The one that the versions of a run record.
+    /// The precision that the versions of a run record; exact if they record none.
     package init(recordedIn versions: [String: String]) {
         self.init(
             precision: versions[RunManifest.precisionKey].flatMap(Precision.init) ?? Self.exact.precision,

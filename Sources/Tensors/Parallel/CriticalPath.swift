@@ -6,7 +6,7 @@ import Synchronization
 /// thread does and times all pieces, so a small machine can show how a large one would be used. Waiting for memory and for other cores is
 /// not in it.
 package final class CriticalPath: Sendable {
-    /// That of the current computation; nil if it runs on its cores.
+    /// The measurement in progress; nil if the computation runs in parallel as usual.
     @TaskLocal static var current: CriticalPath?
 
     private let now: @Sendable () -> Double

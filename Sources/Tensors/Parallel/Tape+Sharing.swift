@@ -29,7 +29,7 @@ extension Tape {
     func shareProduct(M: Int, N: Int, K: Int, _ body: @escaping @Sendable (_ rows: Range<Int>, _ columns: Range<Int>) -> Void) {
         guard coreCount > 1 && M > 0 && N > 0 else { return body(0..<M, 0..<N) }
         let (panel, group) = (Int(CK_PANEL), Int(CK_DOT_ROWS)), panels = (N + panel - 1) / panel
-        let wanted = max((pieceCount + panels - 1) / panels, (M + Self.blockRows - 1) / Self.blockRows)
+        let wanted = max((pieceCount + panels - 1) / panels, (M + Int(CK_BLOCK_ROWS) - 1) / Int(CK_BLOCK_ROWS))
         let height = ((M + wanted - 1) / wanted + group - 1) / group * group, blocks = (M + height - 1) / height
         // Few rows take as long as the weights need to arrive, and a short K as long as the outputs do.
         share(blocks * panels, floats: (min(height, M) + 8) * panel * (K / 16 + 3)) { tiles in
@@ -39,9 +39,6 @@ extension Tape {
             }
         }
     }
-
-    /// Rows that the kernels take through the weights together: BLOCK_ROWS in panels.h.
-    private static let blockRows = 264
 
     /// Does an operation on each of so many floats, in ranges of whole cache lines.
     func shareFloats(_ count: Int, _ body: @escaping @Sendable (Range<Int>) -> Void) { share(count, unit: 16, floats: 1, body) }
