@@ -44,8 +44,8 @@ let package = Package(
             name: "Autodidact",
             targets: [
                 "Randomness", "Tensors", "LanguageModel", "Answers", "RowFiles", "Autodidact", "TaskLibrary", "Systems", "Recipes",
-                "Studies", "Backends", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving", "Composition",
-                "Improvement", "BaseModels", "Benchmarks", "Learning",
+                "Studies", "Backends", "Embeddings", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving",
+                "Composition", "Improvement", "BaseModels", "Benchmarks", "Learning",
             ]),
         // Models and tasks by name, runs, `improve` and exports; no server, and so no SwiftNIO.
         .library(name: "AutodidactTraining", targets: ["AutodidactCore", "Composition", "Improvement"]),
@@ -90,6 +90,7 @@ let package = Package(
         .target(name: "Recipes", dependencies: ["Systems"], swiftSettings: light),
         .target(name: "Studies", dependencies: ["Systems"], swiftSettings: light),
         .target(name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: checks),
+        .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: checks),
         .target(
             name: "Remote",
             dependencies: [
@@ -227,6 +228,10 @@ let package = Package(
         .testTarget(
             name: "SandboxTests", dependencies: ["Sandbox", "Autodidact", "Randomness", "TaskLibrary", systemPackage],
             exclude: ["Programs"], swiftSettings: quick
+        ),
+        .testTarget(
+            name: "EmbeddingsTests", dependencies: ["Embeddings", "Autodidact", "LanguageModel", "Randomness", "Tensors", "Texts"],
+            swiftSettings: quick
         ),
         .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(

@@ -11,6 +11,8 @@ import Randomness
 public struct EnginePolicy: Policy {
     /// The model's name.
     public let name: String
+    /// The partitions of the prefix cache in which its requests stay.
+    public var cacheScopes: [CacheScope] = []
     private let engine: any GenerationEngine
     private let conversation: AskedConversation
 
@@ -129,6 +131,8 @@ public struct EnginePolicy: Policy {
 
     /// Submits a request and collects all its events.
     private func outcome(of request: GenerationRequest) async throws -> [Outcome] {
+        var request = request
+        request.cacheScopes = cacheScopes
         let ticket = try engine.submit(request)
         let sequences = await withTaskCancellationHandler {
             var sequences = Array(repeating: Outcome(), count: request.sequences)

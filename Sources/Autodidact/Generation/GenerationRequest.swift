@@ -22,6 +22,8 @@ public struct GenerationRequest: Sendable, Hashable {
     public var constraint: TextConstraint?
     /// The names of special tokens that are included in the output text; all others are omitted.
     public var spelledMarks: Set<String> = []
+    /// The partitions of the prefix cache for every prompt, by ascending start; empty for the partition of all requests without one.
+    public var cacheScopes: [CacheScope] = []
 
     /// A request for `samples` continuations of each prompt.
     public init(prompts: [[TokenID]], samples: Int = 1, options: SamplingOptions, keys: [SeedTree], alternatives: Int? = nil) {
@@ -34,6 +36,19 @@ public struct GenerationRequest: Sendable, Hashable {
 
     /// How many sequences it takes; sequence `p · samples + i` is sample `i` of prompt `p`.
     public var sequences: Int { prompts.count * samples }
+}
+
+/// A partition of a prefix cache, which keeps clients from learning each other's prompts by `cachedTokens` or by timing.
+///
+/// Two requests share a token's keys and values only if their tokens and their scopes are equal up to that token.
+public struct CacheScope: Sendable, Hashable {
+    /// The name of the partition.
+    public var name: String
+    /// The position of the first token in it.
+    public var start: Int
+
+    /// Creates a scope.
+    public init(_ name: String, from start: Int = 0) { (self.name, self.start) = (name, start) }
 }
 
 /// The frequency, presence and repetition penalties on tokens that already occur in a sequence.
