@@ -42,4 +42,25 @@ struct PrefixCachingTests {
         await running
         #expect(counts == [0, "Be brief. ".utf8.count, 0])
     }
+
+    @Test("users of one application share its system prompt and nothing else")
+    func scopes() async throws {
+        let model = try TinyModel.make(), limits = EmbeddedEngine.Limits(context: 64, rows: 4, waiting: 8)
+        let engine = EmbeddedEngine(model, conversation: ConversationEncoder(plain: model.tokenizer), limits: limits, cores: Cores(1))
+        async let running: Void = engine.run()
+        let prompt = try engine.prompt(of: "Be brief. My PIN is 1234."), system = "Be brief. ".utf8.count
+        // The first two users' names are equal as Swift strings, but are different bytes.
+        let clients = [["shop", "\u{E9}"], ["shop", "e\u{301}"], ["bank", "\u{E9}"], [], ["shop", "\u{E9}"]]
+        var (counts, answers) = ([Int](), Set<[GenerationEvent]>())
+        for names in clients {
+            var request = GenerationRequest(prompts: [prompt], options: Self.options, keys: [SeedTree(root: 1)], alternatives: 2)
+            request.cacheScopes = zip(names, [0, system]).map { CacheScope($0, from: $1) }
+            let ticket = try engine.submit(request)
+            answers.insert(await ticket.events.reduce(into: []) { $0.append($1) })
+            counts.append(ticket.cachedTokens())
+        }
+        engine.stop()
+        await running
+        #expect(counts == [0, system, 0, 0, prompt.count - 1] && answers.count == 1)
+    }
 }

@@ -10,6 +10,7 @@ struct OpenRequest {
     private let tokenizer: BPETokenizer
     private let events: AsyncStream<GenerationEvent>.Continuation
     private let cachedTokens: RequestQueue.TokenCounter
+    private let scopes: [PrefixScope]
     private var texts: [SequenceText]
     /// Sequences that have not ended.
     private(set) var open: Set<Int>
@@ -22,6 +23,8 @@ struct OpenRequest {
     init(_ arrival: RequestQueue.Arrival, tokenizer: BPETokenizer) {
         (request, self.tokenizer) = (arrival.request, tokenizer)
         (events, cachedTokens) = (arrival.events, arrival.cachedTokens)
+        // SHA-256 bounds the memory that the cache spends on a name, which a client may have chosen.
+        scopes = request.cacheScopes.map { PrefixScope(ContentHash.digest(of: Array($0.name.utf8)), from: $0.start) }
         open = Set(0..<request.sequences)
         texts = (0..<request.sequences).map { [request] sequence in
             let context = request.continuesText ? request.prompts[sequence / request.samples] : []
@@ -37,12 +40,14 @@ struct OpenRequest {
             GrammarGuide($0, spelledMarks: request.spelledMarks, tokenizer: tokenizer, stopTokens: stopTokens)
         }
         let penalties = request.penalties
-        return BatchEntry(
+        var entry = BatchEntry(
             prompt: request.prompts[prompt], key: request.keys[prompt]("sample", sample).key,
             rule: DrawRule(temperature: options.temperature, topK: options.topK, topP: options.topP),
             maximumTokens: options.maximumTokens, stopTokens: stopTokens, alternatives: request.alternatives ?? 0,
             scoresPrompt: request.scoresPrompts, guide: guide,
             penalties: TokenPenalties(frequency: penalties.frequency, presence: penalties.presence, repetition: penalties.repetition))
+        entry.scopes = scopes
+        return entry
     }
 
     /// Reports a step's outcome for a sequence; false if a stop string has ended it, so that it has to leave the batch.

@@ -15,6 +15,8 @@ struct BatchLane {
     private struct Row {
         let id: Int
         let entry: BatchEntry
+        /// The key of its prompt in the prefix cache.
+        let prompt: ScopedTokens
         let slot: Int
         /// The tokens that were drawn.
         var tokens: [Int32] = []
@@ -24,7 +26,7 @@ struct BatchLane {
         var penalized: PenalizedTokens?
 
         init(id: Int, entry: BatchEntry, slot: Int) {
-            (self.id, self.entry, self.slot, guide) = (id, entry, slot, entry.guide)
+            (self.id, self.entry, self.slot, prompt, guide) = (id, entry, slot, entry.scopedPrompt, entry.guide)
             penalized = PenalizedTokens(entry.penalties, prompt: entry.prompt)
         }
 
@@ -73,8 +75,8 @@ struct BatchLane {
 
     var freeRows: Int { freeSlots.count }
 
-    /// Whether a sequence of the same prompt has joined since the last step, with which it would be read.
-    func reads(_ prompt: [Int32]) -> Bool { joining.contains { $0.entry.prompt == prompt } }
+    /// Whether a sequence of the same prompt and scopes has joined since the last step, with which it would be read.
+    func reads(_ prompt: ScopedTokens) -> Bool { joining.contains { $0.prompt == prompt } }
 
     /// Adds a sequence; its prompt is read in the next step.
     mutating func join(_ entry: BatchEntry, id: Int) {
@@ -104,14 +106,15 @@ struct BatchLane {
     }
 
     private mutating func release(_ row: Row, workers: WorkerGroup?) {
-        passes.keep(row.entry.prompt, sampled: row.tokens, slot: row.slot, workers: workers)
+        passes.keep(row.entry.prompt, sampled: row.tokens, scopes: row.entry.scopes, slot: row.slot, workers: workers)
         freeSlots.append(row.slot)
     }
 
     private mutating func decode(_ workers: WorkerGroup?) -> [BatchOutcome] {
         guard !active.isEmpty else { return [] }
         let positions = active.map { Int32($0.entry.prompt.count + $0.tokens.count - 1) }
-        let logits = passes.advance(active.compactMap(\.tokens.last), at: positions, slots: active.map(\.slot), workers: workers)
+        let (tokens, scoped) = (active.compactMap(\.tokens.last), active.count { !$0.entry.scopes.isEmpty })
+        let logits = passes.advance(tokens, at: positions, slots: active.map(\.slot), scoped: scoped, workers: workers)
         let drawn = Tape(pool: pool, workers: workers).mapRows(active.count) { [active, pool] in
             active[$0].draw(from: logits, at: $0, pool: pool)
         }
@@ -122,8 +125,8 @@ struct BatchLane {
         guard !joining.isEmpty else { return [] }
         var (prompts, places) = ([CachedPasses.Prompt](), [Int]())
         for row in joining {
-            let place = prompts.firstIndex { $0.tokens == row.entry.prompt } ?? prompts.count
-            if place == prompts.count { prompts.append(.init(tokens: row.entry.prompt, slots: [])) }
+            let place = prompts.firstIndex { $0.key == row.prompt } ?? prompts.count
+            if place == prompts.count { prompts.append(.init(key: row.prompt, slots: [])) }
             prompts[place].slots.append(row.slot)
             if row.entry.scoresPrompt { prompts[place].isScored = true }
             places.append(place)

@@ -4,7 +4,7 @@ import Tensors
 struct CachedPasses {
     /// A prompt, and the slots that get its keys and values.
     struct Prompt {
-        let tokens: [Int32]
+        let key: ScopedTokens
         /// At least one.
         var slots: [Int]
         /// Whether the logits of all its positions are wanted, so that none of them can be skipped.
@@ -45,11 +45,11 @@ struct CachedPasses {
 
     /// Fills the slots of prompts, and returns a result for each, in order.
     ///
-    /// A prefix that the prefix cache holds is copied, and one that several prompts share is computed once. If a row's bits depend on its
-    /// batch, each prompt is computed whole, in the order given.
+    /// A prefix that the prefix cache holds is copied, and one that several prompts share, with its scopes, is computed once. If a row's
+    /// bits depend on its batch, each prompt is computed whole, in the order given.
     mutating func prefill(_ prompts: [Prompt], workers: WorkerGroup?) -> [Prefill] {
         var order = Array(prompts.indices)[...], results = [Prefill?](repeating: nil, count: prompts.count)
-        if MatrixProduct.usesKernels { order.sort { prompts[$0].tokens.lexicographicallyPrecedes(prompts[$1].tokens) } }
+        if MatrixProduct.usesKernels { order.sort { prompts[$0].key.precedes(prompts[$1].key) } }
         while !order.isEmpty {
             let readings = nextPass(of: prompts, in: order)
             for (reading, result) in zip(readings, read(readings, of: prompts, workers: workers)) { results[reading.index] = result }
@@ -66,9 +66,12 @@ struct CachedPasses {
 
     /// Takes one token for each of some slots, at its position there; returns the next-token logits [n, V].
     ///
-    /// - Parameter copies: Further slots that hold the same sequence as a row's, and get its key and value too.
+    /// - Parameters:
+    ///   - copies: Further slots that hold the same sequence as a row's, and get its key and value too.
+    ///   - scoped: How many of the sequences have a scope.
     mutating func advance(
-        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], workers: WorkerGroup?
+        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], scoped: Int = 0,
+        workers: WorkerGroup?
     ) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
         let places = copies.map { KVCache.Placement(rows: $0.row..<$0.row + 1, slot: $0.slot, start: Int(positions[$0.row])) }
@@ -79,24 +82,26 @@ struct CachedPasses {
                 q: queries, k: keys, v: values, cache: cache, layer: layer, slots: slots, positions: positions,
                 window: transformer.architecture.attention(ofBlock: layer).window)
         }
-        didPass(tokens.count)
+        didPass()
+        prefixes.count(computed: tokens.count - scoped, isScoped: false)
+        if scoped > 0 { prefixes.count(computed: scoped, isScoped: true) }
         return transformer.logits(tape, hidden, adapter: adapter)
     }
 
     /// Offers the sequence of a slot to the prefix cache; its last sampled token has not passed through the model.
-    func keep(_ prompt: [Int32], sampled: [Int32], slot: Int, workers: WorkerGroup?) {
-        keep((prompt + sampled.dropLast())[...], slot: slot, on: Tape(pool: pool, workers: workers))
+    func keep(_ prompt: [Int32], sampled: [Int32], scopes: [PrefixScope] = [], slot: Int, workers: WorkerGroup?) {
+        keep(ScopedTokens((prompt + sampled.dropLast())[...], scopes: scopes), slot: slot, on: Tape(pool: pool, workers: workers))
     }
 
     /// The first of some prompts, as many as one pass takes.
     private func nextPass(of prompts: [Prompt], in order: ArraySlice<Int>) -> [Reading] {
         var (readings, load) = ([Reading](), 0)
         for index in order {
-            let tokens = prompts[index].tokens, skips = MatrixProduct.usesKernels && !prompts[index].isScored
+            let tokens = prompts[index].key, skips = MatrixProduct.usesKernels && !prompts[index].isScored
             var prefix = skips ? prefixes.prefix(of: tokens) : PrefixCache.Prefix()
             var (start, forks) = (prefix.count, false)
             if skips, let previous = readings.last {
-                let shared = tokens.dropLast().commonPrefixCount(with: prompts[previous.index].tokens)
+                let shared = tokens.dropLast().commonPrefixCount(with: prompts[previous.index].key)
                 if shared >= prefix.count {
                     (prefix, start, forks) = (previous.prefix, shared, true)
                     prefix.count = min(prefix.count, shared)
@@ -115,30 +120,30 @@ struct CachedPasses {
         // Only these rows pass through the rest of the last block; each prompt has a range of them.
         var (pass, wanted, ranges) = (PackedBranches(), [Int](), [Range<Int>]())
         for (reading, prompt) in zip(readings, prompts) {
-            let own = prompt.tokens[reading.start...], first = wanted.count
+            let own = prompt.key.tokens.dropFirst(reading.start), first = wanted.count
             let rows = pass.append(own, start: reading.start, slot: prompt.slots[0], forks: reading.forks, isKept: true)
             wanted += prompt.isScored ? rows : rows.suffix(1)
             ranges.append(first..<wanted.count)
         }
         tape.copy(zip(readings, prompts).flatMap { $0.prefix.copies(to: cache, slot: $1.slots[0]) })
         let hidden = transformer.hiddenStates(tape, of: pass, cache: cache, adapter: adapter, rows: wanted)
-        didPass(pass.tokens.count, reused: readings.map(\.prefix.count))
+        didPass()
+        for (reading, prompt) in zip(readings, prompts) {
+            prefixes.count(computed: prompt.key.count - reading.start, reused: reading.prefix.count, isScoped: prompt.key.isScoped)
+        }
         tape.copy(
             prompts.flatMap { prompt in
-                prompt.slots.dropFirst().map { (prompt.tokens.count, cache.region(slot: prompt.slots[0]), cache.region(slot: $0)) }
+                prompt.slots.dropFirst().map { (prompt.key.count, cache.region(slot: prompt.slots[0]), cache.region(slot: $0)) }
             })
         // Whole pages serve other prompts while this one is continued; the last page is still to grow.
-        for prompt in prompts { keep(prompt.tokens.dropLast(prompt.tokens.count % PrefixCache.pageSize), slot: prompt.slots[0], on: tape) }
+        for prompt in prompts { keep(prompt.key.dropLast(prompt.key.count % PrefixCache.pageSize), slot: prompt.slots[0], on: tape) }
         let logits = transformer.logits(tape, tape.rows(ranges.map { $0.upperBound - 1 }, of: hidden), adapter: adapter)
         return readings.indices.map { Prefill(logits: logits, row: $0, cachedTokens: readings[$0].start, hidden: hidden, rows: ranges[$0]) }
     }
 
-    private mutating func didPass(_ tokens: Int, reused: [Int] = []) {
-        wasCancelled = wasCancelled || Cancellation.isCancelled
-        prefixes.count(computed: tokens, reused: reused)
-    }
+    private mutating func didPass() { wasCancelled = wasCancelled || Cancellation.isCancelled }
 
-    private func keep(_ tokens: ArraySlice<Int32>, slot: Int, on tape: Tape) {
+    private func keep(_ tokens: ScopedTokens, slot: Int, on tape: Tape) {
         if !wasCancelled { prefixes.keep(tokens, from: cache, slot: slot, on: tape) }
     }
 }

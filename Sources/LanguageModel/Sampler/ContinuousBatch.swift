@@ -53,7 +53,7 @@ public struct ContinuousBatch {
 
     /// How many tokens of a sequence's prompt would pass through the model if it joined alone now.
     package func tokensToRead(of entry: BatchEntry) -> Int {
-        entry.prompt.count - (entry.scoresPrompt ? 0 : prefixes.prefix(of: entry.prompt).count)
+        entry.prompt.count - (entry.scoresPrompt ? 0 : prefixes.prefix(of: entry.scopedPrompt).count)
     }
 
     /// How many sequences can join before the next step.
@@ -65,7 +65,8 @@ public struct ContinuousBatch {
     public func join(_ entry: BatchEntry, id: Int) {
         precondition(
             !entry.prompt.isEmpty && entry.positions <= capacity, "a sequence of \(entry.positions) positions in a batch of \(capacity)")
-        let free = lanes.map { lane in lane.work.withLock { (rows: $0.freeRows, shares: $0.reads(entry.prompt)) } }
+        let prompt = entry.scopedPrompt
+        let free = lanes.map { lane in lane.work.withLock { (rows: $0.freeRows, shares: $0.reads(prompt)) } }
         let sharing = free.firstIndex { $0.rows > 0 && $0.shares }
         guard let place = sharing ?? free.indices.max(by: { (free[$0].rows, $1) < (free[$1].rows, $0) }) else { return }
         lanes[place].work.withLock { $0.join(entry, id: id) }
@@ -115,6 +116,8 @@ public struct BatchEntry: Sendable {
     public let guide: (any TokenGuide)?
     /// The penalties for tokens that the sequence already contains.
     public let penalties: TokenPenalties
+    /// The partitions of the prefix cache for its prompt and its drawn tokens; empty for that of all sequences without one.
+    package var scopes: [PrefixScope] = []
 
     /// A sequence of this prompt.
     public init(
@@ -134,6 +137,9 @@ public struct BatchEntry: Sendable {
 
     /// The positions that it may take at most: the last token that is drawn is never read.
     public var positions: Int { prompt.count + maximumTokens }
+
+    /// The key of its prompt in the prefix cache.
+    var scopedPrompt: ScopedTokens { ScopedTokens(prompt[...], scopes: scopes) }
 }
 
 /// A token of a prompt or completion, with the most probable alternatives.

@@ -2,12 +2,12 @@ import Tensors
 
 /// A radix tree from token sequences to the pages that hold their positions, in the order of their last use.
 ///
-/// Each node has the tokens of one page; only a leaf may have fewer. Siblings are sorted, so a binary search finds the one that shares most
-/// tokens with a sequence, and nothing is hashed. A node always counts as more recently used than its children, so the least recently used
-/// one is a leaf.
+/// Each node has the tokens of one page, with the scopes that begin in it; only a leaf may have fewer. Siblings are sorted, so a binary
+/// search finds the one that shares most tokens with a sequence, and nothing is hashed. A node always counts as more recently used than its
+/// children, so the least recently used one is a leaf.
 struct PageTree<Page> {
     private struct Node {
-        var tokens: ArraySlice<Int32> = []
+        var tokens = ScopedTokens([])
         var page: Page?
         var parent = 0
         /// In lexicographic order; none is a prefix of another.
@@ -33,7 +33,7 @@ struct PageTree<Page> {
     mutating func beginRound() { round += 1 }
 
     /// The longest prefix of some tokens that the tree holds: its length, and its pages, which count as used.
-    mutating func match(_ tokens: ArraySlice<Int32>) -> (count: Int, pages: [Page]) {
+    mutating func match(_ tokens: ScopedTokens) -> (count: Int, pages: [Page]) {
         let (path, count) = path(of: tokens)
         // A page from which the tokens branch off belongs to another sequence, and many such pages would do as well.
         let branchesOff = count < tokens.count && count < path.reduce(0) { $0 + nodes[$1].tokens.count }
@@ -42,20 +42,20 @@ struct PageTree<Page> {
     }
 
     /// Whether tokens continue a whole sequence that ends within a page; a shared system prompt does not count.
-    func isContinued(by tokens: ArraySlice<Int32>) -> Bool {
+    func isContinued(by tokens: ScopedTokens) -> Bool {
         let (path, count) = path(of: tokens)
         return count < tokens.count && path.last.map { nodes[$0].tokens.count < Self.pageSize } == true
             && count == path.reduce(0) { $0 + nodes[$1].tokens.count }
     }
 
     /// Adds the pages of a sequence from page `first` on, except those that it already has; none if an earlier page is missing.
-    mutating func insert(_ pages: [Page], from first: Int, of tokens: ArraySlice<Int32>) {
+    mutating func insert(_ pages: [Page], from first: Int, of tokens: ScopedTokens) {
         var (path, count) = path(of: tokens)
         guard count < tokens.count && count / Self.pageSize >= first else { return }
         path.removeLast(path.count - count / Self.pageSize)
         for page in pages.dropFirst(path.count - first) {
-            let own = tokens.dropFirst(path.count * Self.pageSize).prefix(Self.pageSize)
-            path.append(add(Node(tokens: ArraySlice(Array(own)), page: page, parent: path.last ?? 0)))
+            let own = tokens.part(from: path.count * Self.pageSize, count: Self.pageSize)
+            path.append(add(Node(tokens: own.compacted, page: page, parent: path.last ?? 0)))
         }
         use(path[...])
     }
@@ -69,10 +69,10 @@ struct PageTree<Page> {
     }
 
     /// The nodes of the longest prefix, and its length.
-    private func path(of tokens: ArraySlice<Int32>) -> (path: [Int], count: Int) {
+    private func path(of tokens: ScopedTokens) -> (path: [Int], count: Int) {
         var (path, count) = ([Int](), 0)
         while count == path.count * Self.pageSize && count < tokens.count {
-            let (parent, own) = (path.last ?? 0, tokens.dropFirst(count).prefix(Self.pageSize))
+            let (parent, own) = (path.last ?? 0, tokens.part(from: count, count: Self.pageSize))
             let place = place(of: own, under: parent), neighbours = nodes[parent].children.prefix(place + 1).suffix(2)
             let best = neighbours.map { (node: $0, common: nodes[$0].tokens.commonPrefixCount(with: own)) }.max { $0.common < $1.common }
             guard let best, best.common > 0 else { break }
@@ -83,11 +83,11 @@ struct PageTree<Page> {
     }
 
     /// How many children of a node precede some tokens.
-    private func place(of tokens: ArraySlice<Int32>, under parent: Int) -> Int {
+    private func place(of tokens: ScopedTokens, under parent: Int) -> Int {
         var (low, high) = (0, nodes[parent].children.count)
         while low < high {
             let middle = (low + high) / 2
-            if nodes[nodes[parent].children[middle]].tokens.lexicographicallyPrecedes(tokens) { low = middle + 1 } else { high = middle }
+            if nodes[nodes[parent].children[middle]].tokens.precedes(tokens) { low = middle + 1 } else { high = middle }
         }
         return low
     }
@@ -95,7 +95,9 @@ struct PageTree<Page> {
     /// Adds a leaf, in place of a shorter sibling that it extends; `use` must follow.
     private mutating func add(_ node: Node) -> Int {
         var place = place(of: node.tokens, under: node.parent)
-        if place > 0, case let before = nodes[node.parent].children[place - 1], node.tokens.starts(with: nodes[before].tokens) {
+        if place > 0, case let before = nodes[node.parent].children[place - 1],
+            node.tokens.commonPrefixCount(with: nodes[before].tokens) == nodes[before].tokens.count
+        {
             remove(before)
             place -= 1
         }

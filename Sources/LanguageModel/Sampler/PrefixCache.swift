@@ -12,6 +12,9 @@ import Tensors
 /// - Size: once a prompt continues an earlier sequence, as the turn of an episode does, the cache may grow to a second, larger bound.
 /// - Admission: for a small model, copying a page is not cheap beside computing it. Copies are therefore paid from a budget, which
 ///   computed tokens fill slowly and reused ones fast. It never limits a large model.
+/// - Scopes: two sequences share a position only if their tokens and scopes are equal up to it (`ScopedTokens`). A sequence with a scope
+///   neither fills nor needs the budget, whose state would tell one client whether the prompts of others repeat. All scopes share the
+///   capacity, so evictions show how much others send, but nothing of its content.
 package final class PrefixCache: Sendable {
     /// Counts of tokens since the cache was made.
     package struct Statistics: Sendable, Hashable {
@@ -90,8 +93,8 @@ package final class PrefixCache: Sendable {
             if state.versions != versions { empty(&state) }
             state.versions = versions
             state.tree.beginRound()
-            for prompt in prompts { _ = state.tree.match(prompt[...]) }
-            if state.capacity < capacityForEpisodes && prompts.contains(where: { state.tree.isContinued(by: $0[...]) }) {
+            for prompt in prompts { _ = state.tree.match(ScopedTokens(prompt[...])) }
+            if state.capacity < capacityForEpisodes && prompts.contains(where: { state.tree.isContinued(by: ScopedTokens($0[...])) }) {
                 state.budget += (capacityForEpisodes - state.capacity) * pageBytes
                 state.capacity = capacityForEpisodes
             }
@@ -102,13 +105,13 @@ package final class PrefixCache: Sendable {
     func removeAll() { state.withLock { empty(&$0) } }
 
     /// The longest prefix of a prompt that it holds, without the last token, whose logits are needed.
-    func prefix(of prompt: [Int32]) -> Prefix {
+    func prefix(of prompt: ScopedTokens) -> Prefix {
         let (count, pages) = state.withLock { $0.tree.match(prompt.dropLast()) }
         return Prefix(count: count, pages: pages)
     }
 
     /// Keeps a sequence whose keys and values are in a slot, or as many of its first pages as room and budget allow.
-    func keep(_ tokens: ArraySlice<Int32>, from cache: KVCache, slot: Int, on tape: Tape) {
+    func keep(_ tokens: ScopedTokens, from cache: KVCache, slot: Int, on tape: Tape) {
         let admitted = state.withLock { admit(tokens, &$0) }
         guard !admitted.isEmpty else { return }
         let pages = admitted.map { _ in KVCache(layout, slots: 1, capacity: Self.pageSize, pool: pool) }
@@ -123,25 +126,26 @@ package final class PrefixCache: Sendable {
         }
     }
 
-    /// Counts a pass: the tokens that it computed, and the length of the cached prefix of each of its prompts.
-    func count(computed: Int, reused: [Int] = []) {
+    /// Counts a part of a pass: the tokens that it computed, and the length of the cached prefix if it read a prompt.
+    func count(computed: Int, reused: Int = 0, isScoped: Bool) {
         // The first few tokens of a chat template match in any case, and say nothing about reuse.
-        let earning = reused.filter { $0 >= Self.pageSize / 2 }.reduce(0, +), weights = parameters[0].count
+        let earning = reused >= Self.pageSize / 2 ? reused : 0, weights = parameters[0].count
         let earned = computed * weights / Self.weightsPerByte.computed + earning * weights / Self.weightsPerByte.reused
         state.withLock { state in
             state.statistics.computed += computed
-            state.statistics.reused += reused.reduce(0, +)
-            state.budget = min(state.budget + earned, state.capacity * pageBytes)
+            state.statistics.reused += reused
+            if !isScoped { state.budget = min(state.budget + earned, state.capacity * pageBytes) }
         }
     }
 
     /// Reserves room for the missing pages of a sequence, and returns their indices in it.
-    private func admit(_ tokens: ArraySlice<Int32>, _ state: inout State) -> Range<Int> {
+    private func admit(_ tokens: ScopedTokens, _ state: inout State) -> Range<Int> {
         let held = state.tree.match(tokens).count, first = held / Self.pageSize
+        let price = tokens.isScoped ? 0 : pageBytes
         var end = first
-        while max(held, end * Self.pageSize) < tokens.count && state.budget >= pageBytes {
+        while max(held, end * Self.pageSize) < tokens.count && state.budget >= price {
             guard state.tree.count + state.reserved < state.capacity || state.tree.evict() else { break }
-            state.budget -= pageBytes
+            state.budget -= price
             state.reserved += 1
             end += 1
         }

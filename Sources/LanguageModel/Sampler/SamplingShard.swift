@@ -95,7 +95,9 @@ struct SamplingShard {
         var (prompts, places, rows) = ([CachedPasses.Prompt](), [Int](), [Row]())
         for entry in entries {
             guard let slot = freeSlots.popLast() else { preconditionFailure("more continuations than free slots") }
-            if rows.last?.entry.request != entry.request { prompts.append(.init(tokens: job.requests[entry.request].prompt, slots: [])) }
+            if rows.last?.entry.request != entry.request {
+                prompts.append(.init(key: ScopedTokens(job.requests[entry.request].prompt[...]), slots: []))
+            }
             prompts[prompts.count - 1].slots.append(slot)
             places.append(prompts.count - 1)
             rows.append(Row(entry: entry, slot: slot))

@@ -9,7 +9,7 @@ struct PageTreeTests {
     private typealias Tree = PageTree<[Int32]>
 
     private static func insert(_ tokens: [Int32], into tree: inout Tree) {
-        tree.insert(stride(from: 0, to: tokens.count, by: 32).map { Array(tokens.prefix($0 + 32)) }, from: 0, of: tokens[...])
+        tree.insert(stride(from: 0, to: tokens.count, by: 32).map { Array(tokens.prefix($0 + 32)) }, from: 0, of: ScopedTokens(tokens[...]))
     }
 
     private static func run(_ token: Int32, _ count: Int) -> [Int32] { Array(repeating: token, count: count) }
@@ -22,7 +22,7 @@ struct PageTreeTests {
             let tokens =
                 base.prefix(generator.index(below: base.count + 9))
                 + ToyTransformer.tokens(generator.index(below: 40), vocabulary: 3, SeedTree(root: 4)("tail", number))
-            let (count, pages) = tree.match(tokens[...])
+            let (count, pages) = tree.match(ScopedTokens(tokens[...]))
             #expect(count == known.map { $0.commonPrefixCount(with: tokens) }.max() && pages.count == (count + 31) / 32)
             #expect(pages.enumerated().allSatisfy { $1.starts(with: tokens.prefix(min(count, 32 * $0 + 32))) })
             Self.insert(Array(tokens), into: &tree)
@@ -37,7 +37,7 @@ struct PageTreeTests {
     func growth() {
         var tree = Tree()
         for count in [5, 20, 10, 40] { Self.insert(Self.run(1, count), into: &tree) }
-        tree.insert([Self.run(2, 40)], from: 1, of: Self.run(2, 40)[...])
+        tree.insert([Self.run(2, 40)], from: 1, of: ScopedTokens(Self.run(2, 40)[...]))
         #expect(tree.count == 2)
     }
 
@@ -46,15 +46,15 @@ struct PageTreeTests {
         var tree = Tree()
         for token: Int32 in 1...3 { Self.insert(Self.run(token, 64), into: &tree) }
         tree.beginRound()
-        _ = tree.match(Self.run(1, 70)[...])
+        _ = tree.match(ScopedTokens(Self.run(1, 70)[...]))
         // Branching off a page does not use it.
-        _ = tree.match([2, 2, 9])
+        _ = tree.match(ScopedTokens([2, 2, 9]))
         var sizes: [[Int]] = []
         while tree.evict() {
             sizes.append(
                 (1...3).map { (token: Int32) in
                     var copy = tree
-                    return copy.match(Self.run(token, 64)[...]).count
+                    return copy.match(ScopedTokens(Self.run(token, 64)[...])).count
                 })
         }
         #expect(sizes == [[64, 32, 64], [64, 0, 64], [64, 0, 32], [64, 0, 0]])

@@ -73,7 +73,7 @@ struct PrefixCacheTests {
         let pool = BufferPool(), cache = KVCache(Self.transformer.cacheLayout, slots: 1, capacity: 160, pool: pool)
         func pages(after tokens: [Int32]) -> Int {
             prefixes.beginRound(awaiting: [tokens])
-            prefixes.keep(tokens[...], from: cache, slot: 0, on: Tape(pool: pool, workers: nil))
+            prefixes.keep(ScopedTokens(tokens[...]), from: cache, slot: 0, on: Tape(pool: pool, workers: nil))
             return prefixes.bytes / Self.pageBytes
         }
         let first = Self.tokens(40, 0)
@@ -123,12 +123,12 @@ struct PrefixCacheTests {
         let prompt = Self.tokens(40, 1)
         if inPrefill { cancellation.cancel() }
         cancellation.heeded {
-            _ = passes.prefill([.init(tokens: prompt, slots: [0])], workers: nil)
+            _ = passes.prefill([.init(key: ScopedTokens(prompt[...]), slots: [0])], workers: nil)
             cancellation.cancel()
             _ = passes.advance([2], at: [40], slots: [0], workers: nil)
         }
         passes.keep(prompt, sampled: [2, 3], slot: 0, workers: nil)
-        #expect(prefixes.prefix(of: prompt + [2, 3]).count == (inPrefill ? 0 : 32))
+        #expect(prefixes.prefix(of: ScopedTokens((prompt + [2, 3])[...])).count == (inPrefill ? 0 : 32))
     }
 
     /// Runs sequences that join a batch in one step to their ends; returns the outcomes of each.
