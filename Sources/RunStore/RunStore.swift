@@ -15,7 +15,8 @@ import SQLiteAccess
 /// - `runs.sqlite`: the tables, with the number of their format in `user_version`;
 /// - `artifacts/ab/abcdef…`: weights and optimiser states, named by the SHA-256 of their bytes;
 /// - `locks/RUN.run.lock`: held by the process that writes the run, which records there how long it has worked since the last commit. The
-///   system frees it when that process ends.
+///   system frees it when that process ends;
+/// - `erased/RUN`: an empty file for each run whose texts were erased.
 ///
 /// Records, episodes and artifacts are checked against their digests whenever they are read.
 ///
@@ -249,6 +250,7 @@ extension RunStore {
         if let report, SystemDisk().exists(report) {
             try StoreError.wrapping { () throws(DiskError) in try SystemDisk().remove(report) }
         }
+        try removeErasureNote(of: runID)
         let votes = try database.write("delete run \(runID)") { db -> URL? in
             let run = try Int64.fetchOne(db, sql: "SELECT key FROM run WHERE id = ?", arguments: [runID])
             guard let run else {

@@ -7,9 +7,7 @@ import Texts
 
 extension RunStore {
     /// The default path of the HTML report of the run with this id.
-    public func reportFile(of runID: String) -> String {
-        folder.appendingPathComponent("reports").appendingPathComponent("\(runID).html").path
-    }
+    public func reportFile(of runID: String) -> String { report(of: runID).path }
 
     /// Writes the HTML report of a run, and creates the folders above it.
     ///

@@ -60,6 +60,27 @@ struct StoreDatabase: Sendable {
         }
     }
 
+    /// Removes the bytes of deleted rows from the file and from its write-ahead log.
+    ///
+    /// It rewrites the whole database, which needs up to twice its size in free space, and waits for the readers of older snapshots. It
+    /// must not be called within `read` or `write`, and may be repeated after an error.
+    func purge(_ action: String) throws(StoreError) {
+        do {
+            try pool.writeWithoutTransaction { db in
+                try db.execute(sql: "VACUUM")
+                // The first column is 1 if the checkpoint was blocked, which SQLite does not count as an error.
+                guard try Int.fetchOne(db, sql: "PRAGMA wal_checkpoint(TRUNCATE)") == 0 else {
+                    throw StoreError.database(
+                        file: path, action: action, reason: "deleted data stays in its write-ahead log, which is in use; try again")
+                }
+                // SQLite does not synchronise the truncation, so a power loss could bring the log back. It holds no locks on this file.
+                try AtomicFile.synchronizeFile(URL(fileURLWithPath: path).resolvingSymlinksInPath().path + "-wal")
+            }
+        } catch {
+            throw StoreError(error, action: action, file: path)
+        }
+    }
+
     /// Refuses an SQLite that cannot make or read the tables of a store.
     static func checkVersion(_ version: String) throws(StoreError) {
         let numbers = version.split(separator: ".").compactMap { Int($0) }

@@ -170,10 +170,14 @@ struct Retention: Hashable {
             arguments: [run.key, run.incumbent.weights, run.key, run.incumbent.weights, states])
     }
 
-    /// Deletes the episodes of all but the newest generations, and of the problems that only they refer to.
+    /// Deletes the episodes of all but the newest generations.
     func releaseEpisodes(of run: StoredRun, in db: Database) throws {
         guard let episodes, run.generations > episodes else { return }
-        let last = run.generations - episodes
+        try Self.deleteEpisodes(of: run, through: run.generations - episodes, in: db)
+    }
+
+    /// Deletes the episodes of the generations up to `last`, and the problems that only they refer to.
+    static func deleteEpisodes(of run: StoredRun, through last: Int, in db: Database) throws {
         try db.execute(
             sql: "UPDATE generation SET collected = 1 WHERE run = ? AND number <= ? AND collected = 0", arguments: [run.key, last])
         guard db.changesCount > 0 else { return }

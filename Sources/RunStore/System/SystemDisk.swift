@@ -143,6 +143,16 @@ final class AtomicFile {
         try Self.synchronizeFolder(destination.deletingLastPathComponent(), calls: calls)
     }
 
+    /// Whether a file's name is a temporary one for a destination of the other name.
+    static func isTemporary(_ name: String, of destination: String) -> Bool {
+        name.hasPrefix(".\(destination).") && UUID(uuidString: String(name.dropFirst(destination.count + 2))) != nil
+    }
+
+    /// Makes the contents and the length of a file survive a loss of power.
+    static func synchronizeFile(_ path: String) throws(DiskError) {
+        try FileDescriptor(path, flags: O_RDONLY, action: "open").synchronize()
+    }
+
     /// Makes the names in a folder survive a loss of power.
     static func synchronizeFolder(_ folder: URL, calls: any SystemCalls = RealCalls()) throws(DiskError) {
         try FileDescriptor(folder.path, flags: O_RDONLY | O_DIRECTORY, action: "open", calls: calls).synchronize()
