@@ -1,14 +1,14 @@
-import Foundation
+package import Foundation
 
 /// Reads the fields of one configuration object, which may lie within another, and says which field of which file is wrong.
-struct ConfigurationFields<Key: CodingKey> {
+package struct ConfigurationFields<Key: CodingKey> {
     private let container: KeyedDecodingContainer<Key>
     private let names: [String]
     let file: String
     /// The field of the file that holds this object; empty for the file itself.
     let path: String
 
-    init(_ decoder: any Decoder, keyedBy: Key.Type) throws(ConfigurationError) {
+    package init(_ decoder: any Decoder, keyedBy: Key.Type) throws(ConfigurationError) {
         file = CodingUserInfoKey.configurationFile.flatMap { decoder.userInfo[$0] as? String } ?? "config.json"
         path = decoder.codingPath.map(\.stringValue).joined(separator: ".")
         do {
@@ -21,13 +21,13 @@ struct ConfigurationFields<Key: CodingKey> {
     }
 
     /// Whether the field is there, even if it is null.
-    func contains(_ key: Key) -> Bool { container.contains(key) }
+    package func contains(_ key: Key) -> Bool { container.contains(key) }
 
     /// The names of the fields that are not a `Key`, sorted.
     func strangers() -> [String] { names.filter { Key(stringValue: $0) == nil } }
 
     /// The value of a field; `nil` if it is absent or null.
-    func optional<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value? {
+    package func optional<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value? {
         do {
             return try container.decodeIfPresent(Value.self, forKey: key)
         } catch let error as ConfigurationError {
@@ -38,16 +38,16 @@ struct ConfigurationFields<Key: CodingKey> {
     }
 
     /// The value of a field that has no default.
-    func required<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value {
+    package func required<Value: Decodable>(_ key: Key, as type: Value.Type = Value.self) throws(ConfigurationError) -> Value {
         guard let value = try optional(key, as: Value.self) else { throw .missing(file: file, field: name(key)) }
         return value
     }
 
-    func check(_ holds: Bool, _ key: Key, _ value: some CustomStringConvertible, _ allowed: String) throws(ConfigurationError) {
+    package func check(_ holds: Bool, _ key: Key, _ value: some CustomStringConvertible, _ allowed: String) throws(ConfigurationError) {
         guard holds else { throw .outOfRange(file: file, field: name(key), value: value.description, allowed: allowed) }
     }
 
-    func refuse(_ key: Key, found: String, supported: String) -> ConfigurationError {
+    package func refuse(_ key: Key, found: String, supported: String) -> ConfigurationError {
         .unsupported(file: file, field: name(key), found: found, supported: supported)
     }
 
@@ -83,10 +83,11 @@ extension CodingUserInfoKey {
 }
 
 /// Reads and writes whole configuration files.
-enum ConfigurationDocument {
-    static func load<Value: Decodable>(_ type: Value.Type, from url: URL) throws(ConfigurationError) -> Value {
+package enum ConfigurationDocument {
+    package static func load<Value: Decodable>(_ type: Value.Type, from url: URL, in folder: URL? = nil) throws(ConfigurationError) -> Value
+    {
         let data: Data
-        do { data = try ModelFile.text(at: url) } catch { throw .unreadable(file: url.path, reason: error.reason) }
+        do { data = try ModelFile.text(at: url, in: folder) } catch { throw .unreadable(file: url.path, reason: error.reason) }
         let decoder = JSONDecoder()
         if let key = CodingUserInfoKey.configurationFile { decoder.userInfo[key] = url.path }
         do {

@@ -16,8 +16,10 @@ package enum ModelFile {
     static let mostTextBytes = 64 << 20
 
     /// The text of a file that is read whole, in UTF-8: editors save some in UTF-16 or UTF-32, or put a byte order mark before them.
-    static func text(at url: URL) throws(ModelFileFault) -> Data {
-        let size = try size(of: url)
+    ///
+    /// - Parameter folder: The model's folder, if the file is in a subfolder of it.
+    package static func text(at url: URL, in folder: URL? = nil) throws(ModelFileFault) -> Data {
+        let size = try size(of: url, in: folder)
         guard size <= mostTextBytes else {
             throw ModelFileFault(reason: "it has \(size) bytes, but the limit is \(mostTextBytes)")
         }
@@ -48,7 +50,7 @@ package enum ModelFile {
     }
 
     /// The size of a file that may be read.
-    private static func size(of url: URL) throws(ModelFileFault) -> Int {
+    private static func size(of url: URL, in folder: URL? = nil) throws(ModelFileFault) -> Int {
         let real = url.resolvingSymlinksInPath()
         let attributes: [FileAttributeKey: Any]
         do { attributes = try FileManager.default.attributesOfItem(atPath: real.path) } catch {
@@ -58,7 +60,7 @@ package enum ModelFile {
         guard attributes[.type] as? FileAttributeType == .typeRegular, let size = attributes[.size] as? Int else {
             throw ModelFileFault(reason: "it is not a regular file")
         }
-        let folder = url.deletingLastPathComponent().resolvingSymlinksInPath()
+        let folder = (folder ?? url.deletingLastPathComponent()).resolvingSymlinksInPath()
         guard homes(of: folder).contains(where: { real.path.hasPrefix($0.path + "/") }) else {
             throw ModelFileFault(reason: "it is a link to \(real.path), outside the model's folder; put a copy of the file in its place")
         }

@@ -35,15 +35,17 @@ struct SafetensorsHeader: Sendable {
         do { document = try JSONValue.read(text) } catch { throw .malformedHeader(file: file, reason: error.description) }
         var entries: [String: Entry] = [:]
         var metadata: [String: String] = [:]
+        var buffers: Set<String> = []
         for member in document.members ?? [] {
             if member.key == "__metadata__" {
                 metadata = try Self.metadata(member.value, file: file)
             } else {
                 entries[member.key] = try Self.entry(member.value, tensor: member.key, file: file)
+                if Self.isPositionBuffer(member.key, member.value) { buffers.insert(member.key) }
             }
         }
         try Self.checkLayout(entries, dataBytes: size - dataStart, file: file)
-        self.entries = entries
+        self.entries = entries.filter { !buffers.contains($0.key) }
         self.metadata = metadata
         self.dataStart = dataStart
     }
@@ -69,7 +71,9 @@ struct SafetensorsHeader: Sendable {
             throw bad("its entry has an unknown field “\(other.key)”")
         }
         guard let typeName = value["dtype"]?.string else { throw bad("its dtype is missing or not a string") }
-        guard let dtype = SafetensorsDType(rawValue: typeName) else {
+        // An integer of a position buffer takes the room of two floats; only its place is checked.
+        let isBuffer = isPositionBuffer(tensor, value)
+        guard let dtype = isBuffer ? .float32 : SafetensorsDType(rawValue: typeName) else {
             throw .unsupportedType(file: file, tensor: tensor, found: typeName)
         }
         guard let shape = naturals(value["shape"]) else { throw bad("its shape is missing or not a list of sizes") }
@@ -77,13 +81,18 @@ struct SafetensorsHeader: Sendable {
             throw bad("its data_offsets are missing or not two byte positions")
         }
         guard offsets[0] <= offsets[1] else { throw bad("it ends at byte \(offsets[1]), before its start at byte \(offsets[0])") }
-        guard let needed = byteCount(shape: shape, dtype: dtype) else {
+        guard let needed = byteCount(shape: shape + (isBuffer ? [2] : []), dtype: dtype) else {
             throw bad("its shape \(shape) has more elements than fit in memory")
         }
         guard needed == offsets[1] - offsets[0] else {
             throw bad("its shape \(shape) in \(typeName) needs \(needed) bytes, but its data_offsets span \(offsets[1] - offsets[0])")
         }
         return Entry(dtype: dtype, shape: shape, bytes: offsets[0]..<offsets[1])
+    }
+
+    /// Whether a tensor is the list 0, 1, 2, … that older versions of transformers saved with BERT's weights, which is left out.
+    private static func isPositionBuffer(_ tensor: String, _ value: JSONValue) -> Bool {
+        tensor.hasSuffix("embeddings.position_ids") && value["dtype"]?.string == "I64"
     }
 
     private static func naturals(_ value: JSONValue?) -> [Int]? {

@@ -1,5 +1,5 @@
 public import Foundation
-import Texts
+package import Texts
 
 /// A byte-pair encoding (BPE) tokenizer: over bytes, as GPT-2, Llama 3, SmolLM and Qwen use, or over characters with bytes to fall back to,
 /// as Llama 2 and Mistral do.
@@ -233,7 +233,7 @@ extension BPETokenizer {
         }
     }
 
-    private static func addedTokens(_ list: JSONValue, file: String) throws(TokenizerError) -> [AddedToken] {
+    package static func addedTokens(_ list: JSONValue, file: String) throws(TokenizerError) -> [AddedToken] {
         guard let entries = list.array else { throw .malformed(file: file, field: "added_tokens", reason: "it must be a list") }
         var tokens: [AddedToken] = []
         for (index, entry) in entries.enumerated() {

@@ -1,5 +1,5 @@
 import Foundation
-import Texts
+package import Texts
 
 /// The normalisation of a text before it is split into words.
 struct Normalizer: Hashable, Sendable {
@@ -119,15 +119,15 @@ extension [UInt8] {
 }
 
 /// How sentencepiece tokenizers cut text: spaces become a visible mark, and words begin with it (`Metaspace`).
-struct Metaspace: Hashable, Sendable {
+package struct Metaspace: Hashable, Sendable {
     /// Which texts get a mark in front if they do not begin with one.
-    enum PrependScheme: String, Hashable, Sendable { case first, always, never }
+    package enum PrependScheme: String, Hashable, Sendable { case first, always, never }
 
     /// The mark, "▁".
-    let mark: String
-    let front: PrependScheme
+    package let mark: String
+    package let front: PrependScheme
     /// Whether each mark begins a word of its own; otherwise the whole text is one word.
-    let splits: Bool
+    package let splits: Bool
 
     /// The text with its marks; `isStart` says whether it begins the whole text.
     func apply(_ text: [UInt8], isStart: Bool) -> [UInt8] {
@@ -140,7 +140,7 @@ struct Metaspace: Hashable, Sendable {
 
 extension Metaspace {
     /// Reads a part called `Metaspace`, which is a pre-tokenizer and a decoder under one name.
-    init(json: JSONValue, field: String, file: String) throws(TokenizerError) {
+    package init(json: JSONValue, field: String, file: String) throws(TokenizerError) {
         guard let mark = json["replacement"]?.string, mark.unicodeScalars.count == 1 else {
             throw .malformed(file: file, field: "\(field).replacement", reason: "it must be one character")
         }
@@ -156,18 +156,18 @@ extension Metaspace {
 /// A token's text, compared byte by byte.
 ///
 /// Swift's own comparison takes "é" for "e" followed by U+0301, but a vocabulary may hold both as different tokens.
-struct Spelling: Hashable, Sendable {
+package struct Spelling: Hashable, Sendable {
     let text: String
 
-    init(_ text: String) {
+    package init(_ text: String) {
         self.text = text
     }
 
-    static func == (left: Spelling, right: Spelling) -> Bool {
+    package static func == (left: Spelling, right: Spelling) -> Bool {
         left.text.utf8.elementsEqual(right.text.utf8)
     }
 
-    func hash(into hasher: inout Hasher) {
+    package func hash(into hasher: inout Hasher) {
         // First a sum: one call of the hasher for each text instead of one for each byte.
         hasher.combine(FNV1a.sum(of: text.utf8))
     }

@@ -1,4 +1,4 @@
-import Texts
+package import Texts
 
 /// The tokens that a tokenizer's own files put around a text, such as a mark for its beginning.
 ///
@@ -15,7 +15,7 @@ public struct TextFraming: Hashable, Sendable {
 
 extension TextFraming {
     /// Reads the `post_processor` of a `tokenizer.json`.
-    init(json: JSONValue, ids: [Spelling: Int32], file: String) throws(TokenizerError) {
+    package init(json: JSONValue, ids: [Spelling: Int32], file: String) throws(TokenizerError) {
         var framing = TextFraming.none
         let parts = json["type"]?.string == "Sequence" ? json["processors"]?.array : [json]
         guard let parts else { throw .malformed(file: file, field: "post_processor.processors", reason: "it must be a list") }

@@ -16,10 +16,10 @@ public enum TokenizerError: Error, Hashable, Sendable, CustomStringConvertible {
     case unwritable(file: String, reason: String)
 
     /// How many times as long normalising or decoding may make a text: published tokenizers need four times.
-    static let mostGrowth = 64
+    package static let mostGrowth = 64
 
     /// The refusal of a part that could make a text longer than that.
-    static func growth(file: String, field: String) -> TokenizerError {
+    package static func growth(file: String, field: String) -> TokenizerError {
         .unsupported(
             file: file, field: field, found: "a text that can become more than \(mostGrowth) times as long",
             supported: "at most \(mostGrowth) times")
