@@ -117,8 +117,8 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "Backends", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports", "RunStore",
-                "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: light
         ),
@@ -148,8 +148,8 @@ let package = Package(
         .target(
             name: "Learning",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Remote", "Reports", "RunStore", "Serving", "Systems",
-                "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
+                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Remote", "Reports", "RunStore", "Serving",
+                "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
             ],
             swiftSettings: quick
         ),
@@ -184,7 +184,8 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "ParityTests", dependencies: ["LanguageModel", "Tensors", "Randomness"], exclude: ["Fixtures"], swiftSettings: quick
+            name: "ParityTests", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Tensors", "Randomness"],
+            exclude: ["Fixtures"], swiftSettings: quick
         ),
         .testTarget(name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport"], swiftSettings: quick),
         .testTarget(
@@ -214,8 +215,8 @@ let package = Package(
         .testTarget(
             name: "RemoteTests",
             dependencies: [
-                "Remote", "Autodidact", "Composition", "Improvement", "Randomness", "Reports", "RunStore", "TaskLibrary", "TestSupport",
-                "WebServer", httpTypes, subprocess,
+                "Remote", "Autodidact", "Composition", "Embeddings", "Improvement", "Randomness", "Reports", "RunStore", "TaskLibrary",
+                "TestSupport", "WebServer", httpTypes, subprocess,
             ],
             swiftSettings: quick
         ),
@@ -274,7 +275,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "RowFiles",
+                "Embeddings", "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
                 "Reports",
                 "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,

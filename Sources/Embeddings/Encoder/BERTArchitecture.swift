@@ -1,0 +1,57 @@
+import LanguageModel
+
+/// The sizes of a BERT model, from its `config.json`.
+struct BERTArchitecture: Sendable, Hashable, Decodable {
+    private enum Key: String, CodingKey {
+        case type = "model_type"
+        case activation = "hidden_act"
+        case positionType = "position_embedding_type"
+        case isDecoder = "is_decoder"
+        case vocabulary = "vocab_size"
+        case width = "hidden_size"
+        case innerWidth = "intermediate_size"
+        case layers = "num_hidden_layers"
+        case heads = "num_attention_heads"
+        case positions = "max_position_embeddings"
+        case tokenTypes = "type_vocab_size"
+        case epsilon = "layer_norm_eps"
+    }
+
+    let vocabulary: Int
+    let width: Int
+    /// The width of the feed-forward layers.
+    let innerWidth: Int
+    let layers: Int
+    let heads: Int
+    let positions: Int
+    let tokenTypes: Int
+    let epsilon: Float
+
+    /// Reads the fields; absent ones have the defaults of transformers' `BertConfig`.
+    init(from decoder: any Decoder) throws {
+        let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
+        func require(_ key: Key, _ found: String?, toBe supported: String) throws {
+            guard let found, found != supported else { return }
+            throw fields.refuse(key, found: found, supported: "\(supported), as in \(EncoderError.example)")
+        }
+        func size(_ key: Key, _ usual: Int, most: Int) throws -> Int {
+            let size = try fields.optional(key) ?? usual
+            try fields.check(1...most ~= size, key, size, "from 1 to \(most)")
+            return size
+        }
+        try require(.type, try fields.required(.type, as: String.self), toBe: "bert")
+        try require(.activation, try fields.optional(.activation), toBe: "gelu")
+        try require(.positionType, try fields.optional(.positionType), toBe: "absolute")
+        try require(.isDecoder, try fields.optional(.isDecoder, as: Bool.self)?.description, toBe: "false")
+        vocabulary = try size(.vocabulary, 30_522, most: 1 << 24)
+        width = try size(.width, 768, most: 1 << 16)
+        innerWidth = try size(.innerWidth, 3072, most: 1 << 18)
+        layers = try size(.layers, 12, most: 256)
+        heads = try size(.heads, 12, most: width)
+        positions = try size(.positions, 512, most: 1 << 14)
+        tokenTypes = try size(.tokenTypes, 2, most: 1 << 10)
+        try fields.check(width % heads == 0, .heads, heads, "a divisor of hidden_size, \(width)")
+        epsilon = Float(try fields.optional(.epsilon, as: Double.self) ?? 1e-12)
+        try fields.check(epsilon > 0 && epsilon <= 1, .epsilon, epsilon, "above 0, up to 1")
+    }
+}

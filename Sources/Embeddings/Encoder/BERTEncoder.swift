@@ -1,0 +1,124 @@
+public import Autodidact
+import Dispatch
+public import Foundation
+import LanguageModel
+import Synchronization
+public import Tensors
+
+/// A sentence encoder of the BERT family that runs on this machine, read from a folder of sentence-transformers.
+///
+/// A text's embedding has the same bits in any batch and on any number of cores. The work is done on a queue of its own, in rounds of a
+/// few hundred tokens for each core: a short call waits for one round of a long one, and a cancelled call ends after its round.
+///
+/// ```swift
+/// let encoder = try BERTEncoder(folder: URL(fileURLWithPath: "all-MiniLM-L6-v2"))
+/// let vectors = try await encoder.embeddings(of: ["Where is my card?", "My card has not arrived."]).map(\.vector)
+/// print(zip(vectors[0], vectors[1]).map(*).reduce(0, +))
+/// ```
+public final class BERTEncoder: SentenceEncoder {
+    /// The model's name for clients.
+    public let name: String
+    /// The SHA-256 of the weights, the tokenizer and the configuration.
+    public let identity: String
+    private let configuration: EncoderConfiguration
+    private let tokenizer: EncoderTokenizer
+    private let model: BERT
+    private let cores: Cores
+    private let pools = PoolStack()
+    private let queue = DispatchQueue(label: "autodidact.encoder")
+
+    /// The tokens of one shard, unless a single text has more; with more, the activations leave the cache.
+    private static let shardTokens = 256
+
+    /// Reads a folder.
+    ///
+    /// - Parameter name: Nil for the folder's name.
+    /// - Throws: `EncoderError`, `ConfigurationError`, `TokenizerError` or `SafetensorsError`.
+    public init(folder: URL, name: String? = nil, cores: Cores = .all) throws {
+        let (tokenizerFile, weightsFile) = (
+            folder.appending(path: "tokenizer.json"), folder.appending(path: SafetensorsCollection.fileName)
+        )
+        let configuration = try EncoderConfiguration(folder: folder), architecture = configuration.architecture
+        tokenizer = try EncoderTokenizer(tokenizerJSON: tokenizerFile)
+        guard tokenizer.vocabularySize <= architecture.vocabulary else {
+            throw EncoderError(
+                tokenizerFile.path, "it has \(tokenizer.vocabularySize) tokens, but the model has \(architecture.vocabulary)")
+        }
+        guard tokenizer.specialCount < configuration.contextLength else {
+            throw EncoderError(tokenizerFile.path, "its special tokens fill the context of \(configuration.contextLength)")
+        }
+        model = try BERT(architecture, weights: try SafetensorsFile(weightsFile))
+        let settings =
+            "\(architecture.layers) \(architecture.heads) \(architecture.epsilon.bitPattern) \(configuration.pooling.rawValue) "
+            + "\(configuration.contextLength) \(configuration.lowercases)"
+        identity = ContentHash.hexadecimal(of: "\(try Self.hash(of: weightsFile)) \(try Self.hash(of: tokenizerFile)) \(settings)")
+        (self.name, self.configuration, self.cores) = (name ?? folder.lastPathComponent, configuration, cores)
+    }
+
+    /// Returns the embedding of each text; the end of a text that is longer than the context is ignored.
+    ///
+    /// - Throws: `CancellationError`, or `EncoderError` if the weights overflow.
+    public func embeddings(of texts: [String]) async throws -> [SentenceEmbedding] {
+        var embeddings: [SentenceEmbedding] = []
+        while embeddings.count < texts.count {
+            try Task.checkCancellation()
+            let rest = texts[embeddings.count...]
+            embeddings += try await withCheckedThrowingContinuation { continuation in
+                queue.async { continuation.resume(with: Result { try self.round(of: rest) }) }
+            }
+        }
+        return embeddings
+    }
+
+    /// Returns the tokens that the model reads of a text.
+    package func tokens(of text: String) -> (ids: [Int32], isTruncated: Bool) {
+        tokenizer.encode(text, most: configuration.contextLength, lowercasing: configuration.lowercases)
+    }
+
+    /// Embeds as many of the first texts as fill one shard for each core.
+    private func round(of texts: ArraySlice<String>) throws -> [SentenceEmbedding] {
+        var (shards, isTruncated, free): ([[[Int32]]], [Bool], Int) = ([], [], 0)
+        for text in texts {
+            let tokens = tokens(of: text)
+            if tokens.ids.count > free {
+                guard shards.count < cores.count else { break }
+                shards.append([])
+                free = Self.shardTokens
+            }
+            shards[shards.count - 1].append(tokens.ids)
+            isTruncated.append(tokens.isTruncated)
+            free -= tokens.ids.count
+        }
+        let sums = Mutex([[[Float]]](repeating: [], count: shards.count))
+        WorkerGroup.forEach(shards.count, on: cores) { [shards] shard, workers in
+            let pooled = pools.lending { self.pooled(shards[shard], on: Tape(pool: $0, workers: workers)) }
+            sums.withLock { $0[shard] = pooled }
+        }
+        return try zip(sums.withLock { $0 }.joined(), zip(shards.joined(), isTruncated)).map { sum, text in
+            guard let embedding = SentenceEmbedding(normalizing: sum, tokens: text.0.count, isTruncated: text.1) else {
+                throw EncoderError(name, "its weights give a vector that is zero or not finite")
+            }
+            return embedding
+        }
+    }
+
+    /// Returns the sum of each sequence's pooled hidden states, which has the direction of their mean.
+    private func pooled(_ sequences: [[Int32]], on tape: Tape) -> [[Float]] {
+        let states = model.hiddenStates(of: sequences, on: tape).values, C = model.architecture.width
+        var first = 0
+        return sequences.map { sequence in
+            defer { first += sequence.count }
+            var sum = [Float](repeating: 0, count: C)
+            for row in first..<first + (configuration.pooling == .cls ? 1 : sequence.count) {
+                for column in 0..<C { sum[column] += states[row * C + column] }
+            }
+            return sum
+        }
+    }
+
+    /// The SHA-256 of a file that has passed the checks of `ModelFile`.
+    private static func hash(of file: URL) throws -> String {
+        let handle = try FileHandle(forReadingFrom: file)
+        return try ContentHash.hexadecimal { try handle.read(upToCount: 4 << 20).map { [UInt8]($0) } }
+    }
+}

@@ -1,0 +1,15 @@
+import Texts
+
+/// An error in the folder or the weights of a local sentence encoder.
+public struct EncoderError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// One sentence with the fault, the place and the remedy.
+    public let description: String
+
+    /// The encoder that messages recommend.
+    package static let example = "sentence-transformers/all-MiniLM-L6-v2"
+
+    /// A file or folder from which no encoder can be made.
+    init(_ place: String, _ reason: String) {
+        description = "\(place.shown): \(reason); use an encoder such as \(Self.example)"
+    }
+}
