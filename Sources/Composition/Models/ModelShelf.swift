@@ -125,7 +125,7 @@ package struct ModelShelf: Sendable {
         return model
     }
 
-    private static func isFolder(_ url: URL) -> Bool {
+    static func isFolder(_ url: URL) -> Bool {
         // A path with a trailing slash exists only for a directory; this avoids Foundation's `ObjCBool`.
         FileManager.default.fileExists(atPath: url.path + "/")
     }
@@ -174,7 +174,8 @@ extension ModelShelf {
         try await downloading(settings, environment) { try await $0.fetch(name, isRead: isRead) }
     }
 
-    private func downloading<Result: Sendable>(
+    /// Performs a download that the front end may interrupt.
+    func downloading<Result: Sendable>(
         _ settings: HubSettings, _ environment: RunEnvironment, _ work: @escaping @Sendable (HubDownload) async throws -> Result
     ) async throws -> Result {
         var pacing = Pacing(clock: SystemClock())

@@ -49,9 +49,16 @@ extension OpenAIPolicy {
             return try await open(
                 address, key: key, options: settings.openAIOptions(form: form), pacing: settings.pacing(at: .endpoint, tell: tell))
         } catch let error as OpenAIError {
-            guard case .unauthorized = error else { throw error }
-            throw BadInput("\(error) in the file of \(place.option), or in \(place.variable)")
+            throw error.naming(place)
         }
+    }
+}
+
+extension OpenAIError {
+    /// This error; if it is about the API key, a `BadInput` that also names the key's sources.
+    func naming(_ place: KeyPlace) -> any Error {
+        guard case .unauthorized = self else { return self }
+        return BadInput("\(self) in the file of \(place.option), or in \(place.variable)")
     }
 }
 

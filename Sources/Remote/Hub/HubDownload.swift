@@ -54,7 +54,14 @@ public struct HubDownload: Sendable {
     /// - Parameter isRead: Whether a model that cannot be read here is refused before its weights are downloaded.
     /// - Throws: `HubError`, or `CancellationError`.
     public func fetch(_ name: HubModelName, isRead: Bool = true) async throws -> HubSnapshot {
-        try await fetch(name, isRead: isRead, over: HubConnection(settings, pacing: pacing, retries: true))
+        try await fetch(name, selecting: .languageModel(isRead: isRead))
+    }
+
+    /// Downloads the weights of the newest commit of a name, and the selected small files.
+    ///
+    /// - Throws: `HubError`, or `CancellationError`.
+    package func fetch(_ name: HubModelName, selecting selection: HubSelection) async throws -> HubSnapshot {
+        try await fetch(name, selection, over: HubConnection(settings, pacing: pacing, retries: true))
     }
 
     /// Downloads the small files that a cached model may lack, such as its chat template.
@@ -68,7 +75,7 @@ public struct HubDownload: Sendable {
         var brief = settings
         brief.patience = min(settings.patience, Self.patienceWithCache)
         do {
-            _ = try await fetch(name, isRead: false, over: HubConnection(brief, pacing: pacing, retries: false))
+            _ = try await fetch(name, .languageModel(isRead: false), over: HubConnection(brief, pacing: pacing, retries: false))
         } catch let error as HubError {
             let (files, areListed) = snapshot.uncachedFiles
             guard !files.isEmpty else { return }
@@ -80,10 +87,11 @@ public struct HubDownload: Sendable {
         }
     }
 
-    private func fetch(_ name: HubModelName, isRead: Bool, over hub: HubConnection) async throws -> HubSnapshot {
+    private func fetch(_ name: HubModelName, _ selection: HubSelection, over hub: HubConnection) async throws -> HubSnapshot {
         defer { hub.close() }
         if settings.isOffline {
-            let missing = cache.missingFiles(of: name), folder = cache.folder.path
+            let unknown = cache.snapshot(of: name)?.unknownFiles(among: selection.usual) ?? []
+            let missing = cache.missingFiles(of: name) + unknown, folder = cache.folder.path
             throw missing.isEmpty ? HubError.offline(name, cache: folder) : .partlyCached(name, missing: missing, cache: folder)
         }
         let (commit, names) = try await hub.files(of: name)
@@ -99,8 +107,8 @@ public struct HubDownload: Sendable {
         let weights = try HubSnapshot.weights(listedIn: snapshot.folder, among: names.contains)
         if let missing = weights.first(where: { !names.contains($0) }) { throw HubError.incomplete(name, missing: [missing]) }
         // The files of a commit never change, so cached ones need no request.
-        let heads = try await heads(of: (names.filter(HubFile.isMetadata) + weights).filter { !snapshot.has($0) }, of: part)
-        for head in heads where HubFile.isMetadata(head.name) { try checkSize(of: head, of: name) }
+        let heads = try await heads(of: (names.filter(selection.includes) + weights).filter { !snapshot.has($0) }, of: part)
+        for head in heads where selection.includes(head.name) { try checkSize(of: head, of: name) }
         try checkSpace(for: heads, of: name)
         var progress = Progress(total: heads.reduce(0) { $0 + $1.size })
         let work = LongWork("downloading \(name)", of: max(1, progress.total / Self.megabyte), "MB")
@@ -109,13 +117,14 @@ public struct HubDownload: Sendable {
             work.reach(progress.present / Self.megabyte)
             tell(progress)
         }
-        var isChecked = !isRead
+        var isChecked = false
         // The texts come first, in the order of `heads`.
         for head in heads {
             if !isChecked && weights.contains(head.name) {
-                let file = snapshot.folder.appendingPathComponent("config.json")
-                do { _ = try ModelConfiguration.load(from: file) } catch {
-                    throw HubError.unreadableModel(name, reason: "\(error)".replacing(file.path, with: file.lastPathComponent))
+                do { try selection.check(snapshot.folder) } catch {
+                    let folder = snapshot.folder.path
+                    throw HubError.unreadableModel(
+                        name, reason: "\(error)".replacing(folder + "/", with: "").replacing(folder + ": ", with: ""))
                 }
                 isChecked = true
             }
@@ -127,7 +136,7 @@ public struct HubDownload: Sendable {
             progress = reached(head.size, received)
             told(progress)
         }
-        for usual in HubSnapshot.usual where !names.contains(usual) { try writing(usual) { try snapshot.noteAbsence(of: usual) } }
+        for usual in selection.usual where !names.contains(usual) { try writing(usual) { try snapshot.noteAbsence(of: usual) } }
         // A read-only cache that is up to date needs no writing.
         if cache.commit(of: name) != commit, !HubModelName.isCommit(name.reference) {
             let reference = cache.reference(name)

@@ -5,7 +5,7 @@ import Texts
 /// The files of a model at one commit, in the cache.
 public struct HubSnapshot: Sendable {
     static let template = "chat_template.jinja"
-    private static let needed = ["config.json", "tokenizer.json"]
+    static let needed = ["config.json", "tokenizer.json"]
     /// Optional files that many models have: if one is not cached, the commit must be known to lack it.
     static let usual = ["generation_config.json", "tokenizer_config.json", template]
 
@@ -55,14 +55,18 @@ public struct HubSnapshot: Sendable {
         if let listed = try? JSONDecoder().decode(Tree.self, from: Data(contentsOf: tree)), listed.format_version == 1 {
             return (listed.files.keys.filter { HubFile.isMetadata($0) && !has($0) }.sorted(), true)
         }
-        return (Self.usual.filter { !has($0) && !isMarkedAbsent($0) }, false)
+        return (unknownFiles(among: Self.usual), false)
     }
+
+    /// Those of the files that are not in the cache, and of which it is not known that the commit lacks them.
+    package func unknownFiles(among names: [String]) -> [String] { names.filter { !has($0) && !isMarkedAbsent($0) } }
 
     /// Notes that the commit does not have a file, as other tools do.
     func noteAbsence(of name: String) throws {
         guard !isMarkedAbsent(name) else { return }
-        try FileManager.default.createDirectory(at: absences, withIntermediateDirectories: true)
-        try Data().write(to: absences.appendingPathComponent(name))
+        let marker = absences.appendingPathComponent(name)
+        try FileManager.default.createDirectory(at: marker.deletingLastPathComponent(), withIntermediateDirectories: true)
+        try Data().write(to: marker)
     }
 
     /// Whether a file is in the cache; a link whose blob was deleted is not.

@@ -12,10 +12,7 @@ struct EndpointConnection: Sendable {
     let budget: TokenBudget
     /// The request fields that the endpoint accepts.
     let dialect: LearnedDialect
-    private let coordinator: RetryCoordinator
-    private let concurrency: ConcurrencyLimit
-    private let transport: any Transport
-    private let hasKey: Bool
+    private let route: EndpointRoute
 
     /// - Parameters:
     ///   - hasKey: Whether the transport sends a key, so that an error can distinguish a missing key from a wrong one.
@@ -25,14 +22,12 @@ struct EndpointConnection: Sendable {
         connections: Int = 64
     ) {
         (self.url, self.form, self.pacing, self.budget) = (url, form, pacing, budget)
-        (self.transport, self.hasKey) = (transport, hasKey)
-        coordinator = RetryCoordinator(with: url, pacing: pacing)
-        concurrency = ConcurrencyLimit(most: connections)
+        route = EndpointRoute(form.path, of: url, over: transport, hasKey: hasKey, pacing: pacing, connections: connections)
         dialect = LearnedDialect { [tell = pacing.tell] in tell("note: \(url) \($0)") }
     }
 
     /// The URL of requests.
-    var place: String { "\(url)/\(form.path)" }
+    var place: String { route.place }
 
     /// The statuses with which servers reject an unknown field or value, apart from temporary errors.
     private static let refusals: Set = [400, 404, 405, 422, 500, 501]
@@ -82,7 +77,7 @@ struct EndpointConnection: Sendable {
     }
 
     /// Closes the connections.
-    func close() async throws { try await transport.close() }
+    func close() async throws { try await route.close() }
 
     /// The reply to a request in the endpoint's dialect; a rejected field is dropped and the request is sent again at once.
     private func reply(to request: EndpointRequest, isFinal: @Sendable (Int) -> Bool) async throws -> Reply {
@@ -90,7 +85,7 @@ struct EndpointConnection: Sendable {
             var asked = request
             asked.dialect = dialect.now
             let body = try encoded(asked)
-            let reply = try await concurrency.admit { try await exchange(body, isFinal: isFinal) }
+            let reply = try await route.post(body, within: pacing.attempt, isFinal: isFinal) { try budget.check(url) }
             // OpenAI's reasoning models answer 403 to unsupported fields.
             guard [400, 403, 422].contains(reply.status), let refused = reply.refused else { return reply }
             dialect.change { $0.learn(from: refused, of: asked) }
@@ -106,68 +101,15 @@ struct EndpointConnection: Sendable {
         }
     }
 
-    private func exchange(_ body: Data, isFinal: (Int) -> Bool) async throws -> Reply {
-        let outcome = try await coordinator.ask(isIdempotent: true) {
-            isFinal($0.status) || $0.status == 429 && $0.refused?.isOutOfCredit == true
-        } _: {
-            try budget.check(url)
-            let sentAt = pacing.clock.monotonic()
-            let result = try await transport.attempt(form.path, body: body, within: pacing.attempt).asMeant
-            if result.attempt.isOverloaded {
-                concurrency.note { [now = pacing.clock.monotonic()] in $0.rejected(sentAt: sentAt, now: now) }
-            } else if case .reply(let reply) = result, 200...299 ~= reply.status {
-                concurrency.note { $0.answered() }
-            }
-            return result
-        }
-        switch outcome {
-        case .answered(let reply): return reply
-        case .uncertain(let result): throw failure(result, after: .zero)
-        case .gaveUp(let result, let duration): throw failure(result, after: duration)
-        }
-    }
-
     private func read(_ reply: Reply, of request: EndpointRequest) throws(OpenAIError) -> EndpointAnswer {
         guard (200...299).contains(reply.status) else {
-            guard reply.refused?.isOutputLimitReached == true else { throw refusal(reply) }
+            guard reply.refused?.isOutputLimitReached == true else { throw route.refusal(reply) }
             budget.add(request.maximumTokens)
             return .unfinished(request.count)
         }
-        do {
-            let answer = try JSONDecoder().decode(EndpointAnswer.self, from: reply.body)
-            budget.add(answer.tokens(for: request))
-            return answer
-        } catch {
-            if reply.body.first(where: { $0 > 0x20 }) == UInt8(ascii: "<") {
-                throw .unreadable(url: place, field: "the response body", reason: "it is a web page, so check the address")
-            }
-            let (field, reason) = (error as? DecodingError)?.place ?? ("the response body", "\(error)")
-            throw .unreadable(url: place, field: field, reason: reason)
-        }
-    }
-
-    /// The error for a last attempt; `duration` is the time spent on attempts.
-    private func failure(_ result: Attempt.Result, after duration: Duration) -> OpenAIError {
-        switch result {
-        case .reply(let reply): refusal(reply)
-        case .fault(.timedOut(let limit)): .timedOut(url: place, after: limit)
-        case .fault: .unreachable(url: place, reason: result.reason(after: duration))
-        }
-    }
-
-    /// The error for an unsuccessful reply: not every server uses the usual status for a wrong key or an empty account.
-    private func refusal(_ reply: Reply) -> OpenAIError {
-        let refused = reply.refused
-        if reply.status == 401 || [400, 403].contains(reply.status) && refused?.isInvalidKey == true {
-            return .unauthorized(url: place, hadKey: hasKey, said: reply.refusal)
-        }
-        if reply.status == 402 || refused?.isOutOfCredit == true {
-            return .noCredit(url: place, status: reply.status, said: reply.refusal)
-        }
-        if 400..<500 ~= reply.status, refused?.isContentFiltered == true {
-            return .filtered(url: place, status: reply.status, said: reply.refusal)
-        }
-        return .refused(url: place, status: reply.status, said: reply.refusal)
+        let answer = try route.decode(EndpointAnswer.self, from: reply)
+        budget.add(answer.tokens(for: request))
+        return answer
     }
 }
 
@@ -239,47 +181,5 @@ extension EndpointRequest.Prompt {
         case .messages(let messages): messages.reduce(0) { $0 + $1.content.utf8.count }
         case .text(let text): text.utf8.count
         }
-    }
-}
-
-/// An error in the body of a response with a success status.
-private struct HiddenFailure: Decodable {
-    let error: ErrorBody?
-    let choices: [Choice]?
-    /// `error` if the whole body is the error, as with older servers.
-    let object: String?
-
-    struct Choice: Decodable {
-        let error: ErrorBody?
-    }
-
-    /// The error; nil if the response has completions.
-    var refusal: ErrorBody? {
-        let failed = choices?.compactMap(\.error).first
-        return failed ?? ((choices ?? []).isEmpty ? error : nil)
-    }
-}
-
-extension Attempt.Result {
-    /// The result with the status that its body implies, if a gateway has sent a provider's failure as a success, and with the wait that
-    /// its message asks for.
-    fileprivate var asMeant: Attempt.Result {
-        guard case .reply(var reply) = self else { return self }
-        if 200...299 ~= reply.status {
-            // Most responses do not contain the word, and need not be parsed twice.
-            guard reply.body.range(of: Data(#""error""#.utf8)) != nil,
-                let hidden = try? JSONDecoder().decode(HiddenFailure.self, from: reply.body),
-                let refusal = hidden.object == "error" ? try? JSONDecoder().decode(ErrorBody.self, from: reply.body) : hidden.refusal
-            else { return self }
-            let said = try? JSONEncoder().encode(["error": ["message": refusal.text, "code": refusal.code]])
-            // LM Studio's message for an unknown path.
-            let isUnknownPath = refusal.text.lowercased().hasPrefix("unexpected endpoint")
-            reply = Reply(
-                status: isUnknownPath ? 404 : refusal.status ?? refusal.impliedStatus, retryAfter: reply.retryAfter,
-                body: said ?? reply.body,
-                headers: reply.headers)
-        }
-        if reply.retryAfter == nil, reply.status == 429 { reply.retryAfter = reply.refused?.wait }
-        return .reply(reply)
     }
 }
