@@ -33,7 +33,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         settingsTargets + taskTargets + checkpointTargets + ggufTargets + configurationTargets + tokenizerTargets + adapterTargets
         + answerTargets + tableTargets
         + recordTargets + storeTargets + nameTargets + commandTargets + serverTargets + apiTargets + cardTargets + endpointTargets
-        + protobufTargets
+        + protobufTargets + encoderTargets
 }
 
 /// A promise that an input has broken.

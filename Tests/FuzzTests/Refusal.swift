@@ -1,5 +1,6 @@
 import Autodidact
 import Backends
+import Embeddings
 import LanguageModel
 import Remote
 import RunStore
@@ -42,7 +43,7 @@ enum Refusal {
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
             is ComparisonError, is CommandAnswerError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,
-            is TableFault, is TinkerError:
+            is TableFault, is TinkerError, is EncoderError:
             true
         default: false
         }

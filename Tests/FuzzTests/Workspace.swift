@@ -17,7 +17,11 @@ struct Workspace: Sendable {
     func with<T>(_ input: FuzzInput, _ body: (URL) async throws -> T) async throws -> T {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
-        for file in input.files { try Data(file.bytes).write(to: folder.appendingPathComponent(file.name)) }
+        for file in input.files {
+            let url = folder.appendingPathComponent(file.name)
+            try FileManager.default.createDirectory(at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try Data(file.bytes).write(to: url)
+        }
         return try await body(folder)
     }
 }
