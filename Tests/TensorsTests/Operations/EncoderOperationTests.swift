@@ -8,7 +8,9 @@ struct EncoderOperationTests {
     func gelu() {
         let x = (-12_000...12_000).map { Float($0) / 1000 } + [1e30, -1e30], tape = Tape(recording: false)
         let found = tape.polynomialGELU(Tensor(x, shape: [x.count])).values
-        #expect(zip(x.map(Double.init), found).allSatisfy { abs($0 * erfc(-$0 / 2.0.squareRoot()) / 2 - Double($1)) < 3e-6 })
+        func exact(_ x: Double) -> Double { x / 2 * erfc(-x / Double(2).squareRoot()) }
+        let errors: [Double] = zip(x, found).map { abs(exact(Double($0)) - Double($1)) }
+        #expect(errors.count { !($0 < 3e-6) } == 0)
         #expect(tape.polynomialGELU(Tensor([.nan], shape: [1])).values[0].isNaN)
     }
 
