@@ -110,7 +110,10 @@ def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str) -> None:
     modules = enumerate([("", "Transformer"), ("1_Pooling", "Pooling")])
     write(
         folder / "modules.json",
-        [{"idx": index, "name": str(index), "path": path, "type": f"sentence_transformers.models.{kind}"} for index, (path, kind) in modules],
+        [
+            {"idx": index, "name": str(index), "path": path, "type": f"sentence_transformers.models.{kind}"}
+            for index, (path, kind) in modules
+        ],
     )
     flags = {"pooling_mode_cls_token": pooling == "cls", "pooling_mode_mean_tokens": pooling == "mean"}
     write(folder / "1_Pooling/config.json", {"word_embedding_dimension": 12, **flags})
@@ -122,7 +125,9 @@ def record(folder: Path, texts: list[str], token_texts: list[str]) -> None:
     model = SentenceTransformer(str(folder), device="cpu")
     vectors: list[Any] = model.encode(texts, normalize_embeddings=True).tolist()
     tokens = model.tokenizer(texts + token_texts, truncation=True, max_length=model.max_seq_length)["input_ids"]
-    cases = [{"text": base64.b64encode(text.encode()).decode(), "tokens": ids} for text, ids in zip(texts + token_texts, tokens, strict=True)]
+    cases = [
+        {"text": base64.b64encode(text.encode()).decode(), "tokens": ids} for text, ids in zip(texts + token_texts, tokens, strict=True)
+    ]
     for case, vector in zip(cases, vectors, strict=False):
         case["vector"] = [round(number, 7) for number in vector]
     write(folder / "expected.json", cases)
