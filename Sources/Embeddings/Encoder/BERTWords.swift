@@ -67,8 +67,15 @@ struct BERTWords: Sendable {
         }
     }
 
-    /// The general category; characters after Unicode 8, the version of the library's tables, have none.
+    /// The general category in Unicode 8, the version of the library's tables; later characters have none.
     private static func category(_ scalar: Unicode.Scalar) -> Unicode.GeneralCategory {
-        scalar.isASCII || (scalar.properties.age?.major ?? .max) <= 8 ? scalar.properties.generalCategory : .unassigned
+        switch scalar.value {
+        // These have changed their category since.
+        case 0x166D, 0x111C9: .otherPunctuation
+        case 0x1734, 0x1171E: .nonspacingMark
+        case 0x1885, 0x1886: .otherLetter
+        case 0xA9BD: .spacingMark
+        default: scalar.isASCII || (scalar.properties.age?.major ?? .max) <= 8 ? scalar.properties.generalCategory : .unassigned
+        }
     }
 }
