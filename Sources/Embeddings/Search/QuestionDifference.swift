@@ -34,7 +34,7 @@ struct QuestionDifference {
     /// Whether the two differ only in fillers, inflection and word order.
     var hasSameTerms: Bool { added.isEmpty && dropped.isEmpty }
 
-    /// Returns the scaled similarity at which this entry alone may answer; infinity if one side merely has more terms, a qualifier.
+    /// Returns the scaled similarity at which this entry alone may answer; infinity if one side has a qualifier that the other lacks.
     func requiredSimilarity(calibrated threshold: Float) -> Float {
         if hasSameTerms {
             // With a single term, or question words alone, the fillers carry the meaning: "What is a visa?", "Do you have a visa?"
@@ -42,7 +42,10 @@ struct QuestionDifference {
             return isSpecific ? SimilarityScale.sameTerms : max(threshold, SimilarityScale.synonyms)
         }
         if isTranslation { return max(threshold, SimilarityScale.translation) }
-        if added.isEmpty || dropped.isEmpty { return .infinity }
+        if added.isEmpty || dropped.isEmpty {
+            let isLight = question.lightTerms.isSuperset(of: added) && entry.lightTerms.isSuperset(of: dropped)
+            return isLight ? max(threshold, SimilarityScale.lightTerms) : .infinity
+        }
         // Common terms raise the similarity whatever the others mean, so the allowed distance shrinks with the share of the others.
         let (different, common) = (Float(added.count + dropped.count), Float(2 * (question.terms.count - added.count)))
         return max(threshold, SimilarityScale.synonyms, 1 - 0.45 * different / (different + common))
@@ -52,7 +55,7 @@ struct QuestionDifference {
         if question.numbers != entry.numbers || question.symbols != entry.symbols || question.details != entry.details { return true }
         if Self.exclude(question.owners, entry.owners) { return true }
         // "How many days" asks for a duration.
-        if Self.exclude(question.kinds, entry.kinds), question.kinds.union(entry.kinds) != Self.durationAndCount { return true }
+        if Self.exclude(question.kinds, entry.kinds), question.kinds.union(entry.kinds) != QuestionLexicon.durationAndCount { return true }
         return !isTranslation && !(Self.hasNames(of: question, entry) && Self.hasNames(of: entry, question))
     }
 
@@ -81,8 +84,6 @@ struct QuestionDifference {
         return places.count == 2 && places[1] - places[0] > 1 && a[places[0]] == b[places[1]] && a[places[1]] == b[places[0]]
             && places.allSatisfy { question.terms.contains(QuestionTerms.Term(a[$0])) }
     }
-
-    private static let durationAndCount: Set = [5, 6]
 
     private static func exclude<Element>(_ a: Set<Element>, _ b: Set<Element>) -> Bool { !a.isEmpty && !b.isEmpty && a.isDisjoint(with: b) }
 

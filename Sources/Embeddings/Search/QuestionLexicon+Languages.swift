@@ -7,7 +7,8 @@ extension QuestionLexicon {
             a an the i im id ive me we us you youre it its this that there is are am was were be been do does did have has had can could \
             may will would should shall please hi hello hey thanks thank sorry tell explain know want need_to like wondering help \
             possible way steps what whats which how about of in on at for by with and or if so any some just also as_well exactly \
-            good_morning good_evening one find offer available mean meaning
+            good_morning good_evening one find offer available mean meaning \
+            give_me show_me let_me_know quick_question
             """,
         negations: "not no never without cannot cant dont doesnt didnt isnt arent wasnt wont hasnt havent couldnt unable except free_of",
         from: "from", to: "to into", owners: "my/our your",
@@ -20,7 +21,8 @@ extension QuestionLexicon {
             open* close/closes/closing/shut* enabl*/activat*/turn_on/switch_on disabl*/deactivat*/turn_off/switch_off before after \
             max/maximum/most min/minimum/least buy* sell* deposit* withdraw* send* receiv* arriv* depart* first last \
             check_in/log_in/login/sign_in check_out/log_out/logout/sign_out
-            """)
+            """,
+        lightVerbs: "get got give take takes make go use need run work works happen happens say says see put provide contain contains")
 
     private static let german = QuestionLexicon(
         fillers: """

@@ -3,11 +3,13 @@ import Autodidact
 /// The words of one language whose effect on a question's answer an encoder misjudges.
 ///
 /// Each list holds items between spaces. In an item, `/` separates synonyms, `_` joins the words of a phrase, and a final `*` stands for
-/// any ending. The items of all lists but the first four have the same order in every language, so that translations compare as equal.
+/// any ending. Items whose `Role` has a number have the same order in every language, so that translations compare as equal.
 struct QuestionLexicon: Sendable {
     /// The function of a word or phrase; a number is the position of its item in the list.
     enum Role: Hashable, Sendable {
         case filler, negation, from, to
+        /// A verb with little meaning of its own, such as "get".
+        case lightVerb
         /// "My" or "your".
         case owner(Int)
         /// The kind of answer that is asked for: time, place, reason, person, price, duration or count.
@@ -22,6 +24,9 @@ struct QuestionLexicon: Sendable {
     /// A word with its role; a phrase is represented by its first word.
     typealias Token = (word: String, role: Role?)
 
+    /// Positions in the list of kinds.
+    static let timeAndPlace: Set = [0, 1], durationAndCount: Set = [5, 6]
+
     /// Whether a capital letter is no sign of a name.
     let capitalizesNouns: Bool
     /// The phrases by their first word, longest first.
@@ -32,13 +37,14 @@ struct QuestionLexicon: Sendable {
 
     init(
         fillers: String, negations: String, from: String, to: String, owners: String, kinds: String, numbers: String, days: String,
-        months: String, details: String = "", opposites: String, capitalizesNouns: Bool = false
+        months: String, details: String = "", opposites: String, lightVerbs: String = "", capitalizesNouns: Bool = false
     ) {
         self.capitalizesNouns = capitalizesNouns
         add(fillers) { _ in .filler }
         add(negations) { _ in .negation }
         add(from) { _ in .from }
         add(to) { _ in .to }
+        add(lightVerbs) { _ in .lightVerb }
         add(owners, as: Role.owner)
         add(kinds, as: Role.kind)
         add(numbers, as: Role.number)

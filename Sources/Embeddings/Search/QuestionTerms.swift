@@ -55,6 +55,8 @@ struct QuestionTerms {
     let language: Int?
     /// The terms in the order of their first occurrence.
     private(set) var terms: [Term] = []
+    /// The light verbs, "when" and "where", which cannot narrow a question as a qualifier does.
+    private(set) var lightTerms: Set<Term> = []
     /// The terms that have a capital letter inside a sentence.
     private(set) var names: [Term] = []
     /// The numbers and the codes with a digit, in order.
@@ -93,6 +95,7 @@ struct QuestionTerms {
             // In "plan A" the letter is no article.
             case .filler where word == "a" && capitalized.contains(word): names.append(term)
             case nil where !word.contains(where: \.isDigit): if capitalized.contains(word) { names.append(term) }
+            case .lightVerb: lightTerms.insert(term)
             case .opposite(let position): term = .concept(.opposite(position))
             case .from, .to:
                 direction = role
@@ -112,7 +115,10 @@ struct QuestionTerms {
         case nil: numbers.append(word)
         case .number(let position): numbers.append(String(position + 2))
         case .owner(let position): owners.insert(position)
-        case .kind(let position): if kinds.insert(position).inserted { terms.append(.concept(.kind(position))) }
+        case .kind(let position):
+            if kinds.insert(position).inserted { terms.append(.concept(.kind(position))) }
+            // "Why" and "how much" always ask for another answer.
+            if QuestionLexicon.timeAndPlace.contains(position) { lightTerms.insert(.concept(.kind(position))) }
         case .filler: break
         case let detail?: details.insert(detail)
         }

@@ -23,6 +23,8 @@ package struct SimilarityScale: Sendable {
     static let translation: Float = 0.82
     /// The lowest limit for questions in which terms are replaced.
     static let synonyms: Float = 0.85
+    /// The lowest limit for questions of which one has an additional light verb or question word.
+    static let lightTerms: Float = 0.92
     /// The lead that an entry needs over one with another answer.
     static let margin: Float = 0.025
 
