@@ -20,7 +20,7 @@ extension QuestionLexicon {
         opposites: """
             open* close/closes/closing/shut* enabl*/activat*/turn_on/switch_on disabl*/deactivat*/turn_off/switch_off before after \
             max/maximum/most min/minimum/least buy* sell* deposit* withdraw* send* receiv* arriv* depart* first last \
-            check_in/log_in/login/sign_in check_out/log_out/logout/sign_out
+            check_in/log_in/login/sign_in check_out/log_out/logout/sign_out start*/begin* end/ends/ending/finish*
             """,
         lightVerbs: "get got give take takes make go use need run work works happen happens say says see put provide contain contains")
 

@@ -13,7 +13,7 @@ struct MatchRuleTests {
             ("What is in plan A?", "What is in plan B?"), ("Do you ship to Austria?", "Do you ship to Australia?"),
             ("Is it due in May?", "Is it due in June?"), ("Which soups have nuts?", "Which soups don't have nuts?"),
             ("How do I enable alerts?", "How do I turn off alerts?"), ("How do I lock it?", "How do I unlock it?"),
-            ("What is my phone number?", "What is your phone number?"), ("Do I need a visa?", "How do I get a visa?"),
+            ("What is my phone number?", "What is your phone number?"), ("When does the sale start?", "When does the sale end?"),
             ("Is there a bus from here to town?", "Are there buses to here from town?"),
             ("Convert euros to dollars", "How can I change dollars into euros?"), ("treni da Roma verso Bari", "treni da Bari verso Roma"),
             ("Quando chiudete il negozio?", "Quando chiudete il negozio a Natale?"),

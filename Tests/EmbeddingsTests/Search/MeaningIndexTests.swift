@@ -43,7 +43,8 @@ struct MeaningIndexTests {
     @Test("Near entries with other answers raise the threshold, unless a conflict separates them")
     func calibration() throws {
         var index = try SyntheticVectors.index([("red lamp", "a", 1), ("blue lamp", "b", 0.9)])
-        func threshold() -> Float { index.search("q", vector: axis, in: [""], neighbours: 0).threshold }
+        // The number prevents a match, whose own limit would be reported instead.
+        func threshold() -> Float { index.search("7", vector: axis, in: [""], neighbours: 0).threshold }
         #expect(abs(threshold() - 0.9) < 0.005)
         index.insert(id: 1, group: "", question: "blue lamp", answer: "a", vector: SyntheticVectors.vector(0.9))
         #expect(abs(threshold() - 0.7) < 0.005)
