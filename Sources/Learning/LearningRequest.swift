@@ -30,6 +30,8 @@ public struct LearningRequest: Sendable, Hashable {
     public var isUnconfined: Bool
     /// The place in which training runs.
     public var runner: Runner
+    /// Whether feedback serves only the `user` who gave it, and never trains the weights.
+    public var isPrivate = false
 
     /// A request with the defaults of `autodidact serve --learn`, except that training runs in this process.
     public init(

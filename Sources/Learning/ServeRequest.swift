@@ -54,6 +54,12 @@ public struct ServeRequest: Sendable {
     public var precision: Precision?
     /// Whether the weights of any source are quantised to 8 bits.
     public var uses8BitWeights = false
+    /// The bearer token that alone can read and edit the memory and roll back; nil to let `token` do that.
+    public var ownerToken: Secret?
+    /// The origins of web pages that may call the API, such as `https://shop.example`, or `*` for all.
+    public var allowedOrigins: [String] = []
+    /// The sentence encoder for `/v1/embeddings` and the memory: a folder, a name on the hub, or `openai+URL#MODEL`; nil for none.
+    public var embeddings: String?
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -96,12 +102,24 @@ public struct ServeRequest: Sendable {
         if name?.isEmpty == true { throw BadInput("--name is empty") }
         guard token != nil || address.isLoopback else { throw ListeningError.noToken(address) }
         try learning?.check(in: environment)
+        if let ownerToken {
+            if learning == nil { throw BadInput("the owner's token would have no effect without --learn") }
+            if token?.matches(ownerToken.revealed) == true { throw BadInput("the owner's token equals the clients' token; choose another") }
+        }
+        var options = ServerOptions(ownerToken: ownerToken)
+        do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
         try await environment.fetchJudge(of: learning?.task.verifier)
         let model = try await opened(environment: environment, storeOption: storeOption) { try openStore(false) }
-        guard let learning else { return try await serve(model, environment: environment, while: work) }
-        return try await ProgramHost.with(learning.isUnconfined ? .none : .sandbox, in: environment) { programs in
-            let server = try await LearningServer(self, learning: learning, serving: model, programs: programs) { try openStore(true) }
-            return try await server.during { try await serve(server.model, learning: server, environment: environment, while: work) }
+        if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
+        options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
+        guard let learning else { return try await serve(model, options: options, environment: environment, while: work) }
+        return try await ProgramHost.with(learning.isUnconfined ? .none : .sandbox, in: environment) { [options] programs in
+            let server = try await LearningServer(self, learning: learning, serving: model, encoder: options.encoder, programs: programs) {
+                try openStore(true)
+            }
+            return try await server.during {
+                try await serve(server.model, learning: server, options: options, environment: environment, while: work)
+            }
         }
     }
 
@@ -149,7 +167,7 @@ public struct ServeRequest: Sendable {
     }
 
     private func serve<Result: Sendable>(
-        _ model: ServedModel, learning: LearningServer? = nil, environment: RunEnvironment,
+        _ model: ServedModel, learning: LearningServer? = nil, options: ServerOptions, environment: RunEnvironment,
         while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {
         for note in model.notes { environment.notify("note: " + note) }
@@ -164,13 +182,15 @@ public struct ServeRequest: Sendable {
         let server = try APIServer(
             learning?.engine ?? EngineSwitch(model.engine(batch, cores: cores)), as: served, at: address, token: token,
             limits: .init(connections: limits.connections, bodyBytes: limits.bodyKiB << 10, drain: .seconds(limits.drainSeconds)),
-            clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: learning?.journal)
+            clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: learning?.journal,
+            options: options)
         let (format, computed) = (model.conversation.format.name, model.computed)
         let (result, isDrained) = try await server.serve { address in
             try await work(
                 RunningServer(
                     model: served.name, address: "http://\(address)/v1", conversation: format, context: batch.context,
-                    sequences: batch.rows, waiting: batch.waiting, precision: computed.precision, arithmetic: computed.arithmetic))
+                    sequences: batch.rows, waiting: batch.waiting, precision: computed.precision, arithmetic: computed.arithmetic,
+                    embeddings: options.encoder?.name, access: learning == nil ? nil : accessRules))
         }
         guard isDrained else {
             throw WorkFailed("requests that were still open after \(limits.drainSeconds) s were cut off; see --drain")
@@ -197,6 +217,10 @@ public struct RunningServer: Sendable, Hashable, Codable {
     public let precision: Precision?
     /// The arithmetic of its matrix products; nil if `precision` is.
     public let arithmetic: Arithmetic?
+    /// The name of the sentence encoder at `/v1/embeddings`; nil if there is none.
+    public let embeddings: String?
+    /// The rules for who can see and teach what, one sentence each; nil if the server does not learn.
+    public let access: [String]?
 
     /// The URL of the page that shows a learning server's progress.
     public var page: String { String(address.dropLast("v1".count)) }

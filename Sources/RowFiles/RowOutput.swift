@@ -38,6 +38,15 @@ package enum RowOutput: Sendable, Hashable {
         }
     }
 
+    /// A line of CSV in which no cell is a formula.
+    package static func guardedRecord(_ cells: [String]) -> String { record(cells.map(guarded), separator: ",") }
+
+    /// A cell without the apostrophe that guards it, if it has one.
+    package static func unguarded(_ cell: String) -> String {
+        let rest = String(cell.dropFirst())
+        return cell.first == "'" && guarded(rest) == cell ? rest : cell
+    }
+
     /// The content of a JSON string, nothing for null, and the JSON text of any other value.
     private static func cell(json: String) -> String {
         if json.utf8.first == UInt8(ascii: "\""), case .string(let text)? = try? JSONNode.read(json) { return text }

@@ -5,13 +5,38 @@ import WebServer
 /// Bearer authentication (RFC 6750); without a token, every request is admitted.
 struct Bearer: Sendable {
     let token: Secret?
+    /// The token that alone opens the owner's routes, and all others too; nil if `token` opens them.
+    var ownerToken: Secret?
 
-    /// Whether the request's `Authorization` header has the token.
-    func admits(_ head: HTTPRequest) -> Bool {
-        guard let token else { return true }
+    /// Whether the owner's routes need a token.
+    var guardsOwner: Bool { (ownerToken ?? token) != nil }
+
+    /// Whether the request's `Authorization` header has one of the tokens.
+    func admits(_ head: HTTPRequest) -> Bool { token == nil || has(token, head) || has(ownerToken, head) }
+
+    /// Throws unless the request may use the owner's routes.
+    func checkOwner(_ head: HTTPRequest) throws(Refused) {
+        if ownerToken == nil ? admits(head) : has(ownerToken, head) { return }
+        guard ownerToken != nil else { throw Refused(.unauthorized) }
+        let message = "only the owner may do this: send the owner's token as 'Authorization: Bearer TOKEN'"
+        throw Refused(.invalid(message, code: "owner_only", status: has(token, head) ? .forbidden : .unauthorized))
+    }
+
+    private func has(_ token: Secret?, _ head: HTTPRequest) -> Bool {
         let scheme = "bearer "
-        guard let value = head.headerFields[.authorization], value.prefix(scheme.count).lowercased() == scheme else { return false }
+        guard let token, let value = head.headerFields[.authorization], value.prefix(scheme.count).lowercased() == scheme else {
+            return false
+        }
         return token.matches(value.dropFirst(scheme.count).drop { $0 == " " })
+    }
+}
+
+extension HTTPFields {
+    /// The header fields of server-sent events; nginx would otherwise hold events back until its buffer is full.
+    static var eventStream: HTTPFields {
+        var fields: HTTPFields = [.contentType: "text/event-stream; charset=utf-8", .cacheControl: "no-store"]
+        if let buffering = HTTPField.Name("X-Accel-Buffering") { fields[buffering] = "no" }
+        return fields
     }
 }
 
@@ -20,6 +45,9 @@ extension HTTPRequest {
     var endsConnection: Bool {
         method == .connect || headerFields[.connection].map { $0.lowercased() != "keep-alive" } ?? false
     }
+
+    /// The values of the header fields with this lower-case name.
+    func values(of name: String) -> [String] { headerFields.filter { $0.name.canonicalName == name }.map(\.value) }
 
     /// The path without its query.
     var barePath: Substring { (path ?? "").prefix { $0 != "?" } }

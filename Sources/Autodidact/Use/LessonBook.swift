@@ -87,6 +87,8 @@ public struct LessonBook: Sendable {
     /// The claims about each question, in the order in which they came.
     private var claims: [String: [Claim]] = [:]
     private var order: [String] = []
+    /// The index of each claim, by question and response.
+    private var places: [[String]: Int] = [:]
 
     /// An empty book.
     public init(halfLife: Double = 90 * 86_400) { self.halfLife = halfLife }
@@ -95,10 +97,12 @@ public struct LessonBook: Sendable {
     public mutating func add(_ statement: Statement) {
         let question = statement.question.collapsingSpace
         if claims[question] == nil { order.append(question) }
-        var known = claims[question] ?? []
-        let response = statement.response.collapsingSpace
-        let place = known.firstIndex { $0.response.collapsingSpace == response } ?? known.endIndex
-        if place == known.endIndex { known.append(Claim(response: statement.response)) }
+        var known = claims.removeValue(forKey: question) ?? []
+        let key = [question, statement.response.collapsingSpace], place = places[key] ?? known.endIndex
+        if place == known.endIndex {
+            known.append(Claim(response: statement.response))
+            places[key] = place
+        }
         var latest = statement
         // A repeated statement keeps the time at which it was first made.
         known[place].statements.removeAll { same in
@@ -161,17 +165,20 @@ public struct LessonBook: Sendable {
     }
 
     /// Weighs all statements against each other.
-    public func weighing() -> Weighing {
+    public func weighing() -> Weighing { weighing(turningAfter: -.infinity) }
+
+    /// The same, with concept drift considered only after a time.
+    package func weighing(turningAfter earliest: Double) -> Weighing {
         var weighing = Weighing()
         weighing.trust = reliability(turningAt: nil)
-        weighing.turn = turningPoint(by: weighing.trust)
+        weighing.turn = turningPoint(after: earliest, by: weighing.trust)
         if weighing.turn != nil { weighing.trust = reliability(turningAt: weighing.turn) }
         return weighing
     }
 
     /// Each user's reliability; statements before and after concept drift are assessed separately.
     private func reliability(turningAt turn: Double?) -> [String: Double] {
-        let parts = claims.values.flatMap { claims in
+        let parts = order.compactMap { claims[$0] }.flatMap { claims in
             turn.map { turn in [claims.map { $0.standing(at: turn) }, claims.map { $0.said(after: turn) }] } ?? [claims]
         }
         var trust: [String: Double] = [:]
@@ -180,19 +187,9 @@ public struct LessonBook: Sendable {
             let start = Self.startingTrust
             var sums: [String: (agreed: Double, all: Double)] = [:]
             for claims in parts {
-                for (place, claim) in claims.enumerated() {
-                    for statement in claim.statements {
-                        guard let user = statement.user else { continue }
-                        // A user's own statements cannot confirm each other.
-                        var others = claims
-                        for other in others.indices { others[other].statements.removeAll { $0.user == user } }
-                        guard others.contains(where: { !$0.statements.isEmpty }) else { continue }
-                        let chance = weigh(others, by: trust)[place]
-                        let heard = abs(2 * chance - 1)
-                        let agreement = statement.support > 0 ? chance : 1 - chance
-                        sums[user, default: (0, 0)].agreed += heard * agreement
-                        sums[user, default: (0, 0)].all += heard
-                    }
+                for (user, agreement, heard) in agreements(in: claims, by: trust) {
+                    sums[user, default: (0, 0)].agreed += heard * agreement
+                    sums[user, default: (0, 0)].all += heard
                 }
             }
             trust = sums.mapValues { (start.share * start.statements + $0.agreed) / (start.statements + $0.all) }
@@ -200,14 +197,34 @@ public struct LessonBook: Sendable {
         return trust
     }
 
+    /// For each statement of a user, the probability that it is true by the statements of all others, and how decided those are.
+    private func agreements(in claims: [Claim], by trust: [String: Double]) -> [(user: String, agreement: Double, heard: Double)] {
+        let weights = weights(of: claims, by: trust), evidence = weights.map { $0.reduce(0, +) }
+        let (strongest, count) = (evidence.indices.sorted { evidence[$0] > evidence[$1] }, weights.joined().count)
+        var said: [String: [(place: Int, support: Double, weight: Double)]] = [:]
+        for (place, claim) in claims.enumerated() {
+            for (statement, weight) in zip(claim.statements, weights[place]) {
+                if let user = statement.user { said[user, default: []].append((place, statement.support, weight)) }
+            }
+        }
+        return said.filter { $0.value.count < count }.flatMap { user, own in
+            // A user's own statements cannot confirm each other. Subtracting them keeps the cost linear in the number of users.
+            var others: [Int: Double] = [:]
+            for (place, _, weight) in own { others[place, default: evidence[place]] -= weight }
+            if let rival = strongest.first(where: { others[$0] == nil }) { others[rival] = evidence[rival] }
+            let chances = Dictionary(uniqueKeysWithValues: zip(others.keys, Self.chances(from: Array(others.values))))
+            return own.compactMap { place, support, _ in chances[place].map { (user, support > 0 ? $0 : 1 - $0, abs(2 * $0 - 1)) } }
+        }
+    }
+
     /// The time of concept drift, after which several users changed most of the answers that they gave again.
-    private func turningPoint(by trust: [String: Double]) -> Double? {
+    private func turningPoint(after earliest: Double, by trust: [String: Double]) -> Double? {
         // A verifier's decisions do not drift.
         let again = claims.values.filter { claims in
             claims.reduce(0) { $0 + $1.statements.count + $1.withdrawn.count } > 1
                 && !claims.contains { $0.statements.contains { $0.user == nil } }
         }
-        let times = again.flatMap { $0.flatMap(\.statements).map(\.time) }.sorted()
+        let times = again.flatMap { $0.flatMap(\.statements).map(\.time) }.filter { $0 > earliest }.sorted()
         var (turn, most) = (nil as Double?, Self.turning.excess - 1)
         for place in stride(from: 0, to: times.count, by: max(1, times.count / 32)) {
             var (changed, kept, people) = (0, 0, Set<String?>())
@@ -216,8 +233,9 @@ public struct LessonBook: Sendable {
                 if isKept { kept += 1 } else { changed += 1 }
                 if !isKept { people.formUnion(claims.flatMap(\.statements).filter { $0.time > times[place] }.map(\.user)) }
             }
-            guard changed - kept > most, changed >= Self.turning.ratio * kept, people.count >= min(Self.turning.people, trust.count)
-            else { continue }
+            // The empty name stands for any number of anonymous users.
+            let areSeveral = people.count >= Self.turning.people || people.contains("")
+            guard changed - kept > most, changed >= Self.turning.ratio * kept, areSeveral else { continue }
             (turn, most) = (times[place], changed - kept)
         }
         return turn
@@ -234,19 +252,26 @@ public struct LessonBook: Sendable {
 
     /// The probability that each response is right.
     private func weigh(_ claims: [Claim], by trust: [String: Double]) -> [Double] {
+        Self.chances(from: weights(of: claims, by: trust).map { $0.reduce(0, +) })
+    }
+
+    /// The evidence of each statement for its claim, as log-odds.
+    private func weights(of claims: [Claim], by trust: [String: Double]) -> [[Double]] {
         // Age is relative to the latest statement, so an uncontradicted claim never decays.
         let last = claims.lazy.flatMap(\.statements).map(\.time).max() ?? 0
-        let evidence = claims.map { claim in
-            claim.statements.reduce(0) { sum, statement in
-                guard let user = statement.user else { return sum + 8 * statement.support }
+        return claims.map { claim in
+            claim.statements.map { statement in
+                guard let user = statement.user else { return 8 * statement.support }
                 let share = min(trust[user] ?? Self.startingTrust.share, 0.98)
-                let age = exp2(-(last - statement.time) / halfLife)
-                return sum + max(0, log(share / (1 - share))) * statement.support * age
+                return max(0, log(share / (1 - share))) * statement.support * exp2(-(last - statement.time) / halfLife)
             }
         }
-        return evidence.indices.map { place in
-            let rival = evidence.enumerated().filter { $0.offset != place }.map(\.element).max() ?? 0
-            return 1 / (1 + exp(max(0, rival) - evidence[place]))
-        }
+    }
+
+    /// The probability of each response, from its evidence against that of its strongest rival.
+    private static func chances(from evidence: [Double]) -> [Double] {
+        guard let best = evidence.indices.max(by: { evidence[$0] < evidence[$1] }) else { return [] }
+        let second = evidence.indices.lazy.filter { $0 != best }.map { evidence[$0] }.max() ?? 0
+        return evidence.indices.map { 1 / (1 + exp(max(0, $0 == best ? second : evidence[best]) - evidence[$0])) }
     }
 }

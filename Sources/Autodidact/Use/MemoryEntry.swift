@@ -1,5 +1,3 @@
-import Texts
-
 /// A stored question with its right answer, which answers the same question again and can be an example for similar ones.
 public struct MemoryEntry: Sendable, Hashable, Codable, Identifiable {
     /// The admission status of an entry.
@@ -26,9 +24,28 @@ public struct MemoryEntry: Sendable, Hashable, Codable, Identifiable {
     public var standing: Standing
     /// How often it was used as an answer or in a prompt.
     public var uses: Int
+    /// The id of the application whose requests it serves, `none` for those without a system message; nil for all applications.
+    public var application: String?
+    /// The user whose requests it serves; nil for all users.
+    public var user: String?
+    /// The conversation that it answers, without system messages and greetings; nil if that is only the question.
+    public var dialogue: [ConversationTurn]?
+    /// The JSON schema of the requests that it answers; nil for requests for text.
+    public var format: String?
 
-    /// Whether it survives concept drift, because it was edited by hand or confirmed by a verifier.
-    public var isLasting: Bool { [Self.edited, Self.verified].contains(origin) }
+    /// Whether it survives concept drift, because the owner wrote it or a verifier confirmed it.
+    public var isLasting: Bool { isOwners || origin == Self.verified }
+
+    /// Whether the owner wrote or edited it.
+    package var isOwners: Bool { [Self.edited, Self.written].contains(origin) }
+
+    /// The topic that it answers.
+    package var topic: Topic {
+        Topic(question, for: Audience(application: application, user: user ?? ""), dialogue: dialogue, format: format)
+    }
+
+    /// The origin of an entry whose question and answer both come from the owner.
+    public static let written = "owner"
 
     /// The origins of entries that do not come from users' feedback.
     public static let (edited, verified) = ("edited", "verifier")
@@ -43,8 +60,8 @@ public struct MemoryEntry: Sendable, Hashable, Codable, Identifiable {
 }
 
 extension MemoryEntry {
-    /// Whether a question matches this entry's, ignoring spacing and, in a sentence, the first letter's case and final punctuation.
-    public func isAsked(by other: String) -> Bool { Self.comparable(question) == Self.comparable(other) }
+    /// Whether a question matches this entry's, ignoring case, spacing and punctuation, except in numbers and formulas.
+    public func isAsked(by other: String) -> Bool { Wording.comparable(question) == Wording.comparable(other) }
 
     /// Whether a question is similar enough for the entry to be an example: they share most of their words, and at least two.
     ///
@@ -55,14 +72,7 @@ extension MemoryEntry {
         return common >= 2 && 2 * common >= own.union(others).count
     }
 
-    private static func comparable(_ question: String) -> String {
-        let text = question.collapsingSpace
-        if words(of: text).count < 2 { return text }
-        let sentence = text.prefix(1).lowercased() + text.dropFirst()
-        return String(sentence.reversed().drop { "?. ".contains($0) }.reversed())
-    }
-
     private static func words(of question: String) -> Set<String> {
-        Set(question.lowercased().split { !$0.isLetter && $0 != "'" && $0 != "’" }.map(String.init))
+        Set(Wording.words(of: question).filter { !$0.contains(where: \.isNumber) })
     }
 }

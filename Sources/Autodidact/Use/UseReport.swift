@@ -96,6 +96,14 @@ public struct UseReport: Sendable, Hashable, Codable {
     public var memory: [MemoryEntry]
     /// Whether there are earlier weights to go back to.
     public var canRollBack: Bool
+    /// The number of entries in the memory; nil if the journal does not count them.
+    public var entries: Int?
+    /// The number of changes of many entries that wait for the owner's word.
+    public var proposals: Int?
+    /// The rules for who can see and teach what, one sentence each.
+    public var access: [String]?
+    /// A fault or backlog of the memory, as one sentence; nil if there is none.
+    public var warning: String?
 
     /// A report in which nothing has happened yet.
     public init(model: String, weights: String) {

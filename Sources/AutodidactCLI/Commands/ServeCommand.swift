@@ -36,6 +36,12 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("\(ConversationHelp.text). (default: the run's own, or auto)", valueName: "format"))
     var conversation: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "A sentence encoder for /v1/embeddings, by which --learn finds entries by meaning: a name of the hub such as "
+                + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL.", valueName: "model"))
+    var embeddings: String?
+
     @OptionGroup var precision: PrecisionOptions
 
     @OptionGroup(title: "Learning") var learning: LearningOptions
@@ -75,6 +81,8 @@ struct ServeCommand: AsyncParsableCommand {
             source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
             limits: server.limits, learning: try learning.request())
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
+        request.embeddings = embeddings
         return request
     }
 
@@ -94,7 +102,9 @@ struct ServeCommand: AsyncParsableCommand {
             console.note(
                 "serving '\(server.model)' at \(server.address) (conversation \(server.conversation), context \(server.context), "
                     + "\(server.sequences) sequences together, precision \(precision))")
+            if let name = server.embeddings { console.note("embedding with '\(name)'") }
             if learns { console.note("it learns from feedback: watch it at \(server.page)") }
+            for rule in server.access ?? [] { console.note("- " + rule) }
             // A closed standard output is no reason to stop serving.
             do { if console.isJSON { try console.show(server, text: "") } } catch { console.note(errorMessage(for: error)) }
             for await _ in signals {}

@@ -45,6 +45,9 @@ struct LearningOptions: ParsableArguments {
     @Flag(name: .customLong("no-memory"), help: "Do not use remembered answers for equal or similar questions.")
     var isWithoutMemory = false
 
+    @Flag(name: .customLong("private-memory"), help: "Let feedback serve only the 'user' who gave it, and never train the weights.")
+    var isPrivate = false
+
     @Option(
         name: .customLong("learn-set"), parsing: .upToNextOption,
         help: ArgumentHelp("Change a setting of the training runs, as --set does for 'run \(FromUse.card.slug)'.", valueName: "key=value")
@@ -65,14 +68,17 @@ struct LearningOptions: ParsableArguments {
             let given = [
                 ("--task", task != nil), ("--retain", !retain.isEmpty), ("--learn-after", after != nil), ("--learn-from", window != nil),
                 ("--no-memory", isWithoutMemory), ("--learn-set", !assignments.isEmpty), ("--unsafe-exec", programs.isUnconfined),
+                ("--private-memory", isPrivate),
             ]
             guard let option = given.first(where: \.1)?.0 ?? own.firstGiven else { return nil }
             throw BadInput("\(option) would have no effect without --learn")
         }
         guard let program = Bundle.main.executableURL else { throw WorkFailed("cannot find the path of this program") }
-        return LearningRequest(
+        var request = LearningRequest(
             task: own.request(task), retain: retain, lessonsPerRound: after ?? Self.defaults.lessonsPerRound,
             window: window ?? Self.defaults.window, usesMemory: !isWithoutMemory, settings: assignments,
             isUnconfined: programs.isUnconfined, runner: .childProcess(program))
+        request.isPrivate = isPrivate
+        return request
     }
 }

@@ -8,6 +8,8 @@ import Serving
 struct ServeOptions: ParsableArguments {
     /// The environment variable that holds the token, if no file is named.
     static let variable = "AUTODIDACT_API_TOKEN"
+    /// The same for the owner's token.
+    static let ownerVariable = "AUTODIDACT_OWNER_TOKEN"
     private static let defaults = ServeLimits()
 
     @Option(
@@ -21,6 +23,19 @@ struct ServeOptions: ParsableArguments {
             "File of the bearer token that clients must present; needed beyond loopback. (default: \(variable) in the environment)",
             valueName: "file"))
     var tokenFile: String?
+
+    @Option(
+        name: .customLong("owner-token-file"),
+        help: ArgumentHelp(
+            "File of the token that alone can read and edit the memory of --learn, and roll back. (default: \(ownerVariable) in the "
+                + "environment)", valueName: "file"))
+    var ownerTokenFile: String?
+
+    @Option(
+        name: .customLong("allow-origin"),
+        help: ArgumentHelp("Let web pages of this origin call the API, such as https://shop.example; may be repeated.", valueName: "origin")
+    )
+    var origins: [String] = []
 
     @Option(
         help: ArgumentHelp(
@@ -67,11 +82,14 @@ struct ServeOptions: ParsableArguments {
         do { return try ListenAddress(address) } catch { throw BadInput("--listen: \(error)") }
     }
 
-    func token() throws(BadInput) -> Secret? {
-        do {
-            return try secret(in: tokenFile, or: Self.variable)
-        } catch {
-            throw BadInput("\(tokenFile == nil ? Self.variable : "--token-file"): \(error)")
-        }
+    func token() throws(BadInput) -> Secret? { try Self.token(in: tokenFile, named: "--token-file", or: Self.variable) }
+
+    /// Returns the owner's token; the environment counts only for a server that learns.
+    func ownerToken(learns: Bool) throws(BadInput) -> Secret? {
+        learns || ownerTokenFile != nil ? try Self.token(in: ownerTokenFile, named: "--owner-token-file", or: Self.ownerVariable) : nil
+    }
+
+    private static func token(in file: String?, named option: String, or variable: String) throws(BadInput) -> Secret? {
+        do { return try secret(in: file, or: variable) } catch { throw BadInput("\(file == nil ? variable : option): \(error)") }
     }
 }

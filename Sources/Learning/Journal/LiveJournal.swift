@@ -6,48 +6,49 @@ import Synchronization
 import Texts
 
 /// The journal of a running server: its answers, users' feedback, its memory, and the weights that it served.
-final class LiveJournal: UseJournal {
+final class LiveJournal: ConversationJournal {
     /// Returns whether a response to a question is correct, or nil if that is unknown.
     typealias Judge = @Sendable (_ response: String, _ question: String) async -> Bool?
 
+    /// The work that the learner does for the journal.
+    struct LearnerActions: Sendable {
+        /// Restores the previous weights, and returns their hash.
+        let rollBack: @Sendable () async throws -> String?
+        /// Does the purge that is due, in the journal and in the training runs.
+        let purge: @Sendable () async throws -> Void
+    }
+
     private struct State {
         /// Answers that are not stored yet.
-        var pending: [RecordedAnswer] = []
+        var pending: [PendingAnswer] = []
+        /// The answers that are being streamed.
+        var begun: Set<RecordedAnswer.ID> = []
         /// The task that stores the previous batch.
         var writing: Task<Void, any Error>?
-        /// The times of each user's feedback within the last minute.
-        var said: [String: [Double]] = [:]
+        var limit = FeedbackLimit()
         var activity = "waits for feedback"
         /// The calibration for each effort, with the number of answers at which it was computed.
         var calibrations: [Effort: (answers: Int, calibration: Calibration?)] = [:]
         var recorded = 0
-        /// The time at which users began to want different answers; nil if they never did.
-        var turn: Double?
         /// The cached plot, with the number of answers and feedback at which it was computed.
         var plot: (size: Int, accuracy: [UseReport.Accuracy])?
+        var learner: LearnerActions?
     }
 
-    let store: UseStore
+    let search: MemorySearch
     /// Extracts the answer from a response as the task does.
     let answers: SolvingMeans.AnswerReader
+    private let judge: Judge
     private let clock: any WorldClock
     private let model: String
+    private let access: [String]
     private let recalls: Bool
     private let throttle: TrainingThrottle
     private let state = Mutex(State())
-    private let writer: JournalWriter
     /// Signals that there are answers to store.
     private let news: AsyncStream<Void>
     private let arrival: AsyncStream<Void>.Continuation
-    /// Restores the previous weights; set once, by the learner.
-    private let rollingBack = Mutex<(@Sendable () async throws -> String?)?>(nil)
 
-    /// The rate limit of one user's feedback, far above anything that a person does by hand.
-    private static let statementsAMinute = 600
-    /// The most entries that are recalled for a question.
-    private static let mostRecalled = 4
-    /// How many entries are read to find them.
-    private static let mostAlike = 8
     /// The judged answers that a calibration needs and uses, and the answers after which it is renewed or, if too few, tried again.
     private static let calibration = (fewest: 50, most: 2000, renewed: 100, awaited: 5)
     /// The judged answers in the plot, and its points.
@@ -56,25 +57,42 @@ final class LiveJournal: UseJournal {
     ///
     /// Every open page requests it each second.
     private static let visibleShare = 0.005
+    /// The items of each list in a report.
+    private static let listed = 50
 
     /// - Parameters:
-    ///   - recalls: Whether questions are answered with entries of the memory in the prompt.
+    ///   - access: The rules for who can see and teach what, which reports show.
+    ///   - recalls: Whether the memory answers questions and gives examples.
     ///   - throttle: Pauses training while answers are generated.
     init(
-        _ store: UseStore, model: String, recalls: Bool, throttle: TrainingThrottle = TrainingThrottle(), clock: any WorldClock,
-        answers: @escaping SolvingMeans.AnswerReader, judge: @escaping Judge
+        _ search: MemorySearch, model: String, access: [String] = [], recalls: Bool, throttle: TrainingThrottle = TrainingThrottle(),
+        clock: any WorldClock, answers: @escaping SolvingMeans.AnswerReader, judge: @escaping Judge
     ) {
-        (self.answers, self.throttle) = (answers, throttle)
-        (self.store, self.model, self.recalls, self.clock) = (store, model, recalls, clock)
-        writer = JournalWriter(store: store, judge: judge)
+        (self.answers, self.judge, self.throttle, self.access) = (answers, judge, throttle, access)
+        (self.search, self.model, self.recalls, self.clock) = (search, model, recalls, clock)
         (news, arrival) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
+    var writer: JournalWriter { search.writer }
+    var store: UseStore { writer.store }
+    var isPrivate: Bool { search.isPrivate }
+    /// Seconds since 1970.
+    var now: Double { clock.secondsSince1970() }
+
     func answering() -> (any AnyObject & Sendable)? { throttle.answering() }
+
+    func begin(_ answer: RecordedAnswer) {
+        state.withLock {
+            $0.begun.insert(answer.id)
+            $0.pending.append(PendingAnswer(answer))
+        }
+        arrival.yield()
+    }
 
     func record(_ answer: RecordedAnswer) {
         state.withLock {
-            $0.pending.append(answer)
+            let completes = $0.begun.remove(answer.id) != nil
+            $0.pending.append(PendingAnswer(answer, completes: completes))
             $0.recorded += 1
         }
         arrival.yield()
@@ -96,10 +114,10 @@ final class LiveJournal: UseJournal {
         let writing = state.withLock { state in
             let (answers, before) = (state.pending, state.writing)
             state.pending = []
-            let writing = Task { [writer] in
+            let writing = Task {
                 // A failure of that write is reported to its own caller.
                 _ = await before?.result
-                try await writer.add(answers)
+                if !answers.isEmpty { try await self.keep(answers) }
             }
             state.writing = writing
             return writing
@@ -107,70 +125,84 @@ final class LiveJournal: UseJournal {
         try await writing.value
     }
 
-    @discardableResult
-    func take(_ feedback: Feedback) async throws(FeedbackRefusal) -> Bool? {
-        let now = clock.secondsSince1970()
-        let wait = state.withLock { state -> Int? in
-            let recent = (state.said[feedback.user] ?? []).filter { $0 > now - 60 }
-            state.said[feedback.user] = recent + [now]
-            return recent.count < Self.statementsAMinute ? nil : Int((recent.first ?? now) + 61 - now)
+    private func keep(_ answers: [PendingAnswer]) async throws {
+        var judged = answers
+        for (place, pending) in answers.enumerated() {
+            guard let response = pending.answer.responses.first, !response.isEmpty else { continue }
+            judged[place].verdict = await judge(response, pending.answer.question)
         }
-        if let wait { throw .tooMuch(retryAfter: max(1, wait)) }
-        do {
+        try await writer.write { [judged] in try $0.add(judged, learning: true) }
+    }
+
+    func answer(_ id: RecordedAnswer.ID) async throws(FeedbackRefusal) -> RecordedAnswer? {
+        try await refusing {
             try await flush()
-            guard let answer = try store.answer(feedback.answer) else { throw FeedbackRefusal.unknownAnswer(feedback.answer) }
-            guard answer.responses.indices.contains(feedback.choice) else {
-                throw FeedbackRefusal.noChoice(feedback.choice, of: answer.responses.count)
-            }
-            if feedback.statement == .preference, answer.responses.count == 1 { throw FeedbackRefusal.nothingToPrefer }
-            return try await writer.add(feedback, on: answer)
-        } catch let refusal as FeedbackRefusal {
-            throw refusal
-        } catch {
-            throw .failed(errorMessage(for: error))
+            return try store.answer(id)
         }
+    }
+
+    @discardableResult
+    func take(_ feedback: Feedback) async throws(FeedbackRefusal) -> Bool? { try await receive(feedback).isConfirmed }
+
+    func receive(_ feedback: Feedback) async throws(FeedbackRefusal) -> FeedbackReceipt {
+        let now = now
+        if let wait = state.withLock({ $0.limit.admit(feedback.user, at: now) }) { throw .tooMuch(retryAfter: wait) }
+        do throws(FeedbackRefusal) {
+            guard let answer = try await answer(feedback.answer) else { throw .unknownAnswer(feedback.answer) }
+            guard answer.responses.indices.contains(feedback.choice) else { throw .noChoice(feedback.choice, of: answer.responses.count) }
+            if feedback.statement == .preference, answer.responses.count == 1 { throw .nothingToPrefer }
+            return try await refusing { try await keep(feedback, on: answer) }
+        } catch {
+            state.withLock { $0.limit.refund(feedback.user, at: now) }
+            throw error
+        }
+    }
+
+    private func keep(_ feedback: Feedback, on answer: RecordedAnswer) async throws -> FeedbackReceipt {
+        let response = answer.responses[feedback.choice]
+        var verdicts = FeedbackVerdicts(response: response.isEmpty ? nil : await judge(response, answer.question))
+        var endorsed = feedback.statement.isRight == true ? response : nil
+        if case .correction(let text) = feedback.statement { (verdicts.correction, endorsed) = (await judge(text, answer.question), text) }
+        // The answer may have been forgotten meanwhile.
+        guard try await writer.write({ [verdicts] in try $0.learn(from: feedback, verdicts: verdicts) }) else {
+            throw FeedbackRefusal.unknownAnswer(feedback.answer)
+        }
+        let source = answer.details?.isFromMemory == true ? answer.recalled.first : nil
+        let isRemembered = try endorsed.map { text in
+            let entry = try search.exactEntries(for: answer.inquiry).first ?? source.flatMap(store.entry)
+            return recalls && entry?.answer.collapsingSpace == text.collapsingSpace
+        }
+        return FeedbackReceipt(isConfirmed: feedback.isConfirmed(by: verdicts), isRemembered: isRemembered)
+    }
+
+    func recollection(for inquiry: Inquiry) async -> Recollection {
+        guard recalls else { return Recollection() }
+        var found = await search.recollection(for: inquiry)
+        // A task may tell apart questions that differ only in case or punctuation, or that mean nearly the same.
+        for match in found.matches where match.entry.question.collapsingSpace != inquiry.question.collapsingSpace {
+            if await judge(match.entry.answer, inquiry.joined) == false { found.matches.removeAll { $0 == match } }
+        }
+        return found
     }
 
     func recall(for question: String) async -> [MemoryEntry] {
-        if !recalls { return [] }
-        // If the memory cannot be read, the model answers without it.
-        let turn = state.withLock { $0.turn } ?? 0
-        func entries(helpfulSince turn: Double?) -> [MemoryEntry] {
-            (try? store.entries(like: question, atMost: Self.mostAlike, helpfulSince: turn)) ?? []
-        }
-        func isValid(_ entry: MemoryEntry) -> Bool { entry.isLasting || entry.time > turn }
-        let alike = entries(helpfulSince: nil)
-        // A known answer needs no examples.
-        if let own = alike.first(where: { isValid($0) && $0.isAsked(by: question) }) { return [own] }
-        // More helpful entries can exist only if the first query reached its limit.
-        let candidates = alike.count < Self.mostAlike ? alike : entries(helpfulSince: turn)
-        return Array(
-            candidates.filter { isValid($0) && $0.standing == .admitted && $0.isLike(question) }.prefix(Self.mostRecalled))
+        let found = await recollection(for: Inquiry(joined: question))
+        return found.matches.first.map { [$0.entry] } ?? found.examples
     }
 
     func overwrite(_ entry: MemoryEntry.ID, with answer: String?) async throws(FeedbackRefusal) -> Bool {
-        do {
-            if let answer { return try await writer.overwrite(entry, with: answer, at: clock.secondsSince1970()) }
-            // Pending answers would otherwise bring the entry back.
+        try await refusing {
             try await flush()
-            guard let known = try store.entry(entry) else { return false }
-            try await writer.forget(known.question)
-            // The open round trains on the entry and must not finish.
-            if let round = try store.openRound() { try store.abandon(round.number) }
+            if let answer { return try await writer.write { [now] in try $0.overwrite(entry, with: answer, at: now) } }
+            do { _ = try await forget(.entry(entry)) } catch MemoryRefusal.notFound { return false }
             return true
-        } catch {
-            throw .failed(errorMessage(for: error))
         }
     }
 
     func memory(
         with words: String?, before earlier: MemoryEntry.ID?, atMost count: Int
     ) async throws(FeedbackRefusal) -> [MemoryEntry] {
-        do {
-            return try store.entries(last: count, before: earlier, with: words)
-        } catch {
-            throw .failed(errorMessage(for: error))
-        }
+        try await refusing { try store.entries(last: count, before: earlier, with: words) }
     }
 
     func chance(of confidence: Double, effort: Effort) -> Double? {
@@ -185,54 +217,51 @@ final class LiveJournal: UseJournal {
         return calibration?.chance(of: confidence)
     }
 
-    /// Returns the questions whose correct answers are certain enough to train on.
-    func lessons() async throws -> [UseReport.Lesson] {
-        let lessons = try await writer.lessons()
-        let turn = await writer.weighing.turn
-        state.withLock { $0.turn = turn }
-        return lessons
-    }
-
     /// Sets the learner's status, which reports show.
     func setActivity(_ activity: String) { state.withLock { $0.activity = activity } }
 
-    /// Sets the action that rolls back.
-    ///
-    /// It returns the hash of the weights that are served afterwards.
-    func rollBack(by action: @escaping @Sendable () async throws -> String?) { rollingBack.withLock { $0 = action } }
+    /// Sets the learner's actions, once.
+    func attach(_ learner: LearnerActions) { state.withLock { $0.learner = learner } }
 
-    func rollBack() async throws(FeedbackRefusal) -> String? {
-        guard let action = rollingBack.withLock({ $0 }) else { return nil }
-        do { return try await action() } catch { throw .failed(errorMessage(for: error)) }
+    func rollBack() async throws(FeedbackRefusal) -> String? { try await refusing { try await state.withLock { $0.learner }?.rollBack() } }
+
+    /// Removes forgotten words from the disk.
+    func purge() async throws {
+        if let learner = state.withLock({ $0.learner }) { try await learner.purge() } else { try await writer.write { try $0.purge() } }
     }
 
     func report() async -> UseReport {
         var report = UseReport(model: model, weights: "")
-        report.activity = state.withLock { $0.activity }
+        (report.activity, report.access, report.warning) = (state.withLock { $0.activity }, access, search.warning)
         do {
             try await flush()
-            let (counts, lessons) = (try store.counts(), try await lessons())
-            (report.answers, report.feedback) = counts
-            report.decisions = try store.decisions(last: 50)
+            let tally = try store.tally()
+            (report.answers, report.feedback, report.waiting, report.disputed) = (
+                tally.answers, tally.feedback, tally.waiting, tally.disputed
+            )
+            (report.entries, report.proposals) = (tally.entries, tally.proposals)
+            report.decisions = try store.decisions(last: Self.listed)
             report.canRollBack = try store.servedBefore() != nil
             // Read after the decisions, so that a report never shows a promotion with the old weights.
-            report.weights = try store.serving(first: "", at: clock.secondsSince1970()).weights
-            let learned = try store.lastLearned()
-            report.waiting = lessons.count { $0.since > learned }
-            let disputes = await writer.disputes
-            (report.disputed, report.disputes) = (disputes.count, disputes.suffix(50).reversed())
-            report.lessons = Array(lessons.sorted { $0.time > $1.time }.prefix(50))
-            report.memory = try store.entries(last: 50)
-            report.accuracy = try accuracy(after: counts.answers + counts.feedback)
+            report.weights = try store.serving(first: "", at: now).weights
+            report.disputes = try store.disputedQuestions(last: Self.listed)
+            report.lessons = try store.lessons(last: Self.listed)
+            report.memory = try store.entries(last: Self.listed)
+            report.accuracy = try accuracy(after: tally.answers + tally.feedback)
         } catch {
             report.activity = "cannot read its records: \(errorMessage(for: error))"
         }
         return report
     }
 
+    /// Runs `body`, and turns any other error than a refusal into one.
+    private func refusing<Result>(_ body: () async throws -> Result) async throws(FeedbackRefusal) -> Result {
+        do { return try await body() } catch { throw error as? FeedbackRefusal ?? .failed(errorMessage(for: error)) }
+    }
+
     /// Returns the plot, given the total number of answers and feedback.
     private func accuracy(after size: Int) throws -> [UseReport.Accuracy] {
-        if let known = state.withLock({ $0.plot }), Double(size - known.size) <= Self.visibleShare * Double(known.size) {
+        if let known = state.withLock({ $0.plot }), Double(abs(size - known.size)) <= Self.visibleShare * Double(known.size) {
             return known.accuracy
         }
         let accuracy = Self.accuracy(of: try store.judged(last: Self.plotted.answers))

@@ -22,8 +22,8 @@ struct LearningServer: Sendable {
     /// - Parameter openStore: Called after all other checks, so that a refused request creates no store.
     /// - Throws: `BadInput` if the store has learned for another model; `StoreError.learnsAlready` if another server learns in it.
     init(
-        _ request: ServeRequest, learning: LearningRequest, serving opened: ServedModel, programs: ProgramHost,
-        store openStore: () throws -> RunStore
+        _ request: ServeRequest, learning: LearningRequest, serving opened: ServedModel, encoder: (any SentenceEncoder)?,
+        programs: ProgramHost, store openStore: () throws -> RunStore
     ) async throws {
         let environment = programs.environment
         let (clock, cores) = (environment.world.clock, environment.cores)
@@ -39,7 +39,9 @@ struct LearningServer: Sendable {
             taught: try ModelCardFile.tasks(in: opened.origin))
         try plan.check(for: task, programs: programs)
         let runs = try openStore()
-        let (lock, use) = (try LearningLock(in: runs), try UseStore(folder: runs.folder))
+        let lock = try LearningLock(in: runs)
+        try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName])
+        var use = try UseStore(folder: runs.folder)
         let firstWeights = await opened.weightsHash(cores: cores)
         let serving = try use.serving(first: firstWeights, at: clock.secondsSince1970())
         let learnedFor = try use.firstServed()
@@ -56,9 +58,18 @@ struct LearningServer: Sendable {
         model = try folders.model(of: serving.weights)
         engine = EngineSwitch(try folders.engine(over: model, serving.weights))
         folders.attach(engine, serving: serving.weights)
+        try use.train(onlyOnOwnersEntries: learning.isPrivate)
+        var meanings: MeaningSearch?
+        if let encoder, learning.usesMemory {
+            let changes = MeaningSearch.Changes()
+            use.observer = changes.note
+            meanings = try await MeaningSearch(encoder, writer: JournalWriter(use), changes: changes, isPrivate: learning.isPrivate)
+        }
+        let search = MemorySearch(JournalWriter(use), isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
         let throttle = TrainingThrottle()
         journal = LiveJournal(
-            use, model: request.name ?? opened.name, recalls: learning.usesMemory, throttle: throttle, clock: clock,
+            search, model: request.name ?? opened.name, access: request.accessRules, recalls: learning.usesMemory, throttle: throttle,
+            clock: clock,
             answers: { response, question in
                 task?.family.answer(in: response, to: question) ?? JudgedResponse.said(in: response)
             }
@@ -69,9 +80,10 @@ struct LearningServer: Sendable {
         }
         learner = Learner(
             journal, runs: runs, lock: lock, served: folders, plan: plan, throttle: throttle,
-            trial: learning.usesMemory ? MemoryTrial(use, engine: engine) : nil, environment: environment)
+            trial: learning.usesMemory ? MemoryTrial(search, engine: engine) : nil, environment: environment)
         // The learner holds the journal, and a reference cycle would keep the store open.
-        journal.rollBack { [weak learner] in try await learner?.rollBack() }
+        journal.attach(
+            .init(rollBack: { [weak learner] in try await learner?.rollBack() }, purge: { [weak learner] in try await learner?.purge() }))
     }
 
     /// Writes the journal and learns until `work` returns.
@@ -79,6 +91,12 @@ struct LearningServer: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { [journal, notify] in await journal.run(notify: notify) }
             group.addTask { [learner] in await learner.run() }
+            group.addTask { [search = journal.search] in
+                while search.meanings != nil {
+                    await search.catchUp(atMost: MeaningSearch.awaited)
+                    try await Task.sleep(for: .seconds(1))
+                }
+            }
             defer { group.cancelAll() }
             let result = try await work()
             // Stores the last answers.

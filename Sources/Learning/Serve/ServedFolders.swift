@@ -11,6 +11,8 @@ final class ServedFolders: Sendable {
     /// Creates an engine for a model whose weights have this hash.
     typealias Engine = @Sendable (_ model: ServedModel, _ weights: String) throws -> EmbeddedEngine
 
+    static let folderName = "served"
+
     private let folder: URL
     private let shelf: ModelShelf
     private let conversation: String?
@@ -23,7 +25,7 @@ final class ServedFolders: Sendable {
         in store: URL, first: (model: ServedModel, weights: String), conversation: String?, shelf: ModelShelf,
         makeEngine: @escaping Engine
     ) {
-        folder = store.appendingPathComponent("served")
+        folder = store.appendingPathComponent(Self.folderName)
         (self.first, self.conversation, self.shelf, self.makeEngine) = (first, conversation, shelf, makeEngine)
     }
 

@@ -19,8 +19,10 @@ actor Learner {
     private var training: (any BackgroundRun)? {
         didSet { throttle.control(training) }
     }
-    /// The round that `training` belongs to.
-    private var learning: LearningRound?
+    /// The purge in progress, during which no round starts.
+    private var purging: Task<Void, any Error>?
+    /// The counts at which the lessons were too few for a round.
+    private var tooFewAt: [Int]?
     /// The number of new lessons when a run failed.
     ///
     /// The next attempt waits for more, or for a restart of the server.
@@ -57,6 +59,7 @@ actor Learner {
             var waited = 0
             while !Task.isCancelled {
                 do {
+                    try await weigh()
                     try await step()
                     // Like runs, trials yield to requests, but not indefinitely.
                     waited = throttle.isQuiet ? Self.patience : waited + 1
@@ -91,24 +94,71 @@ actor Learner {
         return earlier.weights
     }
 
+    /// Removes forgotten words from the journal's file, the lessons' files and the training runs, if that is due.
+    ///
+    /// The open round is abandoned if it may train on them. A purge that fails or is killed stays due, and the next step repeats it.
+    func purge() async throws {
+        let before = purging
+        let purge = Task {
+            // A failure of that purge is reported to its own caller.
+            _ = await before?.result
+            try await self.purgeFiles()
+        }
+        purging = purge
+        defer { if purging == purge { purging = nil } }
+        try await purge.value
+    }
+
+    private func purgeFiles() async throws {
+        guard let due = try journal.store.duePurge() else { return }
+        var open = try journal.store.openRound()
+        if due.includesRound, let round = open {
+            await training?.end()
+            training = nil
+            if let run = try run(of: round) { try runs.deleteRun(run.id) }
+            try journal.store.abandon(round.number)
+            open = nil
+            environment.notify("training starts again, because one of its lessons was deleted")
+        }
+        if open == nil {
+            await training?.end()
+            try LessonFiles(folder: runs.folder).removeAll()
+        }
+        let own = try runs.runs().filter { LessonFiles.areLearned(by: $0.manifest) && $0.manifest.seed != open?.seed }
+        for run in own where run.state != .finished { try runs.deleteRun(run.id) }
+        try await journal.writer.write { [runs] store in
+            try runs.eraseTexts(ofRuns: own.map(\.id))
+            // A run may also have been deleted before a crash.
+            if due.includesRound { try runs.purgeDeletedRuns() }
+            try store.purge()
+            try store.end(due)
+        }
+    }
+
+    /// Estimates the users' reliability again if that is due, and reports the changes that follow.
+    private func weigh() async throws {
+        for change in try await journal.writer.write(isLong: true, { [now = clock.secondsSince1970()] in try $0.weigh(at: now) }) {
+            let state = change.state == .proposed ? "waits for the owner's word" : "was applied, and can be undone"
+            environment.notify("change \(change.id) \(state): \(change.summary)")
+        }
+    }
+
     /// Advances the current round, or opens a new one.
     private func step() async throws {
+        if purging != nil { return }
+        if try journal.store.duePurge() != nil { return try await purge() }
         if let training {
-            // Deleting a memory entry abandons the round that trains on it.
-            let isAbandoned = try learning.map { try !journal.store.hasRound($0.number) } ?? false
-            if isAbandoned { training.interrupt() }
             guard let outcome = training.outcome else { return }
             self.training = nil
-            if isAbandoned, let learning { return try abandon(learning) }
             guard let round = try journal.store.openRound() else { return }
             if outcome.wasKilled && kills < Self.mostKills {
                 kills += 1
                 return environment.notify("a signal killed the training run; resuming it")
             }
             // A failed run may have left nothing to resume. An interrupted one is resumed.
-            if let failure = outcome.failure { return try await end(round, failure: failure) }
+            if let failure = outcome.failure { return try end(round, failure: failure) }
         }
-        guard let round = try journal.store.openRound() else { return try await begin() }
+        guard let round = try journal.store.openRound() else { return try begin() }
         let run = try learningRun(of: round)
         switch run?.state {
         case .finished?: try run.map { try conclude(round, $0) }
@@ -121,33 +171,40 @@ actor Learner {
 
     /// Returns a round's run and records it in the round; nil if the run committed nothing.
     private func learningRun(of round: LearningRound) throws -> RunOverview? {
-        let run = try runs.runs().first { $0.manifest.recipe == Self.recipe && $0.manifest.seed == round.seed }
+        let run = try run(of: round)
         if let run, round.run == nil { try journal.store.note(run: run.id, of: round.number) }
         return run
     }
 
+    private func run(of round: LearningRound) throws -> RunOverview? {
+        try runs.runs().first { $0.manifest.recipe == Self.recipe && $0.manifest.seed == round.seed }
+    }
+
     /// Opens a round if there are enough new lessons.
-    private func begin() async throws {
-        let now = clock.secondsSince1970()
-        let (lessons, learned) = (try await journal.lessons(), try journal.store.lastLearned())
-        let fresh = lessons.count { $0.since > learned }
-        guard fresh >= failedWith + plan.lessons else {
-            return report(fresh == 0 ? "waits for feedback" : "waits for \(counted(failedWith + plan.lessons - fresh, "more lesson"))")
+    private func begin() throws {
+        let (now, tally) = (clock.secondsSince1970(), try journal.store.tally())
+        let missing = failedWith + plan.lessons - tally.waiting
+        guard missing <= 0 else {
+            return report(tally.waiting == 0 ? "waits for feedback" : "waits for \(counted(missing, "more lesson"))")
         }
-        let files = LessonFiles(folder: runs.folder)
-        let newest = LessonFiles.testable(lessons.sorted { $0.time < $1.time }.suffix(plan.window))
+        if tooFewAt == [tally.lessons, tally.waiting] { return }
+        tooFewAt = [tally.lessons, tally.waiting]
+        let stored = try journal.store.conversationLessons(last: plan.window), newest = try LessonFiles.readable(stored)
+        if newest.isEmpty { return report("waits for lessons that a run can read") }
         if plan.request.task.name == nil {
-            let (heldOut, sealed) = files.splits(of: newest)
+            let (heldOut, sealed) = try LessonFiles.splits(of: newest)
             guard heldOut >= Self.needed.heldOut, sealed >= Self.needed.sealed else {
                 return report(
                     "waits for more right answers: without --task the test needs \(Self.needed.heldOut) held-out and \(Self.needed.sealed) "
                         + "sealed lessons, and has \(heldOut) and \(sealed)")
             }
         }
-        kills = 0
-        let systems = try journal.store.systemMessages()
-        let round = try journal.store.beginRound(lessons: lessons.count, at: now) { round in
-            try files.write(newest, systems: systems, of: round)
+        (kills, tooFewAt) = (0, nil)
+        if newest.count < stored.count {
+            environment.notify("left out of training as repeated or unreadable: \(counted(stored.count - newest.count, "lesson"))")
+        }
+        let round = try journal.store.beginRound(lessons: newest.count, at: now) {
+            try LessonFiles(folder: runs.folder).write(newest, of: $0)
         }
         try start(round, resuming: nil)
     }
@@ -158,13 +215,11 @@ actor Learner {
         if let run {
             work = .resume(run)
         } else {
-            let outcomes = try journal.store.decisions(last: 1000).map(\.outcome).prefix { $0 != "promoted" }
-            var request = try plan.request(seed: round.seed, refusals: outcomes.count { $0 == "refused" })
+            var request = try plan.request(seed: round.seed, refusals: try journal.store.refusals())
             (request.model, request.preferences) = (try served.current, files.preferences(of: round).path)
             if request.task.name == nil { request.task = TaskRequest(files.task(of: round).path, verifier: "answer") }
             work = .start(request)
         }
-        learning = round
         switch plan.runner {
         case .inProcess: training = InProcessRun(work, in: runs, environment: environment)
         case .childProcess(let program):
@@ -188,25 +243,13 @@ actor Learner {
         } else {
             try journal.store.end(round.number, outcome: "refused", reason: reason, at: now, serving: nil)
         }
-        try LessonFiles(folder: runs.folder).remove(round)
+        try LessonFiles(folder: runs.folder).removeAll()
         environment.notify("\(isBetter ? "now serving" : "rejected") the weights of run \(run.id): \(reason)")
     }
 
-    /// Removes the run and files of an abandoned round.
-    ///
-    /// The next round starts without the deleted entry.
-    private func abandon(_ round: LearningRound) throws {
-        learning = nil
-        let run = try runs.runs().first { $0.manifest.recipe == Self.recipe && $0.manifest.seed == round.seed }
-        if let run { try runs.deleteRun(run.id) }
-        try LessonFiles(folder: runs.folder).remove(round)
-        environment.notify("training starts again, because one of its lessons was deleted")
-    }
-
-    private func end(_ round: LearningRound, failure: String) async throws {
+    private func end(_ round: LearningRound, failure: String) throws {
         _ = try learningRun(of: round)
-        let learned = try journal.store.lastLearned()
-        failedWith = try await journal.lessons().count { $0.since > learned }
+        failedWith = try journal.store.tally().waiting
         try journal.store.end(round.number, outcome: "failed", reason: failure, at: clock.secondsSince1970(), serving: nil)
         environment.notify("training on feedback failed: \(failure)")
     }

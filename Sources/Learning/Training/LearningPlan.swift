@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import RunStore
 import Systems
 import TaskLibrary
 
@@ -47,14 +48,15 @@ struct LearningPlan: Sendable {
     /// generations, so the chance of a false promotion stays below α for any number of rounds.
     func request(seed: UInt64, refusals: Int) throws -> RunRequest {
         let key = "gate.confidence"
-        let own = request.settings.filter { SettingsChanges.key(of: $0) == key }
-        let confidence = try SettingsChanges(assignments: own).applied(to: SettingsTree(defaults: RunSettings())).resolved().gate.confidence
-        let looks = Double(1 + refusals)
+        let own = request.settings.filter { [key, "generations"].contains(SettingsChanges.key(of: $0)) }
+        let settings = try SettingsChanges(assignments: own).applied(to: SettingsTree(defaults: RunSettings())).resolved()
+        // A run of one generation spends only 6/π² of its α, and a longer one up to all of it.
+        let looks = Double(1 + refusals), share = (settings.generations > 1 ? 6 / (Double.pi * .pi) : 1) / (looks * looks)
         var round = request
         round.settings = ["seed=\(seed)"] + request.settings
-        if refusals > 0 {
-            round.settings.removeAll(where: own.contains)
-            round.settings.append("\(key)=\(1 - (1 - confidence) / (looks * looks))")
+        if share < 1 {
+            round.settings.removeAll { SettingsChanges.key(of: $0) == key }
+            round.settings.append("\(key)=\(1 - (1 - settings.gate.confidence) * share)")
         }
         return round
     }
@@ -68,9 +70,9 @@ struct LearningPlan: Sendable {
                 "--learn-from is \(window): without --task a tenth of the lessons tests the rest, so take \(Self.fewestLessons) or more")
         }
         let lessons = (0..<300).map {
-            UseReport.Lesson(question: "question \($0)", right: "answer \($0)", wrong: nil, certainty: 1, people: 1, time: 0)
+            ConversationLesson(AskedConversation([ConversationTurn(.user, "question \($0)")]), answer: "answer \($0)", certainty: 1)
         }
-        let (preferences, rows) = LessonFiles.contents(of: lessons)
+        let (preferences, rows) = try LessonFiles.contents(of: lessons)
         let standIn = try JSONLTask([UInt8](rows), file: "lessons", verifier: AnswerVerifier(.stated))
         _ = try request(seed: 1, refusals: 0).composed(
             programs: programs, task: opened ?? OpenedTask(standIn, path: "lessons", fields: RowFields()),

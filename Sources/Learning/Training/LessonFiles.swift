@@ -10,7 +10,9 @@ import Texts
 struct LessonFiles {
     private let folder: URL
 
-    init(folder store: URL) { folder = store.appendingPathComponent("lessons") }
+    static let folderName = "lessons"
+
+    init(folder store: URL) { folder = store.appendingPathComponent(Self.folderName) }
 
     /// Correct answers with their remaining doubt, in TRL's format for unpaired preferences.
     func preferences(of round: LearningRound) -> URL { file("preferences", "jsonl", of: round) }
@@ -29,68 +31,64 @@ struct LessonFiles {
     }
 
     /// Writes the files of a round, and removes those that failed or abandoned rounds left.
-    ///
-    /// - Parameter systems: The system message with which a question begins, by question.
-    func write(_ lessons: [UseReport.Lesson], systems: [String: String] = [:], of round: LearningRound) throws(DiskError) {
-        let disk = SystemDisk()
-        try disk.createDirectory(folder)
-        for name in try disk.contents(of: folder) { try disk.remove(folder.appendingPathComponent(name)) }
-        let contents = Self.contents(of: lessons, systems: systems)
+    func write(_ lessons: [ConversationLesson], of round: LearningRound) throws {
+        let (disk, contents) = (SystemDisk(), try Self.contents(of: lessons))
+        try removeAll()
         try disk.writeAtomically(contents.preferences, to: preferences(of: round))
         try disk.writeAtomically(contents.task, to: task(of: round))
     }
 
     /// Returns the contents of a round's files.
-    static func contents(of lessons: [UseReport.Lesson], systems: [String: String] = [:]) -> (preferences: Data, task: Data) {
-        let preferences = lessons.compactMap { lesson in
-            lesson.right.map {
-                JSONNode.object([
-                    "prompt": prompt(lesson.question, systems), "completion": .string($0), "label": .bool(true),
-                    "doubt": .number("\(min(0.49, 1 - lesson.certainty))"),
-                ])
-            }
+    static func contents(of lessons: [ConversationLesson]) throws -> (preferences: Data, task: Data) {
+        let rows = try lessons.map { lesson in
+            let asked = lesson.conversation, answer = JSONNode.string(lesson.answer).text
+            let messages = String(decoding: try encoder.encode(asked.turns.map(ExportedMessage.init)), as: UTF8.self)
+            // Tools are written as a text, which keeps the order of their members.
+            let members = [
+                ("prompt", messages), ("tools", asked.tools.map { JSONNode.string($0).text }),
+                ("chat_template_kwargs", asked.arguments.map { JSONNode.string($0).text }),
+            ]
+            let start = "{" + members.compactMap { name, json in json.map { "\"\(name)\": \($0), " } }.joined()
+            return (
+                start + "\"completion\": \(answer), \"label\": true, \"doubt\": \(min(0.49, 1 - lesson.certainty))}\n",
+                start + "\"answer\": \(answer)}\n"
+            )
         }
-        return (lines(preferences), lines(problems(of: lessons, systems: systems)))
+        return (Data(rows.map(\.0).joined().utf8), Data(rows.map(\.1).joined().utf8))
     }
 
-    func remove(_ round: LearningRound) throws(DiskError) {
+    /// Removes the files of all rounds.
+    func removeAll() throws(DiskError) {
         let disk = SystemDisk()
-        for file in [preferences(of: round), task(of: round), log(of: round)] where disk.exists(file) { try disk.remove(file) }
+        try disk.createDirectory(folder)
+        for name in try disk.contents(of: folder) { try disk.remove(folder.appendingPathComponent(name)) }
     }
 
-    /// Returns the numbers of held-out and sealed lessons.
-    func splits(of lessons: [UseReport.Lesson]) -> (heldOut: Int, sealed: Int) {
-        let bytes = [UInt8](Self.lines(Self.problems(of: lessons)))
-        // Without any problem there is no task.
-        guard let task = try? JSONLTask(bytes, file: "lessons", verifier: AnswerVerifier(.stated)) else { return (0, 0) }
+    /// Returns the numbers of held-out and sealed lessons, which must be `readable`.
+    static func splits(of lessons: [ConversationLesson]) throws -> (heldOut: Int, sealed: Int) {
+        if lessons.isEmpty { return (0, 0) }
+        let task = try JSONLTask([UInt8](try contents(of: lessons).task), file: "lessons", verifier: AnswerVerifier(.stated))
         return (task.count(.heldOut, levels: []), task.count(.sealed, levels: []))
     }
 
-    /// Returns the lessons that a run can read.
+    /// Returns the lessons that a run can read, and of those with the same conversation the last.
     ///
-    /// One unreadable answer, such as a lone symbol, would make it refuse the whole file.
-    static func testable(_ lessons: some Sequence<UseReport.Lesson>) -> [UseReport.Lesson] {
-        lessons.filter { lesson in
-            guard lesson.right != nil else { return false }
-            let row = [UInt8](lines(problems(of: [lesson])))
-            return (try? JSONLTask(row, file: "lesson", verifier: AnswerVerifier(.stated))) != nil
-        }
+    /// One unreadable answer, such as a lone symbol, would make a run refuse the whole file.
+    static func readable(_ lessons: [ConversationLesson]) throws -> [ConversationLesson] {
+        var seen: Set<String> = []
+        return try lessons.reversed().filter { lesson in
+            let (preference, row) = try contents(of: [lesson])
+            do {
+                _ = try JSONLTask([UInt8](row), file: "lesson", verifier: AnswerVerifier(.stated))
+                _ = try PreferenceFile([UInt8](preference), named: "lesson")
+            } catch is TaskFileError { return false }
+            return seen.insert(lesson.conversation.transcript.collapsingSpace).inserted
+        }.reversed()
     }
 
-    /// Returns a question as it was served, with its system message as a separate turn.
-    private static func prompt(_ question: String, _ systems: [String: String]) -> JSONNode {
-        guard let system = systems[question] else { return .string(question) }
-        let user = String(decoding: question.utf8.dropFirst(system.utf8.count + 2), as: UTF8.self)
-        // A row needs a user's text.
-        if user.allSatisfy(\.isWhitespace) { return .string(question) }
-        return .array([("system", system), ("user", user)].map { .object(["role": .string($0), "content": .string($1)]) })
+    private static var encoder: JSONEncoder {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return encoder
     }
-
-    private static func problems(of lessons: [UseReport.Lesson], systems: [String: String] = [:]) -> [JSONNode] {
-        lessons.compactMap { lesson in
-            lesson.right.map { .object(["prompt": prompt(lesson.question, systems), "answer": .string($0)]) }
-        }
-    }
-
-    private static func lines(_ rows: [JSONNode]) -> Data { Data(rows.map { $0.text + "\n" }.joined().utf8) }
 }

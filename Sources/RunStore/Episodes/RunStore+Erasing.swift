@@ -35,6 +35,9 @@ extension RunStore {
         }
     }
 
+    /// Removes the bytes of deleted runs from the database's files.
+    package func purgeDeletedRuns() throws(StoreError) { try database.purge("erase deleted runs") }
+
     /// The default file of a run's HTML report.
     package func report(of runID: String) -> URL { reports.appendingPathComponent("\(runID).html") }
 

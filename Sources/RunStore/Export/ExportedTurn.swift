@@ -1,7 +1,7 @@
 public import Autodidact
 
 /// One message of a conversation, as TRL and chat templates name its parts.
-struct ExportedMessage: Encodable, Hashable {
+package struct ExportedMessage: Encodable, Hashable {
     enum Role: String, Encodable {
         case system, user, assistant, tool
     }
@@ -26,7 +26,7 @@ struct ExportedMessage: Encodable, Hashable {
 }
 
 extension ExportedMessage {
-    init(_ turn: ConversationTurn) {
+    package init(_ turn: ConversationTurn) {
         self.init(role: Role(rawValue: turn.speaker.rawValue) ?? .user, content: turn.text, name: turn.name, callID: turn.callID)
         guard !turn.calls.isEmpty else { return }
         calls = turn.calls.map { Call(id: $0.id.isEmpty ? nil : $0.id, function: ["name": $0.name, "arguments": $0.arguments]) }

@@ -98,9 +98,15 @@ extension UseStore {
 
     /// When the last round began that learned something; later lessons are new.
     public func lastLearned() throws(StoreError) -> Double {
+        try database.read("read the rounds of learning") { db in try Double.fetchOne(db, sql: "SELECT learned FROM tally") ?? 0 }
+    }
+
+    /// The number of candidates that the gate has refused since it last promoted one.
+    package func refusals() throws(StoreError) -> Int {
         try database.read("read the rounds of learning") { db in
-            let sql = "SELECT opened FROM learning_round WHERE closed IS NOT NULL AND outcome <> 'failed' ORDER BY number DESC"
-            return try Double.fetchOne(db, sql: sql) ?? 0
+            let promoted = "SELECT coalesce(max(number), 0) FROM learning_round WHERE outcome = 'promoted'"
+            return try Int.fetchOne(db, sql: "SELECT count(*) FROM learning_round WHERE outcome = 'refused' AND number > (\(promoted))")
+                ?? 0
         }
     }
 

@@ -4,9 +4,11 @@ import SQLiteAccess
 import Texts
 
 /// The memory: questions with right answers, found by their words.
+///
+/// A question that is given as one text has the form of `RecordedAnswer.question`.
 extension UseStore {
     /// So many entries are ranked at most to find those like a question.
-    private static let mostRanked = 2000
+    private static let mostRanked = 500
 
     /// Updates a question's memory entry to match its lesson: without a right answer, there is no entry.
     ///
@@ -17,62 +19,103 @@ extension UseStore {
 
     /// The same for several questions, in one step.
     public func remember(_ lessons: [String: UseReport.Lesson?]) throws(StoreError) {
-        try database.write("remember lessons") { db in
-            for (question, lesson) in lessons.sorted(by: { $0.key < $1.key }) { try remember(lesson, of: question, in: db) }
+        try edit("remember lessons") { editor in
+            for (question, lesson) in lessons.sorted(by: { $0.key < $1.key }) {
+                let topic = Inquiry(joined: question).topic, key = try editor.key(of: topic, isJoined: true)
+                if try editor.entries(of: key).first?.isOwners != true { try editor.remember(lesson, of: key, topic: topic) }
+            }
         }
     }
 
-    private func remember(_ lesson: UseReport.Lesson?, of question: String, in db: Database) throws {
-        let comparable = question.collapsingSpace.withoutNUL
-        let known = try Row.fetchOne(db, sql: "SELECT id, answer, is_edited FROM memory WHERE question = ?", arguments: [comparable])
-        if let known, try reader(known).value("is_edited", as: Bool.self) { return }
-        // A response that was only preferred to others is not an answer to repeat word for word.
-        guard let lesson, let right = lesson.right, lesson.isSaidRight else { return try forgetEntry(of: comparable, in: db) }
-        let origin = lesson.people == 0 ? MemoryEntry.verified : lesson.people == 1 ? "1 person" : "\(lesson.people) people"
-        let onTrial = MemoryEntry.Standing.onTrial.rawValue
-        guard let known else {
-            try db.execute(
-                sql: """
-                    INSERT INTO memory (question, shown, answer, origin, time, standing, uses, is_edited)
-                    VALUES (?, ?, ?, ?, ?, ?, 0, 0)
-                    """,
-                arguments: [comparable, Data(question.utf8), Data(right.utf8), origin, lesson.time, onTrial])
-            return try db.execute(
-                sql: "INSERT INTO memory_words (rowid, question) VALUES (?, ?)", arguments: [db.lastInsertedRowID, comparable])
-        }
-        // Another answer has to prove again that it helps.
-        let isSame = try reader(known).text("answer") == right
-        try db.execute(
-            sql: "UPDATE memory SET answer = ?, origin = ?, time = ?, standing = iif(?, standing, ?) WHERE id = ?",
-            arguments: [Data(right.utf8), origin, lesson.time, isSame, onTrial, try reader(known).value("id", as: Int64.self)])
-    }
-
-    /// The entry of this very question, then others that share words with it, the most alike first.
+    /// The entry of this very question, then others that share words with it, the most alike first; of all applications and users.
     ///
     /// - Parameter turn: When people began to want other answers; then the others are only those that have helped with like questions and
     ///   still hold. Nil for all.
     public func entries(like question: String, atMost count: Int, helpfulSince turn: Double? = nil) throws(StoreError) -> [MemoryEntry] {
-        let wanted = question.collapsingSpace.withoutNUL
-        let asked = Self.words(of: wanted)
-        return try database.read("search the memory") { db in
-            var rows = try Row.fetchAll(db, sql: "SELECT * FROM memory WHERE question = ?", arguments: [wanted])
-            let words = try telling(asked, in: db)
-            if !words.isEmpty {
-                rows += try Row.fetchAll(
-                    db,
-                    sql: """
-                        SELECT memory.* FROM memory_words JOIN memory ON memory.id = memory_words.rowid
-                        WHERE memory_words MATCH ?1 AND memory.question <> ?2
-                            AND (?3 IS NULL OR memory.standing = ?4 AND (memory.time > ?3 OR memory.origin IN (?5, ?6)))
-                        ORDER BY rank, memory.id DESC LIMIT ?7
-                        """,
-                    arguments: [
-                        words.joined(separator: " OR "), wanted, turn, MemoryEntry.Standing.admitted.rawValue, MemoryEntry.edited,
-                        MemoryEntry.verified, count,
-                    ])
-            }
-            return try rows.prefix(count).map(entry)
+        let topic = Inquiry(joined: question).topic
+        return try read("search the memory") { editor in
+            let own = try editor.key(ofDigest: topic.digest).map(editor.entries(of:)) ?? []
+            let others = try alike(
+                topic, in: editor, atMost: count,
+                where: "(?3 IS NULL OR standing = 'admitted' AND (memory.time > ?3 OR is_edited OR origin = ?4)) AND digest <> ?5",
+                [turn, MemoryEntry.verified, topic.digest])
+            return Array((own + others).prefix(count))
         }
+    }
+
+    /// The entries that may answer a topic for an asker: the owner's first, and of those and the others the most specific first.
+    ///
+    /// - Parameters:
+    ///   - joined: The topic under which an earlier format would have filed the request, if that is another.
+    ///   - isPrivate: Whether an entry that users taught their whole application serves only those users.
+    package func entries(answering topic: Topic, for asker: Audience, joined: Topic? = nil, isPrivate: Bool) throws(StoreError)
+        -> [MemoryEntry]
+    {
+        try read("search the memory") { editor in
+            let sql = "SELECT key FROM topic WHERE digest = ? AND is_joined >= ?"
+            let wanted = topic.candidates(for: asker).map { ($0, false) } + [joined].compactMap { $0.map { ($0, true) } }
+            var found: [MemoryEntry] = []
+            for (place, (candidate, isJoined)) in wanted.enumerated() {
+                guard let key: Int64 = try editor.db.row(sql, [candidate.digest, isJoined]).map({ try reader($0).value("key") }) else {
+                    continue
+                }
+                let entries = try editor.entries(of: key), spelled = topic.question.collapsingSpace
+                guard let entry = entries.first(where: { $0.isOwners || $0.question.collapsingSpace == spelled }) ?? entries.first else {
+                    continue
+                }
+                if !entry.isOwners {
+                    let support = "SELECT 1 FROM statement WHERE user = ? AND topic = ? AND digest = ? AND is_for"
+                    if isPrivate, entry.user == nil,
+                        try asker.user.isEmpty || editor.db.row(support, [asker.user, key, Topic.digest(ofResponse: entry.answer)]) == nil
+                    {
+                        continue
+                    }
+                    if place > 0, try editor.isRejected(entry.answer, for: topic) { continue }
+                }
+                found.append(entry)
+            }
+            return found.filter(\.isOwners) + found.filter { !$0.isOwners }
+        }
+    }
+
+    /// Whether users have called a response wrong for a topic, or dispute the topic.
+    package func isRejected(_ response: String, for topic: Topic) throws(StoreError) -> Bool {
+        try read("read feedback") { try $0.isRejected(response, for: topic) }
+    }
+
+    /// The entries of an asker's audiences that share words with a question and may be examples, the most alike first.
+    ///
+    /// - Parameter isPrivate: Whether entries that users taught their whole application are left out.
+    package func examples(like topic: Topic, for asker: Audience, isPrivate: Bool, atMost count: Int) throws(StoreError) -> [MemoryEntry] {
+        try read("search the memory") { editor in
+            try alike(
+                topic, in: editor, atMost: count,
+                where: """
+                    (application IS NULL OR application = ?3) AND user IN ('', ?4) AND (is_edited OR user <> '' OR NOT ?5)
+                        AND dialogue IS NULL AND format IS ?6 AND NOT is_joined AND wording <> ?7
+                    """, [asker.application, asker.user, isPrivate, topic.format.map { Data($0.utf8) }, topic.wording])
+        }
+    }
+
+    /// Whether an entry was stored in one text with its system message, and so must never be shown as an example.
+    package func isJoined(_ id: MemoryEntry.ID) throws(StoreError) -> Bool {
+        try read("read the memory") {
+            try $0.db.row("SELECT 1 FROM memory JOIN topic ON key = memory.topic WHERE id = ? AND is_joined", [id]) != nil
+        }
+    }
+
+    /// - Parameter condition: SQL whose parameters, from `?3` on, are `values`.
+    private func alike(
+        _ topic: Topic, in editor: TopicEditor, atMost count: Int, where condition: String, _ values: [(any DatabaseValueConvertible)?]
+    ) throws -> [MemoryEntry] {
+        let words = try telling(Self.words(of: topic.question), in: editor)
+        if words.isEmpty { return [] }
+        let sql = """
+            \(TopicEditor.entries) JOIN memory_words ON memory_words.rowid = memory.id
+            WHERE memory_words MATCH ?1 AND \(condition) ORDER BY rank, memory.id DESC LIMIT ?2
+            """
+        let arguments = [words.joined(separator: " OR "), count] + values
+        return try editor.db.rows(sql, StatementArguments(arguments.map { $0?.databaseValue ?? .null })).map(editor.entry(in:))
     }
 
     /// The different words of a text, as the index is asked for them: quoted, a word has no meaning for it beyond itself.
@@ -81,10 +124,10 @@ extension UseStore {
     }
 
     /// The rarest of some words, as many as occur in few enough entries: common ones carry no information, and would take long to rank.
-    private func telling(_ words: [String], in db: Database) throws -> [String] {
-        let sql = "SELECT count(*) FROM (SELECT 1 FROM memory_words WHERE memory_words MATCH ? LIMIT ?)"
+    private func telling(_ words: [String], in editor: TopicEditor) throws -> [String] {
+        let sql = "SELECT count(*) AS count FROM (SELECT 1 FROM memory_words WHERE memory_words MATCH ? LIMIT ?)"
         let counts = try words.map { word in
-            (word, try Int.fetchOne(db, sql: sql, arguments: [word, Self.mostRanked + 1]) ?? 0)
+            (word, try editor.db.row(sql, [word, Self.mostRanked + 1]).map { try reader($0).value("count", as: Int.self) } ?? 0)
         }
         var room = Self.mostRanked
         return counts.sorted { ($0.1, $0.0) < ($1.1, $1.0) }.prefix {
@@ -95,9 +138,7 @@ extension UseStore {
 
     /// The entries that changed last first.
     public func entries(last count: Int) throws(StoreError) -> [MemoryEntry] {
-        try database.read("read the memory") { db in
-            try Row.fetchAll(db, sql: "SELECT * FROM memory ORDER BY time DESC, id DESC LIMIT ?", arguments: [count]).map(entry)
-        }
+        try entries("ORDER BY memory.time DESC, id DESC LIMIT ?", [count])
     }
 
     /// Some entries, the newest first.
@@ -109,83 +150,114 @@ extension UseStore {
     public func entries(
         last count: Int, before earlier: MemoryEntry.ID?, with words: String? = nil, isOnTrial: Bool = false
     ) throws(StoreError) -> [MemoryEntry] {
-        var (conditions, arguments): ([String], [DatabaseValue]) = (["id < ?"], [(earlier ?? .max).databaseValue])
+        var conditions = isOnTrial ? [("standing = ?", MemoryEntry.Standing.onTrial.rawValue)] : []
         if let words {
             let wanted = Self.words(of: words)
             if wanted.isEmpty { return [] }
-            conditions.append("id IN (SELECT rowid FROM memory_words WHERE memory_words MATCH ?)")
-            arguments.append(wanted.joined(separator: " ").databaseValue)
+            conditions.append(("id IN (SELECT rowid FROM memory_words WHERE memory_words MATCH ?)", wanted.joined(separator: " ")))
         }
-        if isOnTrial {
-            conditions.append("standing = ?")
-            arguments.append(MemoryEntry.Standing.onTrial.rawValue.databaseValue)
-        }
-        let sql = "SELECT * FROM memory WHERE \(conditions.joined(separator: " AND ")) ORDER BY id DESC LIMIT ?"
-        let values = StatementArguments(arguments + [count.databaseValue])
-        return try database.read("read the memory") { db in try Row.fetchAll(db, sql: sql, arguments: values).map(entry) }
+        return try entries(last: count, before: earlier, where: conditions)
+    }
+
+    /// The entries whose question or answer contains every word of a text, in any case; the newest first.
+    package func entries(last count: Int, before earlier: MemoryEntry.ID?, containing text: String) throws(StoreError) -> [MemoryEntry] {
+        let words = Wording.folded(text).split(whereSeparator: \.isWhitespace).map { $0.trimmingCharacters(in: .punctuationCharacters) }
+        return try entries(last: count, before: earlier, where: words.prefix(16).map { ("instr(folded, ?)", $0) })
+    }
+
+    /// Some entries, the oldest first.
+    package func entries(first count: Int, after later: MemoryEntry.ID) throws(StoreError) -> [MemoryEntry] {
+        try entries("WHERE id > ? ORDER BY id LIMIT ?", [later, count])
     }
 
     /// Puts all entries on trial again, because the weights have changed.
     public func tryMemoryAgain() throws(StoreError) {
-        try database.write("try the memory again") { db in
-            try db.execute(sql: "UPDATE memory SET standing = ?", arguments: [MemoryEntry.Standing.onTrial.rawValue])
+        try edit("try the memory again") {
+            try $0.db.run("UPDATE memory SET standing = ?1 WHERE standing <> ?1", [MemoryEntry.Standing.onTrial.rawValue])
         }
     }
 
     /// The entries whose answers a user has written by hand.
-    public func editedEntries() throws(StoreError) -> [MemoryEntry] {
-        try database.read("read the memory") { db in
-            try Row.fetchAll(db, sql: "SELECT * FROM memory WHERE is_edited = 1 ORDER BY id").map(entry)
-        }
-    }
+    public func editedEntries() throws(StoreError) -> [MemoryEntry] { try entries("WHERE is_edited ORDER BY id", []) }
 
     /// The entry of this number; nil if there is none.
-    public func entry(_ id: MemoryEntry.ID) throws(StoreError) -> MemoryEntry? {
-        try database.read("read the memory") { db in
-            try Row.fetchOne(db, sql: "SELECT * FROM memory WHERE id = ?", arguments: [id]).map(entry)
-        }
-    }
+    public func entry(_ id: MemoryEntry.ID) throws(StoreError) -> MemoryEntry? { try entries("WHERE id = ?", [id]).first }
 
     /// Puts another answer in an entry's place, which no feedback changes from then on; false if there is no such entry.
     public func overwrite(_ id: MemoryEntry.ID, with answer: String, at time: Double) throws(StoreError) -> Bool {
-        try database.write("overwrite an entry") { db in
-            try db.execute(
-                sql: "UPDATE memory SET answer = ?, origin = ?, time = ?, standing = ?, is_edited = 1 WHERE id = ?",
-                arguments: [Data(answer.utf8), MemoryEntry.edited, time, MemoryEntry.Standing.onTrial.rawValue, id])
-            return db.changesCount > 0
+        try edit("overwrite an entry") { editor in
+            guard let entry = try editor.db.row(TopicEditor.entries + "WHERE id = ?", [id]).map(editor.entry(in:)) else { return false }
+            let key = try editor.key(of: entry.topic), origin = entry.origin == MemoryEntry.written ? entry.origin : MemoryEntry.edited
+            try editor.remove(try editor.entries(of: key).map(\.id).filter { $0 != id })
+            try editor.write(answer, in: key, topic: entry.topic, origin: origin, at: time)
+            return true
         }
     }
 
     /// Notes whether an entry has helped with questions that it was not made from.
     public func judge(_ id: MemoryEntry.ID, _ standing: MemoryEntry.Standing) throws(StoreError) {
-        try database.write("judge an entry") { db in
-            try db.execute(sql: "UPDATE memory SET standing = ? WHERE id = ?", arguments: [standing.rawValue, id])
-        }
+        try edit("judge an entry") { try $0.db.run("UPDATE memory SET standing = ? WHERE id = ?", [standing.rawValue, id]) }
     }
 
-    /// Removes the entry of a question, as it is compared.
-    func forgetEntry(of question: String, in db: Database) throws {
-        guard let id = try Int64.fetchOne(db, sql: "SELECT id FROM memory WHERE question = ?", arguments: [question.withoutNUL]) else {
-            return
-        }
-        try remove(id, in: db)
+    private func entries(last count: Int, before earlier: MemoryEntry.ID?, where conditions: [(String, String)]) throws(StoreError)
+        -> [MemoryEntry]
+    {
+        let values = [(earlier ?? .max).databaseValue] + conditions.map(\.1.databaseValue) + [count.databaseValue]
+        return try entries("WHERE id < ? \(conditions.map { "AND \($0.0) " }.joined())ORDER BY id DESC LIMIT ?", StatementArguments(values))
     }
 
-    private func remove(_ id: Int64, in db: Database) throws {
-        try db.execute(sql: "DELETE FROM memory_words WHERE rowid = ?", arguments: [id])
-        try db.execute(sql: "DELETE FROM memory WHERE id = ?", arguments: [id])
-    }
-
-    private func entry(_ row: Row) throws(StoreError) -> MemoryEntry {
-        let reader = RowReader(row: row, file: path, record: "an entry of the memory")
-        return MemoryEntry(
-            id: try reader.value("id"), question: try reader.text("shown"), answer: try reader.text("answer"),
-            origin: try reader.value("origin"), time: try reader.value("time"), standing: try reader.choice("standing"),
-            uses: try reader.value("uses"))
+    private func entries(_ rest: String, _ arguments: StatementArguments) throws(StoreError) -> [MemoryEntry] {
+        try read("read the memory") { try $0.db.rows(TopicEditor.entries + rest, arguments).map($0.entry(in:)) }
     }
 }
 
-extension String {
-    /// The text without NUL characters, at which SQLite's own functions would end it.
-    fileprivate var withoutNUL: String { utf8.contains(0) ? filter { $0 != "\0" } : self }
+/// The embeddings of the entries' questions.
+extension UseStore {
+    /// Sets the encoder whose embeddings are kept, and removes those of another.
+    package func keepEmbeddings(of encoder: String) throws(StoreError) {
+        try edit("change the sentence encoder") { editor in
+            try editor.db.run("UPDATE tally SET encoder = ?1 WHERE encoder IS NOT ?1", [encoder])
+            if editor.db.changesCount > 0 { try editor.db.run("DELETE FROM embedding") }
+        }
+    }
+
+    /// Those of some entries that exist, each with its embedding if it has one.
+    package func embeddedEntries(_ ids: [MemoryEntry.ID]) throws(StoreError) -> [(entry: MemoryEntry, vector: [Float]?)] {
+        try read("read embeddings") { editor in
+            try ids.compactMap { id in
+                guard let row = try editor.db.row(TopicEditor.entries + "WHERE id = ?", [id]) else { return nil }
+                let stored = try editor.db.row("SELECT vector FROM embedding WHERE entry = ?", [id])
+                return (try editor.entry(in: row), try stored.flatMap { NumberBlob.floats(try reader($0).bytes("vector")) })
+            }
+        }
+    }
+
+    /// Keeps the embeddings of those entries that still exist.
+    package func keep(_ embeddings: [MemoryEntry.ID: [Float]]) throws(StoreError) {
+        try edit("keep embeddings") { editor in
+            for (id, vector) in embeddings {
+                try editor.db.run("INSERT OR REPLACE INTO embedding SELECT id, ? FROM memory WHERE id = ?", [NumberBlob.data(vector), id])
+            }
+        }
+    }
+
+    /// The ids of the entries with an embedding, or without one.
+    package func entryIDs(embedded: Bool) throws(StoreError) -> [MemoryEntry.ID] {
+        try read("read embeddings") { editor in
+            let sql = "SELECT id FROM memory WHERE EXISTS (SELECT 1 FROM embedding WHERE entry = id) = ? ORDER BY id"
+            return try Int64.fetchAll(editor.db, sql: sql, arguments: [embedded])
+        }
+    }
+}
+
+extension TopicEditor {
+    fileprivate func isRejected(_ response: String, for topic: Topic) throws -> Bool {
+        guard let key = try key(ofDigest: topic.digest) else { return false }
+        let sql = """
+            SELECT 1 FROM topic WHERE key = ?1 AND (disputed IS NOT NULL OR 0 > (
+                SELECT total(iif(is_for, strength, -strength))
+                FROM (SELECT * FROM statement WHERE topic = ?1 AND digest = ?2 AND set_aside IS NULL ORDER BY time DESC LIMIT 32)))
+            """
+        return try db.row(sql, [key, Topic.digest(ofResponse: response)]) != nil
+    }
 }

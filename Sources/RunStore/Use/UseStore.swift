@@ -1,7 +1,6 @@
 public import Autodidact
 public import Foundation
 import SQLiteAccess
-import Texts
 
 /// The store of a served model's use: answers, users' feedback, memory, and the weights that were served.
 ///
@@ -20,120 +19,113 @@ public struct UseStore: Sendable {
     /// Named in errors.
     let path: String
     let database: StoreDatabase
+    /// Receives the entries that a transaction has added, changed or removed, after its commit.
+    package var observer: (@Sendable (Set<MemoryEntry.ID>) -> Void)?
 
     /// The number of answers without feedback that are kept; older ones are deleted.
     static let mostUnjudged = 100_000
-    private static let fileName = "use.sqlite"
+    static let fileName = "use.sqlite"
 
-    /// Opens the records of the store in an existing folder, and creates them if there are none.
+    /// Opens the records of the store in an existing folder, and creates them if there are none; only their owner may read them.
     ///
     /// - Throws: As `RunStore`.
     public init(folder: URL) throws(StoreError) {
         let file = folder.appendingPathComponent(Self.fileName)
         path = file.path
         database = try StoreDatabase(file: file, isExpected: false, format: UseTables.format)
+        try OwnerAccess.restrict(["", "-wal", "-shm"].map { Self.fileName + $0 }, in: folder)
     }
 
     /// Whether the store in a folder has records of use.
     public static func isThere(in folder: URL) -> Bool {
         FileManager.default.fileExists(atPath: folder.appendingPathComponent(fileName).path)
     }
+
+    /// Reads one snapshot.
+    func read<T>(_ action: String, _ body: (TopicEditor) throws -> T) throws(StoreError) -> T {
+        try database.read(action) { db in try body(TopicEditor(db, file: path)) }
+    }
+
+    /// Makes one transaction, and reports the entries that it changed.
+    func edit<T>(_ action: String, _ body: (TopicEditor) throws -> T) throws(StoreError) -> T {
+        let (result, changed) = try database.write(action) { db in
+            let editor = TopicEditor(db, file: path)
+            return (try body(editor), editor.changedEntries)
+        }
+        if !changed.isEmpty { observer?(changed) }
+        return result
+    }
+}
+
+/// An answer on its way into the store.
+package struct PendingAnswer: Sendable {
+    package let answer: RecordedAnswer
+    /// Whether it completes an answer of the same id that was stored while it was streamed.
+    package let completes: Bool
+    /// Whether the task's verifier finds the first response right; nil if it cannot judge.
+    package var verdict: Bool?
+
+    package init(_ answer: RecordedAnswer, completes: Bool = false, verdict: Bool? = nil) {
+        (self.answer, self.completes, self.verdict) = (answer, completes, verdict)
+    }
 }
 
 extension UseStore {
     /// Keeps answers; `verdicts` has whether the task's verifier finds the first response of each right, nil if it cannot judge.
     public func add(_ answers: [RecordedAnswer], verdicts: [Bool?] = []) throws(StoreError) {
-        try database.write("keep answers") { db in
-            let statement = try db.cachedStatement(
-                sql: """
-                    INSERT OR IGNORE INTO answer
-                    (id, time, user, question, responses, weights, confidence, effort, recalled, verified, is_right, system)
-                    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
-                    """)
-            for (place, answer) in answers.enumerated() {
-                let verdict = place < verdicts.count ? verdicts[place] : nil
-                let recalled = answer.recalled.map(String.init).joined(separator: " ")
-                try statement.execute(arguments: [
-                    answer.id, answer.time, answer.user, Data(answer.question.utf8), Data(try JSONEncoder().encode(answer.responses)),
-                    answer.weights, answer.confidence, answer.effort?.rawValue, recalled, verdict, verdict,
-                    answer.system.map { Data($0.utf8) },
-                ])
-                for entry in answer.recalled {
-                    try db.execute(sql: "UPDATE memory SET uses = uses + 1 WHERE id = ?", arguments: [entry])
-                }
-            }
-            try db.execute(
-                sql: """
-                    DELETE FROM answer WHERE is_right IS NULL AND key <= (SELECT max(key) FROM answer) - ?
-                        AND key NOT IN (SELECT answer FROM feedback)
-                    """, arguments: [Self.mostUnjudged])
+        try add(answers.enumerated().map { PendingAnswer($1, verdict: $0 < verdicts.count ? verdicts[$0] : nil) }, learning: false)
+    }
+
+    /// Keeps answers.
+    ///
+    /// - Parameter learning: Whether the verifier's verdicts update lessons and memory in the same transaction.
+    package func add(_ answers: [PendingAnswer], learning: Bool) throws(StoreError) {
+        try edit("keep answers") { editor in
+            let newest = "(SELECT coalesce(max(key), 0) FROM answer)"
+            let before = try Int.fetchOne(editor.db, sql: "SELECT \(newest)") ?? 0
+            let topics = try answers.flatMap { try editor.add($0.answer, verdict: $0.verdict, completes: $0.completes) }
+            if learning { for topic in Set(topics).sorted() { try editor.refresh(topic, reweighing: true) } }
+            // Only the answers that have just become too old are looked at.
+            try editor.db.run(
+                """
+                DELETE FROM answer WHERE key > ?1 - ?2 AND key <= \(newest) - ?2 AND is_right IS NULL
+                    AND NOT EXISTS (SELECT 1 FROM feedback WHERE feedback.answer = answer.key)
+                """, [before, Self.mostUnjudged])
         }
     }
 
     /// The answer of this id; nil if there is none.
     public func answer(_ id: RecordedAnswer.ID) throws(StoreError) -> RecordedAnswer? {
-        try database.read("find answer \(id.shown)") { db in
-            try Row.fetchOne(db, sql: "SELECT * FROM answer WHERE id = ?", arguments: [id]).map(answer)
-        }
+        try read("find an answer") { try $0.db.row("SELECT * FROM answer WHERE id = ?", [id]).map($0.answer(in:)) }
     }
 
-    /// Stores a user's feedback on a response, replacing that user's earlier feedback on it.
+    /// Stores a user's feedback on a response, replacing that user's earlier feedback on it; a thumbs-down leaves a correction.
     ///
     /// - Parameter verdicts: The verdicts of the task's verifier; nil for any that it cannot give.
     /// - Returns: False if there is no such answer.
     @discardableResult
     public func add(_ feedback: Feedback, verdicts: FeedbackVerdicts = FeedbackVerdicts()) throws(StoreError) -> Bool {
-        try database.write("keep feedback") { db in
-            let key = try Int64.fetchOne(db, sql: "SELECT key FROM answer WHERE id = ?", arguments: [feedback.answer])
-            guard let key else { return false }
-            let (kind, value, text) = feedback.statement.columns
-            try db.execute(
-                sql: "DELETE FROM feedback WHERE answer = ? AND choice = ? AND user = ?", arguments: [key, feedback.choice, feedback.user])
-            try db.execute(
-                sql: """
-                    INSERT INTO feedback (answer, choice, user, time, kind, value, text, response_verified, text_verified)
-                    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
-                    """,
-                arguments: [
-                    key, feedback.choice, feedback.user, feedback.time, kind, value, text.map { Data($0.utf8) }, verdicts.response,
-                    verdicts.correction,
-                ])
-            if feedback.choice == 0, let isRight = feedback.statement.isRight {
-                try db.execute(sql: "UPDATE answer SET is_right = ? WHERE key = ? AND verified IS NULL", arguments: [isRight, key])
-            }
+        try edit("keep feedback") { try $0.add(feedback, verdicts: verdicts) != nil }
+    }
+
+    /// Stores feedback, and updates lessons and memory in the same transaction; returns false if there is no such answer.
+    package func learn(from feedback: Feedback, verdicts: FeedbackVerdicts = FeedbackVerdicts()) throws(StoreError) -> Bool {
+        try edit("keep feedback") { editor in
+            guard let topics = try editor.add(feedback, verdicts: verdicts) else { return false }
+            for topic in Set(topics).sorted() { try editor.refresh(topic, reweighing: true) }
             return true
         }
     }
 
     /// All that people and verifiers say of responses, in the order in which it was said.
     public func statements() throws(StoreError) -> [LessonBook.Statement] {
-        try database.read("read feedback") { db in
-            var statements = try Row.fetchAll(db, sql: "SELECT * FROM answer WHERE verified IS NOT NULL ORDER BY key").compactMap {
-                row -> LessonBook.Statement? in
-                let answer = try answer(row)
-                guard let response = answer.responses.first else { return nil }
-                return LessonBook.Statement(
-                    question: answer.question, response: response, user: nil, time: answer.time,
-                    isRight: try reader(row).value("verified"))
+        try read("read feedback") { editor in
+            var statements = try editor.db.rows("SELECT * FROM answer WHERE verified IS NOT NULL ORDER BY key").compactMap { row in
+                try editor.answer(in: row).statement(ofVerdict: try reader(row).value("verified"))
             }
-            let said = try Row.fetchAll(
-                db,
-                sql: """
-                    SELECT answer.*, choice, feedback.user AS speaker, feedback.time AS said, kind, value, text, response_verified,
-                        text_verified
-                    FROM feedback JOIN answer ON answer.key = feedback.answer ORDER BY feedback.key
-                    """)
-            for row in said {
-                let reader = reader(row)
-                let statement = Feedback.Statement(
-                    kind: try reader.value("kind"), value: try reader.optional("value"), text: try reader.text("text"))
-                guard let statement else { throw reader.damage("its feedback is of no known kind") }
-                let answer = try answer(row)
-                let feedback = Feedback(
-                    on: answer.id, choice: try reader.value("choice"), by: try reader.value("speaker"), at: try reader.value("said"),
-                    statement)
-                let verdicts = FeedbackVerdicts(
-                    response: try reader.optional("response_verified"), correction: try reader.optional("text_verified"))
+            for row in try editor.db.rows("SELECT * FROM feedback ORDER BY key") {
+                guard let stored = try editor.db.row("SELECT * FROM answer WHERE key = ?", [row["answer"]]) else { continue }
+                let answer = try editor.answer(in: stored), (feedback, verdicts) = try editor.feedback(in: row, on: answer.id)
                 statements += feedback.statements(on: answer, verdicts: verdicts)
             }
             return statements.sorted { $0.time < $1.time }
@@ -142,13 +134,8 @@ extension UseStore {
 
     /// How many answers and statements there are.
     public func counts() throws(StoreError) -> (answers: Int, feedback: Int) {
-        try database.read("count answers") { db in
-            (
-                // Also those that were deleted.
-                try Int.fetchOne(db, sql: "SELECT coalesce(max(key), 0) FROM answer") ?? 0,
-                try Int.fetchOne(db, sql: "SELECT count(*) FROM feedback") ?? 0
-            )
-        }
+        let tally = try tally()
+        return (tally.answers, tally.feedback)
     }
 
     /// Whether answers were right that were judged, the newest last.
@@ -179,135 +166,5 @@ extension UseStore {
         }
     }
 
-    /// Forgets a question: its answers, their feedback, and its memory entry.
-    public func forget(_ question: String) throws(StoreError) {
-        let wanted = question.collapsingSpace
-        try database.write("forget a question") { db in
-            for row in try Row.fetchAll(db, sql: "SELECT key, question FROM answer") {
-                let reader = reader(row)
-                guard try reader.text("question").collapsingSpace == wanted else { continue }
-                let key: Int64 = try reader.value("key")
-                try db.execute(sql: "DELETE FROM answer WHERE key = ?", arguments: [key])
-            }
-            try forgetEntry(of: wanted, in: db)
-        }
-    }
-
     func reader(_ row: Row) -> RowReader { RowReader(row: row, file: path, record: "an answer") }
-
-    private func answer(_ row: Row) throws(StoreError) -> RecordedAnswer {
-        let reader = reader(row)
-        let responses: [String]
-        do {
-            responses = try JSONDecoder().decode([String].self, from: try reader.bytes("responses"))
-        } catch {
-            throw reader.damage("its responses are not valid JSON")
-        }
-        let recalled: String = try reader.value("recalled")
-        var answer = RecordedAnswer(
-            id: try reader.value("id"), time: try reader.value("time"), user: try reader.value("user"),
-            question: try reader.text("question"), responses: responses, weights: try reader.value("weights"),
-            confidence: try reader.optional("confidence"),
-            effort: try reader.optional("effort", as: String.self).flatMap(Effort.init),
-            recalled: recalled.split(separator: " ").compactMap { MemoryEntry.ID($0) })
-        answer.system = try reader.optional("system", as: Data.self).map { String(decoding: $0, as: UTF8.self) }
-        return answer
-    }
-
-    /// The system message with which each question begins, by question; only questions that were judged or got feedback.
-    public func systemMessages() throws(StoreError) -> [String: String] {
-        try database.read("read system messages") { db in
-            var messages: [String: String] = [:]
-            let sql = """
-                SELECT question, system FROM answer
-                WHERE system IS NOT NULL AND (verified IS NOT NULL OR key IN (SELECT answer FROM feedback)) ORDER BY key
-                """
-            for row in try Row.fetchAll(db, sql: sql) {
-                let reader = RowReader(row: row, file: database.path, record: "an answer")
-                messages[try reader.text("question")] = try reader.text("system")
-            }
-            return messages
-        }
-    }
-}
-
-extension Feedback.Statement {
-    /// Whether the response is said to be right; nil if it is only compared.
-    var isRight: Bool? {
-        switch self {
-        case .verdict(let isRight): isRight
-        case .rating(let share): share == 0.5 ? nil : share > 0.5
-        case .correction: false
-        case .preference: nil
-        }
-    }
-
-    /// As it is stored.
-    fileprivate var columns: (kind: String, value: Double?, text: String?) {
-        switch self {
-        case .verdict(let isRight): ("verdict", isRight ? 1 : 0, nil)
-        case .rating(let share): ("rating", share, nil)
-        case .correction(let text): ("correction", nil, text)
-        case .preference: ("preference", nil, nil)
-        }
-    }
-
-    /// As it was stored; nil for a kind that is not known.
-    fileprivate init?(kind: String, value: Double?, text: String) {
-        switch kind {
-        case "verdict": self = .verdict(isRight: value == 1)
-        case "rating": self = .rating(value ?? 0.5)
-        case "correction": self = .correction(text)
-        case "preference": self = .preference
-        default: return nil
-        }
-    }
-}
-
-/// The task verifier's verdicts on the response and the correction of some feedback; nil if it cannot judge.
-public struct FeedbackVerdicts: Sendable, Hashable {
-    /// Whether the response is right that is meant.
-    public var response: Bool?
-    /// Whether the correction is right.
-    public var correction: Bool?
-
-    /// Verdicts as they were given.
-    public init(response: Bool? = nil, correction: Bool? = nil) { (self.response, self.correction) = (response, correction) }
-}
-
-extension Feedback {
-    /// Whether a verifier agrees; nil if it gave no verdict on the response or correction in question.
-    package func isConfirmed(by verdicts: FeedbackVerdicts) -> Bool? {
-        switch statement {
-        case .verdict(let isRight): verdicts.response.map { $0 == isRight }
-        case .rating(let share): verdicts.response.map { $0 == (share > 0.5) }
-        case .correction: verdicts.correction
-        case .preference: nil
-        }
-    }
-
-    /// The feedback as statements on single responses to the question; the verifier's verdicts take precedence over the user's.
-    package func statements(on answer: RecordedAnswer, verdicts: FeedbackVerdicts) -> [LessonBook.Statement] {
-        guard answer.responses.indices.contains(choice) else { return [] }
-        let meant = answer.responses[choice]
-        func says(_ response: String, isRight: Bool, strength: Double = 1, verdict: Bool?) -> LessonBook.Statement {
-            .init(
-                question: answer.question, response: response, user: verdict == nil ? user : nil, time: time, isRight: verdict ?? isRight,
-                strength: verdict == nil ? strength : 1)
-        }
-        switch statement {
-        case .verdict(let isRight): return [says(meant, isRight: isRight, verdict: verdicts.response)]
-        case .rating(let share):
-            return [says(meant, isRight: share > 0.5, strength: abs(2 * share - 1), verdict: verdicts.response)]
-        case .correction(let text):
-            let isSame = meant.collapsingSpace == text.collapsingSpace
-            return (isSame ? [] : [says(meant, isRight: false, verdict: verdicts.response)])
-                + [says(text, isRight: true, verdict: verdicts.correction)]
-        // Better than others is not right: half as much.
-        case .preference:
-            return answer.responses.indices.map { place in
-                says(answer.responses[place], isRight: place == choice, strength: 0.5, verdict: place == choice ? verdicts.response : nil)
-            }
-        }
-    }
 }

@@ -2,8 +2,12 @@ import SQLiteAccess
 
 /// The tables of `use.sqlite`, as numbered migrations that are never edited.
 enum UseTables {
-    static let format = StoreFormat(version: 2, applicationID: 0x4175_5573) { db, format in
-        try db.execute(sql: format == 1 ? first : "ALTER TABLE answer ADD COLUMN system BLOB")
+    static let format = StoreFormat(version: 3, applicationID: 0x4175_5573) { db, format in
+        switch format {
+        case 1: try db.execute(sql: first)
+        case 2: try db.execute(sql: "ALTER TABLE answer ADD COLUMN system BLOB")
+        default: try TopicMigration(TopicEditor(db, file: UseStore.fileName)).run()
+        }
     }
 
     private static let first = """

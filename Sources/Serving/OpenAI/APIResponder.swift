@@ -3,7 +3,7 @@ import HTTPTypes
 import Texts
 import WebServer
 
-/// The request handler of the OpenAI API (models, completions, chat completions, responses), of feedback, and of health and metrics.
+/// The request handler of the OpenAI API (models, completions, chat completions, responses, embeddings), feedback, health and metrics.
 struct APIResponder<Engine: GenerationEngine>: Sendable {
     let engine: Engine
     let model: ServedModelName
@@ -15,107 +15,119 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
     let journal: (any UseJournal)?
     /// The page that shows the journal, if there is one.
     let page: WatchPage
+    private let options: ServerOptions
     private let counts = ServedCounts()
     /// Returns a fresh random number, for ids and for requests without a seed.
     var entropy: @Sendable () -> UInt64 = { UInt64.random(in: .min ... .max) }
 
     init(
         _ engine: Engine, model: ServedModelName, bearer: Bearer, limits: ServerLimits, clock: any WorldClock,
-        journal: (any UseJournal)? = nil, isLocal: Bool = true
+        journal: (any UseJournal)? = nil, isLocal: Bool = true, options: ServerOptions = ServerOptions()
     ) {
         (self.engine, self.model, self.bearer, self.limits, self.clock, self.journal) = (engine, model, bearer, limits, clock, journal)
-        page = WatchPage(bearer: bearer, isLocal: isLocal)
+        (page, self.options) = (WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins), options)
     }
 
     /// Responds to a request; the task is cancelled if the client disconnects.
     func respond(to request: Request) async throws -> Response {
-        let response = try await answer(to: request)
-        let learned = request.head.barePath == Self.feedback ? Self.feedback : WatchPage.counted(request.head)
-        let path = APIRoute.counted(request.head) ?? (journal == nil ? nil : learned)
-        counts.add(path: path, status: response.status.code)
+        let head = request.head
+        var response: Response
+        if let journal, let own = try await page.answer(to: request, about: journal, limits: limits) {
+            response = own
+        } else {
+            response = if let preflight = options.origins.preflight(head) { preflight } else { try await answer(to: request) }
+            options.origins.share(&response, with: head)
+        }
+        let learned = head.barePath == Self.feedback ? Self.feedback : PageRoute.counted(head)
+        counts.add(path: APIRoute.counted(head) ?? (journal == nil ? nil : learned), status: response.status.code)
         return response
     }
 
     private func answer(to request: Request) async throws -> Response {
         let head = request.head
         do {
-            if let journal, let answer = try await page.answer(to: head, about: journal, body: { try await body(of: request) }) {
-                return answer
-            }
             // An unauthorized client learns nothing about the routes.
             guard bearer.admits(head) else { throw Refused(.unauthorized) }
-            if let journal, head.barePath == Self.feedback { return try await take(request, for: journal) }
-            switch try APIRoute(head, model: model, learns: journal != nil) {
-            case .known(let node): return answer(head, .ok, node, endsConnection: head.endsConnection || hasBody(head))
+            if bearer.token == nil { try page.site.checkHost(ofBrowser: head) }
+            if let journal, head.barePath == Self.feedback {
+                guard head.method == .post else { throw Refused(.wrongMethod(of: head, allowed: [.post])) }
+                if options.origins.allowed(head) == nil { try page.site.checkOrigin(of: head) }
+                let feedback = try FeedbackRequest(body: try await request.json(within: limits))
+                return answer(
+                    head, .ok, try await feedback.send(to: journal, at: clock.secondsSince1970()), endsConnection: head.endsConnection)
+            }
+            switch try APIRoute(head, model: model, encoder: encoderName, learns: journal != nil) {
+            case .known(let node): return answer(head, .ok, node, endsConnection: head.endsConnection || request.hasBody)
             case .metrics:
                 let type: HTTPFields = [.contentType: "text/plain; version=0.0.4; charset=utf-8"]
-                return Response(to: head, .ok, counts.text, type, endsConnection: head.endsConnection || hasBody(head))
-            case .answers(let endpoint):
-                let body = try await body(of: request)
-                do throws(APIError) {
-                    return try await generate(body, for: endpoint, head: head)
-                } catch {
-                    throw Refused(error, endsConnection: head.endsConnection)
-                }
+                return Response(to: head, .ok, counts.text, type, endsConnection: head.endsConnection || request.hasBody)
+            case .answers(let endpoint): return try await generate(try await request.json(within: limits), for: endpoint, head: head)
+            case .embeddings:
+                return answer(head, .ok, try await embed(try await request.json(within: limits)), endsConnection: head.endsConnection)
             }
         } catch let refused as Refused {
             return Response(
                 to: head, refused.error.status, refused.error.json.text, refused.error.fields, endsConnection: refused.endsConnection)
+        } catch let error as APIError {
+            return Response(to: head, error.status, error.json.text, error.fields, endsConnection: head.endsConnection)
         }
     }
 
     private static var feedback: String { "/v1/feedback" }
 
-    /// Passes feedback on an answer to the journal.
-    private func take(_ request: Request, for journal: any UseJournal) async throws -> Response {
-        let head = request.head
-        try page.site.checkHost(of: head)
-        guard head.method == .post else { throw Refused(.wrongMethod(of: head, allowed: [.post])) }
-        try page.site.checkOrigin(of: head)
-        let body = try await body(of: request)
-        do throws(APIError) {
-            let asked = try FeedbackRequest(body: body)
-            let feedback = Feedback(
-                on: asked.answer, choice: asked.choice, by: asked.user ?? "", at: clock.secondsSince1970(), asked.statement)
-            let isConfirmed: Bool?
-            do { isConfirmed = try await journal.take(feedback) } catch { throw .refusal(error) }
-            var kept: [String: JSONNode] = ["object": .string("feedback"), "id": .string(asked.answer), "status": .string("kept")]
-            if let isConfirmed { kept["confirmed"] = .bool(isConfirmed) }
-            return answer(head, .ok, .object(kept), endsConnection: head.endsConnection)
-        } catch {
-            throw Refused(error, endsConnection: head.endsConnection)
+    /// The names of the sentence encoder, with and without its owner; nil if there is none.
+    private var encoderName: ServedModelName? {
+        options.encoder.map {
+            ServedModelName(
+                $0.name, longName: $0.name.split(separator: "/").last.map(String.init), fingerprint: nil, created: model.created)
         }
+    }
+
+    private func embed(_ body: [UInt8]) async throws(APIError) -> JSONNode {
+        guard let encoder = options.encoder else {
+            throw .invalid("this server has no sentence encoder; start it with --embeddings MODEL", code: "unknown_url", status: .notFound)
+        }
+        let asked = try EmbeddingsRequest(body: body)
+        // Many clients have one setting for the names of both models.
+        guard encoderName?.isMeant(by: asked.model) == true || model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
+        return try await asked.answer(by: encoder, report: options.encoderFailed)
     }
 
     private func generate(
         _ body: [UInt8], for endpoint: CompletionRequest.Endpoint, head: HTTPRequest
     ) async throws(APIError) -> Response {
         let work = journal?.answering()
-        var asked = try CompletionRequest(body: body, for: endpoint)
+        let asked = try CompletionRequest(body: body, for: endpoint)
         guard model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
-        let question = journal == nil ? nil : asked.question
-        let (recalled, known) = await recall(for: question, asked: &asked)
-        let plan = try CompletionPlan(asked, for: engine, root: entropy())
-        let (solved, ticket) = if let known { known } else { try await answer(asked, plan) }
+        let root = entropy()
+        var plan = try CompletionPlan(asked, for: engine, root: root)
+        let journaled: JournaledRequest? =
+            if let journal { try await JournaledRequest(asked, journal: journal, engine: engine) } else { nil }
+        let (solved, ticket): (SolvedAnswer?, GenerationTicket)
+        if let known = journaled?.remembered {
+            // The memory has its calls in one form, whatever the model's is.
+            plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
+            (solved, ticket) = (
+                asked.effort.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) }, known.ticket
+            )
+        } else {
+            if let journaled, !journaled.recalled.isEmpty { plan = try CompletionPlan(journaled.asked, for: engine, root: root) }
+            (solved, ticket) = try await answer(plan.asked, plan)
+        }
         let prefix = endpoint == .chat ? "chatcmpl-" : endpoint == .completions ? "cmpl-" : ""
         let metadata = ResponseMetadata(
             plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
             model: model.name, fingerprint: ticket.weights ?? model.fingerprint,
-            logprobs: LogprobFormatter { [engine] in engine.spelling(of: $0) }, cachedTokens: ticket.cachedTokens, solved: solved)
+            logprobs: LogprobFormatter { [engine] in engine.spelling(of: $0) }, cachedTokens: ticket.cachedTokens, solved: solved,
+            memory: journaled?.remembered?.json)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
-        let writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts) { [journal, clock, work] responses in
-            defer { withExtendedLifetime(work) {} }
-            guard let journal, let question else { return }
-            var answer = RecordedAnswer(
-                id: (endpoint == .responses ? "resp_" : "") + metadata.id, time: clock.secondsSince1970(),
-                user: plan.asked.user ?? "", question: question,
-                responses: responses, weights: metadata.fingerprint ?? "", confidence: solved?.rawConfidence,
-                effort: plan.asked.effort, recalled: recalled)
-            answer.system = plan.asked.systemMessage
-            journal.record(answer)
+        var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
+        writer.began = { [clock] in journaled?.begin(as: metadata, at: clock.secondsSince1970()) }
+        writer.ended = { [clock, work] sequences in
+            withExtendedLifetime(work) { journaled?.record(sequences, as: metadata, at: clock.secondsSince1970()) }
         }
         if asked.isStreamed { return stream(writer, endsConnection: head.endsConnection) }
-        let whole: Result<JSONNode, APIError> = await withTaskCancellationHandler {
+        let whole: Result<JSONNode, APIError> = await withTaskCancellationHandler { [writer] in
             do throws(APIError) { return .success(try await writer.whole()) } catch { return .failure(error) }
         } onCancel: {
             ticket.cancel()
@@ -149,45 +161,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         }
     }
 
-    /// Looks for the question in the journal's memory.
-    ///
-    /// - Returns: The entries used, and the stored answer if one matches the question. Otherwise the entries become examples in `asked`.
-    private func recall(
-        for question: String?, asked: inout CompletionRequest
-    ) async -> (entries: [MemoryEntry.ID], known: (SolvedAnswer?, GenerationTicket)?) {
-        guard let journal, let question else { return ([], nil) }
-        let entries = await journal.recall(for: question)
-        if let own = entries.first, own.isAsked(by: question) {
-            // The entry would only confuse the model as an example before the same question.
-            guard let ticket = asked.ticket(remembering: own, by: engine) else { return ([], nil) }
-            return ([own.id], (asked.effort.map { _ in SolvedAnswer(recalling: own, returnsTrace: asked.returnsTrace) }, ticket))
-        }
-        return (remind(&asked, of: entries), nil)
-    }
-
-    /// Inserts memory entries as examples before the question, as many as fit into a quarter of the context.
-    ///
-    /// - Returns: The inserted entries.
-    private func remind(_ asked: inout CompletionRequest, of entries: [MemoryEntry]) -> [MemoryEntry.ID] {
-        guard case .conversation(let plain)? = asked.prompts.first else { return [] }
-        var entries = entries
-        // If the template rejects the conversation, the plan reports that later, with the reason.
-        guard !entries.isEmpty, let length = try? engine.prompt(of: plain).count else { return [] }
-        while !entries.isEmpty {
-            let reminded = asked.reminded(of: entries)
-            if case .conversation(let conversation)? = reminded.prompts.first,
-                let more = try? engine.prompt(of: conversation).count - length, more <= engine.contextLength / 4
-            {
-                asked = reminded
-                return entries.map(\.id)
-            }
-            entries.removeLast()
-        }
-        return []
-    }
-
     private func stream(_ writer: ResponseWriter, endsConnection: Bool) -> Response {
-        var headers: HTTPFields = [.contentType: "text/event-stream; charset=utf-8", .cacheControl: "no-store"]
+        var headers = HTTPFields.eventStream
         if endsConnection { headers[.connection] = "close" }
         return Response(
             status: .ok, headers: headers,
@@ -196,29 +171,6 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
                 defer { writer.ticket.cancel() }
                 try await writer.stream { try await write(Array($0.utf8)) }
             })
-    }
-
-    /// Reads the whole body.
-    ///
-    /// - Throws: `Refused` if it is too large, or if its content type is not JSON.
-    private func body(of request: Request) async throws -> [UInt8] {
-        let type = request.head.headerFields[.contentType] ?? ""
-        // A page of another site cannot make a browser send this type without a CORS preflight.
-        guard type.prefix(while: { $0 != ";" }).lowercased().filter({ $0 != " " }) == "application/json" else {
-            throw Refused(.invalid("the content type must be application/json", status: .unsupportedMediaType))
-        }
-        let message = "the request body may have at most \(limits.bodyBytes) bytes"
-        let tooLarge = Refused(.invalid(message, code: "request_too_large", status: .contentTooLarge))
-        if let length = request.head.headerFields[.contentLength], Int(length).map({ $0 > limits.bodyBytes }) ?? true { throw tooLarge }
-        do {
-            return try await request.body.collect(upTo: limits.bodyBytes)
-        } catch .tooLarge {
-            throw tooLarge
-        }
-    }
-
-    private func hasBody(_ head: HTTPRequest) -> Bool {
-        head.headerFields[.transferEncoding] != nil || (head.headerFields[.contentLength] ?? "0") != "0"
     }
 
     private func answer(_ head: HTTPRequest, _ status: HTTPResponse.Status, _ node: JSONNode, endsConnection: Bool) -> Response {

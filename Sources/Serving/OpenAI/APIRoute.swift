@@ -8,27 +8,32 @@ enum APIRoute: Hashable {
     case known(JSONNode)
     case metrics
     case answers(CompletionRequest.Endpoint)
+    case embeddings
 
+    /// - Parameter encoder: The name of the sentence encoder; nil if there is none.
     /// - Throws: `Refused` if the path is unknown, or does not allow the method.
-    init(_ head: HTTPRequest, model: ServedModelName, learns: Bool = false) throws(Refused) {
-        let path = Self.path(of: head)
+    init(_ head: HTTPRequest, model: ServedModelName, encoder: ServedModelName? = nil, learns: Bool = false) throws(Refused) {
+        let (path, served) = (Self.path(of: head), [model, encoder].compactMap(\.self))
         switch path {
         case "/health": self = .known(.object(["status": .string("ok")]))
         case "/metrics": self = .metrics
-        case "/v1/models": self = .known(.object(["object": .string("list"), "data": .array([model.json])]))
+        case "/v1/models": self = .known(.object(["object": .string("list"), "data": .array(served.map(\.json))]))
         case "/v1/completions": self = .answers(.completions)
         case "/v1/chat/completions": self = .answers(.chat)
         case "/v1/responses": self = .answers(.responses)
+        case "/v1/embeddings": self = .embeddings
         default:
             guard path.hasPrefix(Self.models) else {
                 let all = (learns ? Self.learning : "") + Self.all
                 throw Refused(.invalid("unknown path '\(path.shown)'; the paths are \(all)", code: "unknown_url", status: .notFound))
             }
             let name = String(path.dropFirst(Self.models.count))
-            guard let asked = name.removingPercentEncoding, model.isMeant(by: asked) else { throw Refused(.noModel(name)) }
+            guard let asked = name.removingPercentEncoding, let model = served.first(where: { $0.isMeant(by: asked) }) else {
+                throw Refused(.noModel(name))
+            }
             self = .known(model.json)
         }
-        let isWork = if case .answers = self { true } else { false }
+        let isWork = if case .answers = self { true } else { self == .embeddings }
         let methods: [HTTPRequest.Method] = isWork ? [.post] : [.get, .head]
         guard methods.contains(head.method) else {
             var error = APIError.invalid(
@@ -48,12 +53,14 @@ enum APIRoute: Hashable {
     static func counted(_ head: HTTPRequest) -> String? {
         let path = path(of: head)
         if path.hasPrefix(models) { return "/v1/models" }
-        return ["/health", "/metrics", "/v1/models", "/v1/completions", "/v1/chat/completions", "/v1/responses"].first { $0 == path }
+        return ["/health", "/metrics", "/v1/models", "/v1/completions", "/v1/chat/completions", "/v1/responses", "/v1/embeddings"].first {
+            $0 == path
+        }
     }
 
     private static let models = "/v1/models/"
-    private static let learning = "/v1/feedback, /v1/learning, /v1/memory/ID, "
-    private static let all = "/v1/models, /v1/completions, /v1/chat/completions, /v1/responses, /health and /metrics"
+    private static let learning = "/v1/feedback, /v1/learning, /v1/memory, /v1/questions, /v1/disputes, /v1/changes, /v1/users/NAME, "
+    private static let all = "/v1/models, /v1/completions, /v1/chat/completions, /v1/responses, /v1/embeddings, /health and /metrics"
 }
 
 extension APIError {

@@ -40,6 +40,16 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         _ engine: Engine, as model: ServedModelName, at address: ListenAddress, token: Secret?, limits: Limits, clock: any WorldClock,
         logger: Logger, journal: (any UseJournal)? = nil
     ) throws(ListeningError) {
+        try self.init(
+            engine, as: model, at: address, token: token, limits: limits, clock: clock, logger: logger, journal: journal,
+            options: ServerOptions())
+    }
+
+    /// The same with optional parts.
+    package init(
+        _ engine: Engine, as model: ServedModelName, at address: ListenAddress, token: Secret?, limits: Limits, clock: any WorldClock,
+        logger: Logger, journal: (any UseJournal)?, options: ServerOptions
+    ) throws(ListeningError) {
         guard token != nil || address.isLoopback else { throw .noToken(address) }
         (self.engine, self.address, self.logger, drain) = (engine, address, logger, limits.drain)
         var server = ServerLimits()
@@ -49,7 +59,9 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         // A body of the maximum size may arrive as slowly as 64 KiB a second.
         server.bodyTime = .seconds(max(60, limits.bodyBytes >> 16))
         responder = APIResponder(
-            engine, model: model, bearer: Bearer(token: token), limits: server, clock: clock, journal: journal, isLocal: address.isLoopback)
+            engine, model: model, bearer: Bearer(token: token, ownerToken: options.ownerToken), limits: server, clock: clock,
+            journal: journal,
+            isLocal: address.isLoopback, options: options)
     }
 
     /// Serves requests until `stop` yields or finishes, then drains the open requests.

@@ -142,6 +142,7 @@ struct ChoicesFormat: EndpointFormat {
             "id": .string(head.id), "object": .string(object), "created": .number("\(head.created)"), "model": .string(head.model),
             "choices": .array(choices), "system_fingerprint": head.fingerprint.map(JSONNode.string) ?? .null,
         ]
+        members["memory"] = head.memory
         // A conversation is one prompt, whose ids vLLM returns at the top level; the choices of both endpoints have them too.
         if isChat, isFirst, plan.asked.returnsTokenIDs { members["prompt_token_ids"] = prompt(of: 0) }
         return members

@@ -9,7 +9,7 @@ struct CompletionPlan: Sendable {
     /// The text of each prompt, for answers that echo it.
     let promptTexts: [String]
     /// Separates tool calls from text; nil if the model may call no tools.
-    let callParser: ToolCallParser?
+    var callParser: ToolCallParser?
     /// The seed of the ids of tool calls.
     let callKey: SeedTree
 
@@ -46,6 +46,7 @@ struct CompletionPlan: Sendable {
         request.continuesText = asked.endpoint == .completions
         request.scoresPrompts = asked.echoes && asked.alternatives != nil
         (request.constraint, request.spelledMarks) = (shape.constraint, shape.spelledMarks)
+        request.cacheScopes = Self.cacheScopes(of: asked, prompt: prompts[0], engine: engine)
         (self.asked, self.request, promptTexts) = (asked, request, texts)
         callParser = asked.tools.flatMap { tools in form.map { ToolCallParser(tools, form: $0) } }
         callKey = SeedTree(root: root)("calls")
@@ -53,6 +54,20 @@ struct CompletionPlan: Sendable {
 
     /// The total number of prompt tokens, with each prompt counted once.
     var promptTokens: Int { request.prompts.reduce(0) { $0 + $1.count } }
+
+    /// The partitions of the prefix cache: the users of an application share its system prompt, and nobody shares anything else.
+    private static func cacheScopes(of asked: CompletionRequest, prompt: [TokenID], engine: some GenerationEngine) -> [CacheScope] {
+        let user = asked.user ?? ""
+        guard case .conversation(var conversation) = asked.prompts[0] else { return [CacheScope(Topic.digest(["text", user]))] }
+        let opening = Array(conversation.turns.prefix { $0.speaker == .system })
+        let later = conversation.turns.dropFirst(opening.count).filter { $0.speaker == .system }
+        let application = CacheScope(Topic.digest(["chat", conversation.tools ?? "", conversation.arguments ?? ""] + opening.map(\.text)))
+        if user.isEmpty && later.isEmpty { return [application] }
+        conversation.turns = opening + [ConversationTurn(.user, "\u{E000}")]
+        // If the template rejects that short conversation, the user shares nothing.
+        let shared = zip(prompt, (try? engine.prompt(of: conversation)) ?? []).prefix { $0 == $1 }.count
+        return [application, CacheScope(Topic.digest([application.name, user] + later.map(\.text)), from: shared)]
+    }
 
     private static func tokens(
         of prompt: CompletionRequest.Prompt, called name: String, engine: some GenerationEngine

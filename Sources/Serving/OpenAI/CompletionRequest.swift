@@ -63,7 +63,7 @@ struct CompletionRequest: Sendable, Hashable {
     var effort: Effort?
     /// Whether the response includes the solver's trace.
     var returnsTrace = false
-    /// The end user, if the request names one; it does not affect the answer.
+    /// The end user, if the request names one; it selects the memory's entries and a partition of the prefix cache.
     var user: String?
     /// The request parameters that a response of `responses` echoes.
     var repeated: [String: JSONNode] = [:]

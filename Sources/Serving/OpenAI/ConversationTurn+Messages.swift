@@ -3,10 +3,10 @@ import Texts
 
 // The parameter `messages`.
 extension ConversationTurn {
-    /// Fields of a message that never reach a model.
-    private static let ignored = ["type", "annotations"]
+    /// Fields of a message that never reach a model; OpenAI's Python client adds `parsed`.
+    private static let ignored = ["type", "annotations", "parsed"]
     /// Fields of a content part that never reach a model.
-    private static let ignoredInParts = ["annotations", "cache_control", "logprobs", "prompt_cache_breakpoint"]
+    private static let ignoredInParts = ["annotations", "cache_control", "logprobs", "parsed", "prompt_cache_breakpoint"]
 
     /// Parses the messages of a `chat/completions` request.
     static func messages(_ fields: inout RequestFields) throws(APIError) -> [ConversationTurn] {

@@ -11,14 +11,13 @@ struct ResponseWriter: Sendable {
     private let keepsScores: Bool
     private let promptTokens: Int
     private let counts: ServedCounts
-    /// Called with the texts of all sequences once all have finished.
-    private let ended: @Sendable ([String]) -> Void
+    /// Called before the first event of a stream.
+    var began: @Sendable () -> Void = {}
+    /// Called once with all sequences: before the client sees their end, or after it has stopped their stream.
+    var ended: @Sendable ([SequenceOutput]) -> Void = { _ in }
 
-    init(
-        _ form: any EndpointFormat, of plan: CompletionPlan, ticket: GenerationTicket, counts: ServedCounts,
-        ended: @escaping @Sendable ([String]) -> Void = { _ in }
-    ) {
-        (self.form, self.ticket, self.counts, self.ended) = (form, ticket, counts, ended)
+    init(_ form: any EndpointFormat, of plan: CompletionPlan, ticket: GenerationTicket, counts: ServedCounts) {
+        (self.form, self.ticket, self.counts) = (form, ticket, counts)
         (keepsScores, promptTokens) = (plan.asked.alternatives != nil, plan.promptTokens)
         sequences = (0..<plan.request.sequences).map { index in
             SequenceOutput(
@@ -35,7 +34,7 @@ struct ResponseWriter: Sendable {
         defer { count(sequences) }
         for await event in ticket.events { _ = sequences[event.sequence].take(event, keepsScores: keepsScores) }
         guard sequences.allSatisfy({ $0.reason != nil }) else { throw .stopping }
-        ended(sequences.map(\.text))
+        ended(sequences)
         return form.whole(sequences)
     }
 
@@ -43,18 +42,25 @@ struct ResponseWriter: Sendable {
     ///
     /// - Parameter write: Receives one event at a time; an error that it throws ends the stream.
     func stream(_ write: (String) async throws -> Void) async throws {
-        var (form, sequences) = (form, sequences)
-        defer { count(sequences) }
+        var (form, sequences, open) = (form, sequences, sequences.count)
+        began()
+        defer {
+            count(sequences)
+            if open > 0 { ended(sequences) }
+        }
         for event in form.begin() { try await write(event) }
         for await event in ticket.events {
             let delta = sequences[event.sequence].take(event, keepsScores: keepsScores)
+            if delta.reason != nil {
+                open -= 1
+                if open == 0 { ended(sequences) }
+            }
             for event in form.encode(delta) { try await write(event) }
         }
-        guard sequences.allSatisfy({ $0.reason != nil }) else {
+        guard open == 0 else {
             try await write(form.failure(.stopping))
             throw ConnectionEnded()
         }
-        ended(sequences.map(\.text))
         for event in form.end(sequences) { try await write(event) }
     }
 
@@ -101,4 +107,6 @@ struct ResponseMetadata: Sendable {
     let cachedTokens: @Sendable () -> Int
     /// The solver's result, if the request has a reasoning effort.
     var solved: SolvedAnswer?
+    /// The description of the memory entry that answers; nil if the model does.
+    var memory: JSONNode?
 }

@@ -19,7 +19,7 @@ struct ResponsesFormat: EndpointFormat {
 
     func whole(_ sequences: [SequenceOutput]) -> JSONNode {
         var form = self
-        _ = sequences.first.map { form.encode($0.parts, isEnd: true) }
+        _ = sequences.first.map { form.encode($0.parts, end: $0.reason) }
         return form.response(sequences.first)
     }
 
@@ -28,7 +28,7 @@ struct ResponsesFormat: EndpointFormat {
         return [event("response.created", ["response": response]), event("response.in_progress", ["response": response])]
     }
 
-    mutating func encode(_ delta: SequenceDelta) -> [String] { encode(delta.parts, isEnd: delta.reason != nil) }
+    mutating func encode(_ delta: SequenceDelta) -> [String] { encode(delta.parts, end: delta.reason) }
 
     mutating func end(_ sequences: [SequenceOutput]) -> [String] {
         let isCut = sequences.first?.reason == .length
@@ -42,7 +42,7 @@ struct ResponsesFormat: EndpointFormat {
     /// The events for new output.
     ///
     /// At the end, the last message is completed, and an empty one is added if there is no item.
-    private mutating func encode(_ parts: [OutputPart], isEnd: Bool) -> [String] {
+    private mutating func encode(_ parts: [OutputPart], end: StopReason?) -> [String] {
         var events: [String] = []
         for part in parts {
             switch part {
@@ -53,9 +53,9 @@ struct ResponsesFormat: EndpointFormat {
             case .call(let call): events += close() + encode(call)
             }
         }
-        if isEnd {
+        if let end {
             if items.isEmpty { events += open() }
-            events += close()
+            events += close(isCut: end == .length)
         }
         return events
     }
@@ -72,10 +72,10 @@ struct ResponsesFormat: EndpointFormat {
     }
 
     /// Completes the open message.
-    private mutating func close() -> [String] {
+    private mutating func close(isCut: Bool = false) -> [String] {
         guard let message else { return [] }
         let content = Self.content(message.text)
-        let item = JSONNode.object(item("completed", content: [content]))
+        let item = JSONNode.object(item(isCut ? "incomplete" : "completed", content: [content]))
         defer {
             items.append(item)
             self.message = nil
@@ -116,7 +116,7 @@ struct ResponsesFormat: EndpointFormat {
     }
 
     private static func content(_ text: String) -> JSONNode {
-        .object(["type": .string("output_text"), "text": .string(text), "annotations": .array([])])
+        .object(["type": .string("output_text"), "text": .string(text), "annotations": .array([]), "logprobs": .array([])])
     }
 
     /// The members of an event about the open message.
@@ -143,6 +143,7 @@ struct ResponsesFormat: EndpointFormat {
             "truncation": .string("disabled"),
         ]
         members.merge(asked.repeated) { $1 }
+        members["memory"] = head.memory
         if let sequence {
             let reasoning = head.solved?.reasoningTokens ?? 0
             let (input, output) = (head.plan.promptTokens, reasoning + sequence.tokens.count)

@@ -13,7 +13,7 @@ struct FeedbackRequest: Sendable, Hashable {
     let statement: Feedback.Statement
 
     /// The maximum size of a correction in bytes.
-    private static let longestCorrection = 64 << 10
+    private static let longestCorrection = EntryDraft.longestText
     private static let kinds = ["verdict", "rating", "correction", "preferred"]
 
     /// - Throws: If the body is malformed, or does not have exactly one kind of feedback.
@@ -45,7 +45,7 @@ struct FeedbackRequest: Sendable, Hashable {
             statement = .verdict(isRight: isRight)
         case "rating": statement = .rating(try fields.number(kind, in: 0...1) ?? 0)
         case "correction":
-            let text = try fields.string(kind) ?? ""
+            let text = try Self.correction(fields.node(kind) ?? .null)
             guard !text.collapsingSpace.isEmpty, text.utf8.count <= Self.longestCorrection else {
                 throw .invalid(
                     "'correction' has \(text.utf8.count) bytes; send the complete right answer, of 1 to \(Self.longestCorrection) bytes",
@@ -63,6 +63,52 @@ struct FeedbackRequest: Sendable, Hashable {
         }
         (answer, self.choice) = (id, preferred ?? choice ?? 0)
         try fields.refuseRest()
+    }
+
+    /// Passes the feedback to a journal, and returns the body of the response.
+    func send(to journal: any UseJournal, at time: Double) async throws(APIError) -> JSONNode {
+        let receipt: FeedbackReceipt
+        do {
+            if let journal = journal as? any ConversationJournal {
+                guard let recorded = try await journal.answer(answer) else { throw FeedbackRefusal.unknownAnswer(answer) }
+                let author = try author(of: recorded.inquiry, isPrivate: journal.isPrivate)
+                if case .correction(let text) = statement, let misfit = AnswerShape(of: recorded.inquiry).misfit(text) {
+                    throw APIError.invalid(
+                        "'correction' \(misfit); send an answer that the request admits", parameter: "correction", code: "invalid_value")
+                }
+                receipt = try await journal.receive(Feedback(on: answer, choice: choice, by: author, at: time, statement))
+            } else {
+                receipt = FeedbackReceipt(
+                    isConfirmed: try await journal.take(Feedback(on: answer, choice: choice, by: user ?? "", at: time, statement)))
+            }
+        } catch {
+            throw error as? APIError ?? .refusal(error as? FeedbackRefusal ?? .failed("\(error)"))
+        }
+        var kept: [String: JSONNode] = ["object": .string("feedback"), "id": .string(answer), "status": .string("kept")]
+        (kept["confirmed"], kept["remembered"]) = (receipt.isConfirmed.map(JSONNode.bool), receipt.isRemembered.map(JSONNode.bool))
+        return .object(kept)
+    }
+
+    /// Returns the user whom the feedback is ascribed to; a private answer takes feedback only from its own user.
+    private func author(of inquiry: Inquiry, isPrivate: Bool) throws(APIError) -> String {
+        guard inquiry.isPrivate else {
+            guard isPrivate else { return user ?? "" }
+            throw .invalid(
+                "the memory is private, and this answer belongs to no user; send 'user' with the question, and give feedback on that answer",
+                parameter: "id", code: "no_user")
+        }
+        guard [nil, "", inquiry.user].contains(user) else { throw .refusal(.unknownAnswer(answer)) }
+        return inquiry.user
+    }
+
+    /// Parses a text, or an assistant's message with `content` or `tool_calls`, whose calls become text in the tagged form.
+    private static func correction(_ node: JSONNode) throws(APIError) -> String {
+        if case .string(let text) = node { return text }
+        guard case .object(let members) = node, members["content"] ?? members["tool_calls"] != nil else {
+            throw .wrongType("correction", is: node, expected: "a string, or an assistant's message with 'content' or 'tool_calls'")
+        }
+        let turn = try ConversationTurn(.object(members.merging(["role": .string("assistant")]) { $1 }), at: "correction")
+        return ToolCall.text(turn.text, calling: turn.calls)
     }
 }
 

@@ -24,7 +24,8 @@ struct SolvedAnswer: Sendable {
         guard case .conversation(var conversation)? = asked.prompts.first, let last = conversation.turns.popLast() else {
             preconditionFailure("an effort was asked for without a conversation")
         }
-        let policy = EnginePolicy(engine, name: asked.model, after: conversation)
+        var policy = EnginePolicy(engine, name: asked.model, after: conversation)
+        policy.cacheScopes = plan.request.cacheScopes
         let means =
             if let journal {
                 SolvingMeans(

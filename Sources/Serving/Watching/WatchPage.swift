@@ -7,7 +7,7 @@ import WebServer
 
 /// The web page that shows how a served model learns, and the routes that supply its data.
 ///
-/// The page's files are public. Reading or changing its data needs the server's token, if there is one.
+/// The page's files are public. Reading or changing its data needs the owner's token, or else the clients' token if there is one.
 final class WatchPage: Sendable {
     /// The number of polls without a change after which an event stream sends a keep-alive comment.
     ///
@@ -33,56 +33,48 @@ final class WatchPage: Sendable {
     /// - Parameters:
     ///   - isLocal: Whether the server listens on loopback.
     ///   - pause: Waits until the next poll of the report; one second, except in tests.
-    init(bearer: Bearer, isLocal: Bool, pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }) {
-        (self.bearer, self.pause, site) = (bearer, pause, SiteGuard(isLocal: isLocal))
+    init(
+        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(),
+        pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }
+    ) {
+        (self.bearer, self.pause, site) = (bearer, pause, SiteGuard(isLocal: isLocal, origins: origins))
     }
 
     /// Responds to a request; nil if its path does not belong to the page.
-    ///
-    /// - Parameter body: Reads the request body; throws `Refused` if it is too large, or if its content type is not JSON.
-    func answer(
-        to head: HTTPRequest, about journal: any UseJournal, body: () async throws -> [UInt8]
-    ) async throws -> Response? {
-        guard let part = Part(head.barePath) else { return nil }
+    func answer(to request: Request, about journal: any UseJournal, limits: ServerLimits) async throws -> Response? {
+        let head = request.head
+        guard let route = PageRoute(head.barePath) else { return nil }
         do {
-            try site.checkHost(of: head)
-            guard part.isPublic || bearer.admits(head) else { throw Refused(.unauthorized) }
-            guard part.methods.contains(head.method) else { throw Refused(.wrongMethod(of: head, allowed: part.methods)) }
-            if !part.methods.contains(.get) { try site.checkOrigin(of: head) }
-            switch part {
-            case .text(let text, let type): return answer(head, .ok, text, [.contentType: type])
+            if !bearer.guardsOwner { try site.checkHost(of: head) }
+            if !route.isPublic { try bearer.checkOwner(head) }
+            guard route.methods.contains(head.method) else { throw Refused(.wrongMethod(of: head, allowed: route.methods)) }
+            if ![.get, .head].contains(head.method) { try site.checkOrigin(of: head) }
+            let memory = MemoryRoutes(journal: journal, request: request, limits: limits)
+            switch route {
+            case .file(let text, let type): return answer(head, .ok, text, [.contentType: type])
             case .report: return answer(head, .ok, try Self.json(of: await journal.report()))
-            case .entries: return answer(head, .ok, try Self.json(of: try await memory(of: journal, asked: head)))
-            case .events:
-                var response = answer(head, .ok, "", [.contentType: "text/event-stream; charset=utf-8"])
-                response.headers[.contentLength] = nil
-                response.body = head.method == .get ? events(about: journal) : ResponseBody { _ in }
-                return response
-            case .rollback: return answer(head, .ok, try await rollBack(journal, asked: try await body()).text)
-            case .entry(let name):
-                let body = try await body()
-                let changed =
-                    try await head.method == .delete ? forget(name, in: journal, asked: body) : overwrite(name, in: journal, with: body)
-                return answer(head, .ok, changed.text)
+            case .events: return stream(head, (.eventStream, events(about: journal)))
+            case .exportFile: return stream(head, try memory.export())
+            case .rollback:
+                try await request.refuseFields(within: limits)
+                return answer(head, .ok, try await rollBack(journal).text)
+            default: return try await memory.json(for: route).map { answer(head, .ok, $0) }
             }
         } catch let refused as Refused {
             return answer(head, refused.error, endsConnection: refused.endsConnection)
-        } catch let error as APIError {
-            return answer(head, error, endsConnection: head.endsConnection)
+        } catch let error where !(error is BodyFault || error is CancellationError) {
+            let refusal =
+                switch error {
+                case let error as APIError: error
+                case let refusal as MemoryRefusal: APIError.refusal(refusal)
+                default: APIError.refusal(error as? FeedbackRefusal ?? .failed("\(error)"))
+                }
+            return answer(head, refusal, endsConnection: head.endsConnection)
         }
     }
 
     /// Ends each event stream at its next poll, so that draining does not wait for them.
     func close() { isClosed.withLock { $0 = true } }
-
-    /// The request's path as a metric label; nil if it does not belong to the page.
-    static func counted(_ head: HTTPRequest) -> String? {
-        switch Part(head.barePath) {
-        case nil: nil
-        case .entry: "/v1/memory"
-        default: String(head.barePath)
-        }
-    }
 
     /// A stream of the current report, and of each changed one.
     private func events(about journal: any UseJournal) -> ResponseBody {
@@ -105,69 +97,21 @@ final class WatchPage: Sendable {
         }
     }
 
-    /// Lists memory entries.
-    ///
-    /// In the URL, `query` has words to search for in their questions, and `before` is an upper bound of their ids.
-    private func memory(of journal: any UseJournal, asked head: HTTPRequest) async throws(APIError) -> [MemoryEntry] {
-        let items = URLComponents(string: head.path ?? "")?.queryItems ?? []
-        if let other = items.first(where: { !["query", "before", "limit"].contains($0.name) }) {
-            throw .invalid("unknown query parameter '\(other.name.shown)'; use query, before or limit", parameter: other.name)
-        }
-        func number(_ name: String) throws(APIError) -> Int? {
-            guard let text = items.first(where: { $0.name == name })?.value else { return nil }
-            guard let number = Int(text), number > 0 else {
-                throw .invalid("'\(name)' is '\(text.shown)'; send a positive integer", parameter: name)
-            }
-            return number
-        }
-        let (before, limit) = (try number("before"), try number("limit") ?? 100)
-        let query = items.first { $0.name == "query" }?.value
-        do {
-            return try await journal.memory(with: query, before: before.map(MemoryEntry.ID.init), atMost: min(limit, 1000))
-        } catch {
-            throw .refusal(error)
-        }
-    }
-
-    private func rollBack(_ journal: any UseJournal, asked body: [UInt8]) async throws(APIError) -> JSONNode {
-        try Self.refuseFields(in: body)
-        let weights: String?
-        do { weights = try await journal.rollBack() } catch { throw .refusal(error) }
-        guard let weights else {
-            throw .invalid("there are no earlier weights to roll back to", code: "no_earlier_weights", status: .conflict)
+    private func rollBack(_ journal: any UseJournal) async throws -> JSONNode {
+        guard let weights = try await journal.rollBack() else {
+            throw APIError.invalid("there are no earlier weights to roll back to", code: "no_earlier_weights", status: .conflict)
         }
         return .object(["weights": .string(weights)])
     }
 
-    private func overwrite(_ name: String, in journal: any UseJournal, with body: [UInt8]) async throws(APIError) -> JSONNode {
-        var fields = try RequestFields(body)
-        guard let answer = try fields.string("answer"), answer.contains(where: { !$0.isWhitespace }) else {
-            throw .invalid("'answer' must contain the right answer; use DELETE to forget an entry", parameter: "answer")
-        }
-        try fields.refuseRest()
-        return .object(["id": .number("\(try await change(name, in: journal, to: answer))"), "answer": .string(answer)])
+    private func stream(_ head: HTTPRequest, _ content: (fields: HTTPFields, body: ResponseBody)) -> Response {
+        var response = answer(head, .ok, "", content.fields)
+        response.headers[.contentLength] = nil
+        response.body = head.method == .get ? content.body : ResponseBody { _ in }
+        return response
     }
 
-    private func forget(_ name: String, in journal: any UseJournal, asked body: [UInt8]) async throws(APIError) -> JSONNode {
-        try Self.refuseFields(in: body)
-        return .object(["id": .number("\(try await change(name, in: journal, to: nil))"), "deleted": .bool(true)])
-    }
-
-    private func change(_ name: String, in journal: any UseJournal, to answer: String?) async throws(APIError) -> MemoryEntry.ID {
-        let absent = APIError.invalid("the memory has no entry '\(name.shown)'", code: "no_entry", status: .notFound)
-        guard let id = MemoryEntry.ID(name) else { throw absent }
-        let isThere: Bool
-        do { isThere = try await journal.overwrite(id, with: answer) } catch { throw .refusal(error) }
-        guard isThere else { throw absent }
-        return id
-    }
-
-    /// Rejects a body that has any parameter.
-    private static func refuseFields(in body: [UInt8]) throws(APIError) {
-        if !body.isEmpty { try RequestFields(body).refuseRest() }
-    }
-
-    private static func json(of report: some Encodable) throws -> String {
+    static func json(of report: some Encodable) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return String(decoding: try encoder.encode(report), as: UTF8.self)
@@ -195,45 +139,6 @@ final class WatchPage: Sendable {
         ].compactMap { name, value in HTTPField.Name(name).map { HTTPField(name: $0, value: value) } })
 }
 
-/// A route of the page.
-private enum Part {
-    case text(String, type: String)
-    case report
-    case entries
-    case events
-    case rollback
-    /// A memory entry, with its id as the path spells it.
-    case entry(String)
-
-    private static let memory = "/v1/memory/"
-
-    init?(_ path: Substring) {
-        switch path {
-        case "/": self = .text(WatchPage.html, type: "text/html; charset=utf-8")
-        case "/watch.css": self = .text(WatchPage.css, type: "text/css; charset=utf-8")
-        case "/watch.js": self = .text(WatchPage.javaScript, type: "text/javascript; charset=utf-8")
-        case "/v1/learning": self = .report
-        case "/v1/memory": self = .entries
-        case "/v1/learning/events": self = .events
-        case "/v1/learning/rollback": self = .rollback
-        default:
-            guard path.hasPrefix(Self.memory) else { return nil }
-            self = .entry(String(path.dropFirst(Self.memory.count)))
-        }
-    }
-
-    /// Whether it is a static file, which needs no token.
-    var isPublic: Bool { if case .text = self { true } else { false } }
-
-    var methods: [HTTPRequest.Method] {
-        switch self {
-        case .text, .report, .entries, .events: [.get, .head]
-        case .rollback: [.post]
-        case .entry: [.patch, .post, .delete]
-        }
-    }
-}
-
 extension APIError {
     /// The error for a method that the path does not allow.
     static func wrongMethod(of head: HTTPRequest, allowed: [HTTPRequest.Method]) -> Self {
@@ -248,8 +153,7 @@ extension APIError {
         switch refusal {
         case .unknownAnswer(let id):
             return invalid(
-                "unknown answer id '\(id.shown)'; send the 'id' of a single-turn answer from /v1/chat/completions or "
-                    + "/v1/responses",
+                "unknown answer id '\(id.shown)'; send the 'id' of an answer from /v1/chat/completions or /v1/responses",
                 parameter: "id", code: "unknown_answer", status: .notFound)
         case .noChoice(let choice, let count):
             return invalid(
@@ -260,7 +164,9 @@ extension APIError {
                 parameter: "preferred", code: "nothing_to_prefer")
         case .tooMuch(let seconds):
             return APIError(
-                status: .tooManyRequests, message: "the rate limit for feedback is exceeded; try again in \(seconds) s",
+                status: .tooManyRequests,
+                message:
+                    "this 'user' has reached the rate limit for feedback, which all requests without one share; try again in \(seconds) s",
                 type: "rate_limit_error",
                 code: "rate_limit_exceeded", retryAfter: seconds)
         case .failed(let reason):

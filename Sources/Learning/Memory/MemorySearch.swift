@@ -1,0 +1,123 @@
+import Autodidact
+import Composition
+import Embeddings
+import RunStore
+import Synchronization
+
+/// The way from a question to the entries that may answer it or be examples for it.
+///
+/// Every path asks only for the asker's own audiences, and nothing else in the server reads entries for a request.
+final class MemorySearch: Sendable {
+    /// The entries for one question.
+    struct Finding {
+        var matches: [Recollection.Match] = []
+        /// Entries of other questions, the most similar first.
+        var nearest: [MemoryPreview.Neighbour] = []
+        /// Those of `nearest` that are similar enough to be examples, whatever their standing.
+        var similar: [MemoryEntry] = []
+        var threshold: Double?
+    }
+
+    let writer: JournalWriter
+    let isPrivate: Bool
+    /// Nil without a sentence encoder.
+    let meanings: MeaningSearch?
+    private let notify: @Sendable (String) -> Void
+    private let state = Mutex<(fault: String?, wanted: [MemoryEntry.ID])>((nil, []))
+
+    /// The most examples in a prompt, and the entries that are read to find them.
+    private static let most = (examples: 4, neighbours: 16)
+
+    /// - Parameter notify: Receives a message when the search begins to fail.
+    init(
+        _ writer: JournalWriter, isPrivate: Bool = false, meanings: MeaningSearch? = nil,
+        notify: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
+        (self.writer, self.isPrivate, self.meanings, self.notify) = (writer, isPrivate, meanings, notify)
+    }
+
+    /// Returns the entries for a request; none if the search fails, since the model can still answer.
+    func recollection(for inquiry: Inquiry) async -> Recollection {
+        let found = await noting { try await finding(for: inquiry.topic, asker: inquiry.asker, joined: Self.joined(inquiry)) } ?? Finding()
+        let untried = found.similar.filter { $0.standing == .onTrial }.map(\.id)
+        state.withLock { $0.wanted = Array(($0.wanted.filter { !untried.contains($0) } + untried.reversed()).suffix(Self.most.neighbours)) }
+        return Recollection(
+            matches: found.matches, examples: Array(found.similar.filter { $0.standing == .admitted }.prefix(Self.most.examples)))
+    }
+
+    /// Returns the entries with the very question of a request.
+    func exactEntries(for inquiry: Inquiry) throws -> [MemoryEntry] {
+        try writer.store.entries(answering: inquiry.topic, for: inquiry.asker, joined: Self.joined(inquiry), isPrivate: isPrivate)
+    }
+
+    /// Returns the entries of the same question, or else those of similar ones.
+    func finding(for topic: Topic, asker: Audience, joined: Topic? = nil) async throws -> Finding {
+        let exact = try writer.store.entries(answering: topic, for: asker, joined: joined, isPrivate: isPrivate)
+        guard exact.isEmpty, topic.standsAlone else { return Finding(matches: exact.map { Recollection.Match($0) }) }
+        return try await neighbours(of: topic, asker: asker)
+    }
+
+    /// Returns the entries of other questions near a topic's.
+    ///
+    /// - Parameter byMeaning: Whether the sentence encoder is used, if there is one; otherwise shared words count.
+    func neighbours(of topic: Topic, asker: Audience, byMeaning: Bool = true) async throws -> Finding {
+        let store = writer.store
+        guard byMeaning, let meanings, let result = try await meanings.search(topic, for: asker, neighbours: Self.most.neighbours) else {
+            let alike = try store.examples(like: topic, for: asker, isPrivate: isPrivate, atMost: Self.most.neighbours)
+            return Finding(
+                nearest: alike.map { .init($0, similarity: nil) }, similar: alike.filter { $0.isLike(topic.question) && !$0.hasCalls })
+        }
+        var found = Finding(threshold: Double(result.threshold))
+        func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try store.entry(id).flatMap { meanings.isSearched($0) ? $0 : nil } }
+        // The arguments of a call come from the words of its own question.
+        if let match = result.match, let entry = try entry(match.id), !entry.hasCalls, try !store.isRejected(entry.answer, for: topic) {
+            found.matches = [Recollection.Match(entry, similarity: Double(match.similarity))]
+        }
+        for neighbour in result.neighbours {
+            guard let entry = try entry(neighbour.id), !entry.isAsked(by: topic.question) else { continue }
+            found.nearest.append(.init(entry, similarity: Double(neighbour.similarity)))
+            if neighbour.isExample, entry.format == topic.format, !entry.hasCalls, try !store.isJoined(entry.id) {
+                found.similar.append(entry)
+            }
+        }
+        return found
+    }
+
+    /// Brings changed entries into the index of embeddings, up to `count` of them after a bulk change.
+    func catchUp(atMost count: Int) async {
+        if let meanings, meanings.changes.backlog > 0 { await noting { try await meanings.catchUp(atMost: count) } }
+    }
+
+    /// Removes and returns an untried entry that a request could have used as an example.
+    func takeWanted() -> MemoryEntry.ID? { state.withLock { $0.wanted.popLast() } }
+
+    /// The search's fault or backlog as a sentence; nil if there is none.
+    var warning: String? {
+        let backlog = meanings?.changes.backlog ?? 0
+        return state.withLock { $0.fault } ?? (backlog == 0 ? nil : "entries that are not yet found by meaning: \(backlog)")
+    }
+
+    /// Runs a step of the search, and reports its failure once.
+    @discardableResult
+    private func noting<Result>(_ step: () async throws -> Result) async -> Result? {
+        do {
+            let result = try await step()
+            state.withLock { $0.fault = nil }
+            return result
+        } catch {
+            if Task.isCancelled { return nil }
+            let fault = "the memory cannot be searched, so the model answers without it: \(errorMessage(for: error))"
+            if state.withLock({ exchange(&$0.fault, with: fault) }) != fault { notify(fault) }
+            return nil
+        }
+    }
+
+    /// The topic under which an earlier format filed a question of several paragraphs; nil for other questions.
+    private static func joined(_ inquiry: Inquiry) -> Topic? {
+        inquiry.isSingleTurn && inquiry.question.contains("\n\n") ? Inquiry(joined: inquiry.joined).topic : nil
+    }
+}
+
+extension MemoryEntry {
+    fileprivate var hasCalls: Bool { !ToolCall.split(answer).calls.isEmpty }
+}

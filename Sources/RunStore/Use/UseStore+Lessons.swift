@@ -1,0 +1,158 @@
+package import Autodidact
+import Foundation
+import SQLiteAccess
+
+/// The counts of a store's use.
+package struct UseTally: Sendable, Hashable {
+    /// All answers so far, also those that were deleted.
+    package let answers: Int
+    package let feedback: Int
+    package let entries: Int
+    package let disputed: Int
+    /// The lessons that may train the weights, and those of them that no run has learned yet.
+    package let lessons: Int
+    package let waiting: Int
+    /// The changes that wait for the owner's word.
+    package let proposals: Int
+}
+
+/// A lesson as a conversation with its right answer.
+package struct ConversationLesson: Sendable, Hashable {
+    package let conversation: AskedConversation
+    /// The answer, with its tool calls in the tagged form.
+    package let answer: String
+    /// The probability that the answer is right.
+    package let certainty: Double
+
+    package init(_ conversation: AskedConversation, answer: String, certainty: Double) {
+        (self.conversation, self.answer, self.certainty) = (conversation, answer, certainty)
+    }
+}
+
+/// The lessons, and the questions that wait for the owner.
+extension UseStore {
+    package func tally() throws(StoreError) -> UseTally {
+        try read("count answers") { editor in
+            let sql = """
+                SELECT *, (SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = 'answer') AS answers,
+                    (SELECT count(*) FROM change WHERE state = 'proposed') AS proposals
+                FROM tally
+                """
+            guard let reader = try editor.db.row(sql).map(editor.reader) else {
+                throw StoreError.damagedRecord(file: path, record: "the counts", reason: "they are missing")
+            }
+            return UseTally(
+                answers: try reader.value("answers"), feedback: try reader.value("feedback"), entries: try reader.value("entries"),
+                disputed: try reader.value("disputed"), lessons: try reader.value("lessons"), waiting: try reader.value("waiting"),
+                proposals: try reader.value("proposals"))
+        }
+    }
+
+    /// Sets whether only the owner's entries may train the weights, or also the feedback that users gave to a whole application.
+    package func train(onlyOnOwnersEntries: Bool) throws(StoreError) {
+        let least: TopicEditor.Teacher = onlyOnOwnersEntries ? .owner : .users
+        try edit("choose the lessons") { try $0.db.run("UPDATE tally SET least_teacher = ?", [least.rawValue]) }
+    }
+
+    /// The lessons that changed last first, private ones too.
+    package func lessons(last count: Int) throws(StoreError) -> [UseReport.Lesson] {
+        try read("read lessons") { editor in
+            try editor.db.rows("SELECT * FROM topic WHERE taught IS NOT NULL ORDER BY time DESC LIMIT ?", [count]).map { row in
+                let reader = editor.reader(row)
+                return UseReport.Lesson(
+                    question: try reader.text("question"), right: try reader.text("taught"), wrong: try reader.optionalText("avoided"),
+                    certainty: try reader.value("certainty"), people: try reader.value("people"), time: try reader.value("time"),
+                    since: try reader.value("since"), isSaidRight: try reader.value("is_said_right"))
+            }
+        }
+    }
+
+    /// The newest lessons that may train the weights, the oldest first, each in the conversation in which it was served.
+    ///
+    /// Users' lessons are weighed with their present reliability. A lesson whose system message is unknown is left out.
+    package func conversationLessons(last count: Int) throws(StoreError) -> [ConversationLesson] {
+        try read("read lessons") { editor in
+            let sql =
+                "SELECT * FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally) ORDER BY time DESC LIMIT ?"
+            return try editor.db.rows(sql, [count]).reversed().compactMap { row in
+                let reader = editor.reader(row), key: Int64 = try reader.value("key")
+                guard let conversation = try editor.conversation(of: row) else { return nil }
+                if try reader.value("teacher") == TopicEditor.Teacher.owner.rawValue {
+                    return ConversationLesson(conversation, answer: try reader.text("taught"), certainty: 1)
+                }
+                guard let lesson = try TopicClaims(of: key, in: editor, reweighing: true).lesson, let right = lesson.right else {
+                    return nil
+                }
+                return ConversationLesson(conversation, answer: right, certainty: lesson.certainty)
+            }
+        }
+    }
+
+    /// The questions on which users disagree, the newest first.
+    package func disputedQuestions(last count: Int) throws(StoreError) -> [String] {
+        try read("read disputes") { editor in try editor.db.rows(Self.disputed, [count]).map { try reader($0).text("question") } }
+    }
+
+    /// The same, with the responses that users are for and against.
+    package func disputes(last count: Int) throws(StoreError) -> [Dispute] {
+        try read("read disputes") { editor in
+            try editor.db.rows(Self.disputed, [count]).map { row in
+                let statements = try TopicClaims(of: try reader(row).value("key"), in: editor, reweighing: false).statements
+                let sides = Dictionary(grouping: statements) { Topic.digest(ofResponse: $0.response) }.values.map { said in
+                    let latest = Dictionary(said.map { ($0.user, $0.support) }) { $1 }.values
+                    return Dispute.Side(answer: said[0].response, right: latest.count { $0 > 0 }, wrong: latest.count { $0 < 0 })
+                }
+                let endorsed = sides.filter { $0.right > 0 }.sorted { ($1.right, $0.answer) < ($0.right, $1.answer) }
+                return Dispute(id: try reader(row).value("digest"), topic: try editor.topic(in: row), answers: endorsed)
+            }
+        }
+    }
+
+    /// The topic of a dispute; nil if there is no dispute of this id.
+    package func topic(ofDispute id: String) throws(StoreError) -> Topic? {
+        try read("read disputes") {
+            try $0.db.row("SELECT * FROM topic WHERE digest = ? AND disputed IS NOT NULL", [id]).map($0.topic(in:))
+        }
+    }
+
+    /// The questions that wait for the owner, the most frequent first.
+    package func openQuestions(_ kind: OpenQuestion.Kind, atMost count: Int) throws(StoreError) -> [OpenQuestion] {
+        try read("read open questions") { editor in
+            let sql = """
+                SELECT answer.*, count, (SELECT text FROM feedback WHERE answer = latest AND text IS NOT NULL ORDER BY key DESC) AS correction
+                FROM (SELECT count(*) AS count, max(key) AS latest FROM answer WHERE is_\(kind.rawValue) GROUP BY wording
+                    ORDER BY count DESC, latest DESC LIMIT ?)
+                JOIN answer ON key = latest ORDER BY count DESC, latest DESC
+                """
+            return try editor.db.rows(sql, [count]).map { row in
+                let reader = reader(row)
+                var question = OpenQuestion(
+                    id: try reader.value("wording"), count: try reader.value("count"), latest: try editor.answer(in: row))
+                question.correction = try reader.optionalText("correction")
+                return question
+            }
+        }
+    }
+
+    private static let disputed = "SELECT * FROM topic WHERE disputed IS NOT NULL ORDER BY disputed DESC LIMIT ?"
+}
+
+extension TopicEditor {
+    /// The conversation in which a topic was last judged, or else the topic under its application's system message; nil if that is unknown.
+    fileprivate func conversation(of row: Row) throws -> AskedConversation? {
+        let judged = """
+            SELECT answer.* FROM statement JOIN answer ON answer.key = statement.answer
+            WHERE statement.topic = ? AND is_for = 1 AND set_aside IS NULL AND answer.topic = ? ORDER BY statement.time DESC LIMIT 1
+            """
+        if let served = try db.row(judged, [row["key"], row["digest"]]) { return try answer(in: served).inquiry.conversation }
+        let topic = try topic(in: row), turns = topic.dialogue ?? [ConversationTurn(.user, topic.question)]
+        guard let application = topic.audience.application, application != Audience.withoutSystem else { return AskedConversation(turns) }
+        let context: RequestContext? = try db.row(
+            "SELECT content FROM context WHERE application = ? ORDER BY rowid DESC LIMIT 1", [application]
+        )
+        .flatMap { try reader($0).decoded("content") }
+        return context.map {
+            AskedConversation($0.system.map { ConversationTurn(.system, $0) } + turns, tools: $0.tools, arguments: $0.arguments)
+        }
+    }
+}

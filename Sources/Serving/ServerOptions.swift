@@ -1,0 +1,78 @@
+package import Autodidact
+import Foundation
+import HTTPTypes
+import Texts
+import WebServer
+
+/// The optional parts of an API server.
+package struct ServerOptions: Sendable {
+    /// The token that alone can read and edit the memory; nil to let the clients' token do that.
+    package var ownerToken: Secret?
+    package var origins = AllowedOrigins()
+    /// The model behind `/v1/embeddings`; nil if there is none.
+    package var encoder: (any SentenceEncoder)?
+    /// Receives the encoder's errors, which clients do not see.
+    package var encoderFailed: @Sendable (any Error) -> Void = { _ in }
+
+    package init(ownerToken: Secret? = nil) { self.ownerToken = ownerToken }
+}
+
+/// The origins whose web pages may call the API, by cross-origin resource sharing (CORS, in the Fetch standard).
+package struct AllowedOrigins: Sendable {
+    /// A text that is not an origin.
+    package struct Malformed: Error, CustomStringConvertible {
+        let text: String
+
+        package var description: String {
+            "'\(text.shown)' is not an origin; write scheme and host without a path, as in https://shop.example"
+        }
+    }
+
+    /// As browsers serialize them, or `*`.
+    private var origins: Set<String> = []
+    private var hosts: Set<String> = []
+
+    /// No origin.
+    package init() {}
+
+    /// Parses origins, or `*` for all.
+    package init(_ texts: [String]) throws(Malformed) {
+        for text in texts {
+            if text == "*" {
+                origins.insert(text)
+                continue
+            }
+            guard let url = URLComponents(string: text), let scheme = url.scheme?.lowercased(), let host = url.encodedHost?.lowercased(),
+                !host.isEmpty, !host.contains("*"), ["", "/"].contains(url.path), url.query == nil, url.fragment == nil, url.user == nil
+            else { throw Malformed(text: text) }
+            let port = url.port.flatMap { $0 == ["http": 80, "https": 443][scheme] ? nil : ":\($0)" }
+            origins.insert("\(scheme)://\(host)\(port ?? "")")
+            hosts.insert(host)
+        }
+    }
+
+    /// The request's origin if it is allowed.
+    func allowed(_ head: HTTPRequest) -> String? {
+        head.headerFields[.origin].flatMap { origins.contains($0.lowercased()) || origins.contains("*") ? $0 : nil }
+    }
+
+    /// Whether a host name is that of an origin that was named.
+    func includes(host: String) -> Bool { hosts.contains(host.lowercased()) }
+
+    /// Returns the response to a preflight request from an allowed origin, which carries no token; nil for other requests.
+    func preflight(_ head: HTTPRequest) -> Response? {
+        guard head.method == .options, head.headerFields[.accessControlRequestMethod] != nil, allowed(head) != nil else { return nil }
+        var fields: HTTPFields = [.accessControlAllowMethods: "GET, HEAD, POST", .accessControlMaxAge: "600"]
+        fields[.accessControlAllowHeaders] = head.headerFields[.accessControlRequestHeaders]
+        return Response(to: head, .ok, "", fields, endsConnection: head.endsConnection)
+    }
+
+    /// Adds the header fields that let the request's page read the response.
+    func share(_ response: inout Response, with head: HTTPRequest) {
+        if origins.isEmpty { return }
+        response.headers[.vary] = "Origin"
+        guard let origin = allowed(head) else { return }
+        response.headers[.accessControlAllowOrigin] = origin
+        response.headers[.accessControlExposeHeaders] = "Retry-After"
+    }
+}

@@ -1,0 +1,87 @@
+import Autodidact
+
+/// A request to a server that learns: its answer or its examples from the memory, and its record in the journal.
+struct JournaledRequest: Sendable {
+    /// The request, with examples if the memory has any.
+    private(set) var asked: CompletionRequest
+    /// The memory's answer; nil if the model answers.
+    private(set) var remembered: RememberedAnswer?
+    /// The entry that answers, or those that are examples.
+    private(set) var recalled: [MemoryEntry.ID] = []
+    private let journal: any UseJournal
+    private let inquiry: Inquiry
+
+    /// Consults the memory; nil for a request that is not a conversation, or that the journal cannot take.
+    init?(_ asked: CompletionRequest, journal: any UseJournal, engine: some GenerationEngine) async throws(APIError) {
+        guard asked.prompts.count == 1, case .conversation(let conversation) = asked.prompts[0] else { return nil }
+        var inquiry = Inquiry(conversation, user: asked.user ?? "", format: asked.format.schema)
+        let found: Recollection
+        if let journal = journal as? any ConversationJournal {
+            inquiry.isPrivate = journal.isPrivate && !inquiry.user.isEmpty
+            found = await journal.recollection(for: inquiry)
+        } else {
+            guard inquiry.isSingleTurn, asked.tools == nil, asked.format == .text else { return nil }
+            let entries = await journal.recall(for: inquiry.joined), own = entries.prefix(1).filter { $0.isAsked(by: inquiry.joined) }
+            found = Recollection(matches: own.map { Recollection.Match($0) }, examples: entries)
+        }
+        (self.asked, self.journal, self.inquiry) = (asked, journal, inquiry)
+        remembered = try RememberedAnswer(found.matches, for: asked, inquiry: inquiry, engine: engine)
+        recalled = remembered.map { [$0.match.entry.id] } ?? []
+        // An entry would only confuse the model as an example before its own question.
+        if found.matches.isEmpty { insert(found.examples, into: conversation, engine: engine) }
+    }
+
+    /// Lets the answer take feedback while it is streamed.
+    func begin(as metadata: ResponseMetadata, at time: Double) {
+        let unfinished = Array(repeating: (text: "", isCut: true), count: asked.samples)
+        (journal as? any ConversationJournal)?.begin(answer(unfinished, as: metadata, at: time))
+    }
+
+    /// Records the answer, also one that the client has stopped.
+    func record(_ sequences: [SequenceOutput], as metadata: ResponseMetadata, at time: Double) {
+        guard journal is any ConversationJournal || sequences.allSatisfy({ $0.reason != nil }) else { return }
+        let responses = sequences.map { (ToolCall.text($0.text, calling: $0.parts.calls), [nil, .length].contains($0.reason)) }
+        journal.record(answer(responses, as: metadata, at: time))
+    }
+
+    private func answer(_ generated: [(text: String, isCut: Bool)], as metadata: ResponseMetadata, at time: Double) -> RecordedAnswer {
+        // Feedback on a part of an entry's answer is about the whole.
+        let responses = remembered.map { [($0.match.entry.answer, $0.isCut)] } ?? generated
+        var answer = RecordedAnswer(
+            id: (asked.endpoint == .responses ? "resp_" : "") + metadata.id, time: time, user: inquiry.user, question: inquiry.joined,
+            responses: responses.map(\.text), weights: metadata.fingerprint ?? "", confidence: metadata.solved?.rawConfidence,
+            effort: asked.effort, recalled: recalled)
+        var details = RecordedAnswer.Details(inquiry)
+        (details.cut, details.isFromMemory) = (responses.indices.filter { responses[$0].isCut }, remembered != nil)
+        answer.details = details
+        return answer
+    }
+
+    /// Inserts entries as examples after the system messages, as many as fit into a quarter of the context and half of the room left.
+    private mutating func insert(_ examples: [MemoryEntry], into plain: AskedConversation, engine: some GenerationEngine) {
+        // A template may reject the conversation with examples, which is then asked as it is.
+        guard !examples.isEmpty, let length = try? engine.prompt(of: plain).count else { return }
+        let room = min(engine.contextLength / 4, (engine.contextLength - length) / 2)
+        for count in (1...examples.count).reversed() {
+            var conversation = plain
+            let shown = examples.prefix(count).reversed().flatMap {
+                [ConversationTurn(.user, $0.question), ConversationTurn(.assistant, $0.answer)]
+            }
+            conversation.turns.insert(contentsOf: shown, at: plain.turns.prefix { $0.speaker == .system }.count)
+            guard let longer = try? engine.prompt(of: conversation).count, longer - length <= room else { continue }
+            (asked.prompts, recalled) = ([.conversation(conversation)], examples.prefix(count).map(\.id))
+            return
+        }
+    }
+}
+
+extension CompletionRequest.Format {
+    /// The format as `Inquiry.format` has it.
+    fileprivate var schema: String? {
+        switch self {
+        case .text: nil
+        case .object: Inquiry.anyObject
+        case .schema(let schema, _): schema
+        }
+    }
+}

@@ -1,0 +1,51 @@
+import Autodidact
+import Texts
+
+/// An entry of the memory as the answer to a request.
+///
+/// As an example in the prompt it would not do: small models do not copy it, and larger ones treat it as one example among several.
+struct RememberedAnswer: Sendable {
+    let match: Recollection.Match
+    /// Replays the answer as generation events, and ends like a generated one: at a stop string, or at the token limit.
+    let ticket: GenerationTicket
+    /// Whether the client gets only a part of the answer.
+    let isCut: Bool
+
+    /// Takes the first match that fits the request's tools and format; nil if none does, or the request asks for more than one text.
+    init?(_ matches: [Recollection.Match], for asked: CompletionRequest, inquiry: Inquiry, engine: some GenerationEngine) throws(APIError) {
+        guard asked.samples == 1, asked.alternatives == nil, !matches.isEmpty else { return nil }
+        let shape = AnswerShape(of: inquiry, required: asked.tools)
+        guard let match = matches.first(where: { shape.misfit($0.entry.answer) == nil }) else { return nil }
+        let whole = match.entry.answer, stop = asked.stops.compactMap { whole.firstRange(of: $0)?.lowerBound }.min()
+        let text = stop.map { String(whole[..<$0]) } ?? whole
+        let (tokens, most) = (try Self.tokens(of: text[...], engine: engine), asked.maximumTokens ?? .max)
+        (self.match, isCut) = (match, tokens.count > most || stop != nil)
+        ticket = .answered(
+            tokens.prefix(most).map { GeneratedToken($0, logprob: nil) },
+            text: tokens.count > most ? engine.text(of: Array(tokens.prefix(most))) : text,
+            stopReason: tokens.count > most ? .length : stop == nil ? .endOfText : .stopString, weights: engine.weights)
+    }
+
+    /// The member `memory` of a response, which says that it came from there.
+    var json: JSONNode {
+        var members: [String: JSONNode] = ["entry": .number("\(match.entry.id)"), "match": .string(match.kind)]
+        members["similarity"] = match.similarity.map { .number("\(($0 * 1000).rounded() / 1000)") }
+        return .object(members)
+    }
+
+    /// Encodes a text; the name of a special token in it is encoded in two parts, and so stays text.
+    private static func tokens(of text: Substring, engine: some GenerationEngine) throws(APIError) -> [TokenID] {
+        do {
+            return try EnginePolicy(engine, name: "").encode(String(text))
+        } catch GenerationRefusal.mark(let mark) {
+            var (pieces, rest) = ([TokenID](), text)
+            while let found = rest.firstRange(of: mark), case let cut = rest.index(after: found.lowerBound), cut < found.upperBound {
+                (pieces, rest) = (pieces + (try tokens(of: rest[..<cut], engine: engine)), rest[cut...])
+            }
+            // A special token of one character cannot be split, and is not counted.
+            return rest.count == text.count ? [] : pieces + (try tokens(of: rest, engine: engine))
+        } catch {
+            throw .stopping
+        }
+    }
+}

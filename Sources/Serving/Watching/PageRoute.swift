@@ -1,0 +1,112 @@
+import Autodidact
+import Foundation
+import HTTPTypes
+import Texts
+
+/// A route of the page of a server that learns.
+enum PageRoute {
+    case file(String, type: String)
+    case report
+    case events
+    case rollback
+    case entries
+    /// A memory entry, with its id as the path spells it.
+    case entry(String)
+    case preview
+    case importFile
+    case exportFile
+    case questions
+    case question(String)
+    case disputes
+    case dispute(String)
+    case changes
+    case change(String, BulkChange.Decision)
+    case user(String)
+
+    init?(_ path: Substring) {
+        let fixed: [Substring: PageRoute] = [
+            "/": .file(WatchPage.html, type: "text/html; charset=utf-8"),
+            "/watch.css": .file(WatchPage.css, type: "text/css; charset=utf-8"),
+            "/watch.js": .file(WatchPage.javaScript, type: "text/javascript; charset=utf-8"), "/v1/learning": .report,
+            "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/memory": .entries, "/v1/memory/try": .preview,
+            "/v1/memory/import": .importFile, "/v1/memory/export": .exportFile, "/v1/questions": .questions, "/v1/disputes": .disputes,
+            "/v1/changes": .changes,
+        ]
+        if let route = fixed[path] {
+            self = route
+            return
+        }
+        let parts = path.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+        guard parts.count == 4, parts[0].isEmpty, parts[1] == "v1", let name = parts[3].removingPercentEncoding else { return nil }
+        switch parts[2] {
+        case "memory": self = .entry(name)
+        case "questions": self = .question(name)
+        case "disputes": self = .dispute(name)
+        case "users" where !name.isEmpty: self = .user(name)
+        case "changes":
+            let words = name.split(separator: "/").map(String.init)
+            guard words.count == 2, let decision = BulkChange.Decision(rawValue: words[1]) else { return nil }
+            self = .change(words[0], decision)
+        default: return nil
+        }
+    }
+
+    /// Whether it is a static file, which needs no token.
+    var isPublic: Bool { if case .file = self { true } else { false } }
+
+    var methods: [HTTPRequest.Method] {
+        switch self {
+        case .file, .report, .events, .exportFile, .questions, .disputes, .changes: [.get, .head]
+        case .entries: [.get, .head, .post]
+        case .rollback, .preview, .importFile, .change: [.post]
+        case .entry: [.patch, .post, .delete]
+        case .dispute: [.post, .delete]
+        case .question, .user: [.delete]
+        }
+    }
+
+    /// The request's path as a metric label, without ids and names; nil if it does not belong to the page.
+    static func counted(_ head: HTTPRequest) -> String? {
+        switch PageRoute(head.barePath) {
+        case nil: nil
+        case .entry, .question, .dispute, .change, .user: "/" + head.barePath.split(separator: "/").prefix(2).joined(separator: "/")
+        default: String(head.barePath)
+        }
+    }
+}
+
+/// The parameters in the query of a URL.
+struct QueryParameters {
+    private let items: [URLQueryItem]
+
+    /// - Throws: If the query has a parameter that is not known.
+    init(of head: HTTPRequest, known: [String]) throws(APIError) {
+        // Forms and most clients write a space as a plus sign.
+        items = URLComponents(string: (head.path ?? "").replacing("+", with: "%20"))?.queryItems ?? []
+        if let other = items.first(where: { !known.contains($0.name) }) {
+            throw .invalid("unknown query parameter '\(other.name.shown)'; use \(known.joined(separator: ", "))", parameter: other.name)
+        }
+    }
+
+    subscript(name: String) -> String? { items.first { $0.name == name }?.value }
+
+    func positive(_ name: String) throws(APIError) -> Int? {
+        guard let text = self[name] else { return nil }
+        guard let number = Int(text), number > 0 else {
+            throw .invalid("'\(name)' is '\(text.shown)'; send a positive integer", parameter: name)
+        }
+        return number
+    }
+
+    /// The value of a parameter with a few possible ones, the first of which is its default.
+    func choice(_ name: String, of values: [String]) throws(APIError) -> String {
+        let value = self[name] ?? values[0]
+        guard values.contains(value) else {
+            throw .invalid("'\(name)' is '\(value.shown)'; send \(values.joined(separator: " or "))", parameter: name)
+        }
+        return value
+    }
+
+    /// The number of items that a list may have.
+    var limit: Int { get throws(APIError) { min(try positive("limit") ?? 100, 1000) } }
+}
