@@ -262,7 +262,10 @@ let package = Package(
         ),
         .testTarget(
             name: "LearningTests",
-            dependencies: ["Learning", "Autodidact", "Composition", "RunStore", "Serving", "Tensors", "TestSupport"],
+            dependencies: [
+                "Learning", "Autodidact", "Composition", "Embeddings", "Randomness", "RunStore", "Serving", "TaskLibrary", "Tensors",
+                "TestSupport", "Texts", "WebServer", httpTypes,
+            ],
             swiftSettings: quick
         ),
         .testTarget(name: "ObservabilityTests", dependencies: ["Observability", "Autodidact", logging, metrics], swiftSettings: quick),

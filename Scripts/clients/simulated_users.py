@@ -116,10 +116,10 @@ async def ask(connection, path, body):
     return json.loads(text)
 
 
-async def report(port):
+async def report(port, path="/v1/learning"):
     connection = Connection(port)
     await connection.open()
-    connection.streams[1].write(b"GET /v1/learning HTTP/1.1\r\nHost: localhost\r\n\r\n")
+    connection.streams[1].write(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
     await connection.streams[1].drain()
     lines = (await connection.streams[0].readuntil(b"\r\n\r\n")).decode().split("\r\n")
     fields = dict(line.lower().split(": ", 1) for line in lines[1:] if line)
@@ -167,6 +167,12 @@ async def course(server, arm, requests, seed, need, stretch=STRETCH, pause=0):
             await asyncio.sleep(pause)
         while learns:
             await asyncio.sleep(1.5)
+            # The owner agrees to every change that the server proposes.
+            for change in await report(server.port, "/v1/changes"):
+                if change["state"] == "proposed":
+                    connection = Connection(server.port)
+                    await ask(connection, f"/v1/changes/{change['id']}/apply", {})
+                    connection.close()
             if not (await report(server.port))["activity"].startswith("learns"):
                 break
     return right, tokens, false

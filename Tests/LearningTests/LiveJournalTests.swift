@@ -16,7 +16,8 @@ struct LiveJournalTests {
     private static func with(recalls: Bool = true, _ body: (LiveJournal) async throws -> Void) async throws {
         try await withTemporaryFolder { folder in
             let journal = LiveJournal(
-                try UseStore(folder: folder), model: "m", recalls: recalls, clock: ManualClock(), answers: { response, _ in response },
+                MemorySearch(JournalWriter(try UseStore(folder: folder))), model: "m", recalls: recalls, clock: ManualClock(),
+                answers: { response, _ in response },
                 judge: { response, question in question == "2+2?" ? response == "4" : nil })
             try await body(journal)
         }
@@ -54,22 +55,12 @@ struct LiveJournalTests {
         }
     }
 
-    @Test("the memory follows what people are trusted with, and disputes are told")
-    func trusted() async throws {
+    @Test("an entry does not answer another spelling if the verifier finds it wrong there")
+    func spelling() async throws {
         try await Self.with { journal in
-            for number in 0..<8 { journal.record(Self.answer("\(number)", "room \(number)?")) }
-            try await journal.take(Feedback(on: "0", by: "mal", at: 2, .correction("junk")))
-            #expect(await journal.recall(for: "room 0?").map(\.answer) == ["junk"])
-            // Three others say of seven questions that he is wrong.
-            for number in 1..<8 {
-                try await journal.take(Feedback(on: "\(number)", by: "mal", at: 3, .correction("junk")))
-                for user in ["ann", "bob", "eve"] {
-                    try await journal.take(Feedback(on: "\(number)", by: user, at: 4, .correction("floor \(number)")))
-                }
-            }
-            _ = await journal.report()
-            #expect(await journal.recall(for: "room 0?").isEmpty)
-            #expect(await journal.recall(for: "room 7?").map(\.answer) == ["floor 7"])
+            journal.record(Self.answer("a", "2+2!"))
+            try await journal.take(Feedback(on: "a", at: 2, .correction("4, if 2! is 2")))
+            #expect(await [journal.recall(for: "2+2").count, journal.recall(for: "2+2?").count] == [1, 0])
         }
     }
 

@@ -83,6 +83,35 @@ struct ServeRequestTests {
         }
     }
 
+    @Test("forgetting reaches the run that trained on the words, which keeps its weights, and the files are their owner's alone")
+    func forgets() async throws {
+        try await withTemporaryFolder { folder in
+            let settings = [
+                "gate.enabled=false", "recipe.given=16", "recipe.epochs=1", "recipe.problems=8", "recipe.samplesPerProblem=2",
+                "evaluation.problems=12", "evaluation.samplesPerProblem=1", "evaluation.sealedProblems=6", "recipe.protectedProblems=1",
+                "retention.problems=6",
+            ]
+            let (request, store) = (
+                Self.request(learning: LearningRequest(retain: ["choice:1"], settings: settings)), try RunStore(folder: folder)
+            )
+            try await request.run(in: store) { server in
+                let rows = (0..<300).map { "zebra \($0)?,\($0)\n" }.joined()
+                _ = try await server.send("POST /v1/memory/import", "question,answer\n" + rows)
+                let learned = try await server.report { !$0.decisions.isEmpty }
+                #expect(learned.decisions.map(\.outcome) == ["promoted"] && learned.access?.count == 3, "\(learned.decisions)")
+                #expect(try SupportBot.files(in: folder, containing: "zebra").contains { $0.hasPrefix("runs.sqlite") })
+                _ = try await server.send("DELETE /v1/memory/7", "")
+                #expect(try SupportBot.files(in: folder, containing: "zebra 6?") == [])
+                #expect(try SupportBot.files(in: folder, containing: "zebra").allSatisfy { $0.hasPrefix("use.sqlite") })
+                #expect(try store.runs().map(\.weightsHash) == [learned.weights])
+                for name in try FileManager.default.contentsOfDirectory(atPath: folder.path) + ["."] where name != "erased" {
+                    let mode = try FileManager.default.attributesOfItem(atPath: folder.path + "/" + name)[.posixPermissions] as? Int
+                    #expect(mode.map { $0 & 0o077 } == 0, "\(name)")
+                }
+            }
+        }
+    }
+
     @Test("a port out of range is an error, not a crash", arguments: [-1, 70_000])
     func port(_ port: Int) async throws {
         let request = ServeRequest(.model("seedling"), address: ListenAddress(host: "127.0.0.1", port: port))
@@ -120,6 +149,10 @@ struct ServeRequestTests {
         #expect(await message { $0.learning = LearningRequest(task: TaskRequest(verifier: "exact")) }.contains("without --task"))
         #expect(await message { ($0.learning, $0.precision) = (LearningRequest(), .fastest) }.contains("--learn serves the exact weights"))
         #expect(await message { $0.learning = LearningRequest(settings: ["precision=fastest"]) }.contains("--learn-set precision"))
+        let token = try Secret("same", from: .environment("TOKEN"))
+        #expect(await message { $0.ownerToken = token }.contains("without --learn"))
+        #expect(await message { ($0.learning, $0.token, $0.ownerToken) = (LearningRequest(), token, token) }.contains("equals"))
+        #expect(await message { $0.allowedOrigins = ["https://shop.example/chat"] }.hasPrefix("--allow-origin"))
         for path in ["/none", "/usr"] {
             #expect(await message { $0.learning = LearningRequest(runner: .childProcess(URL(fileURLWithPath: path))) }.contains(path))
         }
@@ -154,7 +187,7 @@ extension RunningServer {
         }
     }
 
-    private func send(_ line: String, _ body: String) async throws -> Data {
+    fileprivate func send(_ line: String, _ body: String) async throws -> Data {
         let connection = try ClientConnection(port: try #require(URL(string: address)?.port))
         defer { connection.close() }
         try await connection.send(

@@ -27,8 +27,8 @@ package protocol MemoryAdministration: Sendable {
     /// Returns the questions on which users disagree, the newest first.
     func disputes(atMost count: Int) async throws -> [Dispute]
 
-    /// Ends a dispute with the owner's answer.
-    func settle(_ dispute: String, with answer: String) async throws -> MemoryEntry
+    /// Returns the topic of a dispute, which an entry on it settles.
+    func topic(ofDispute id: String) throws -> Topic
 
     /// Returns the changes of many entries at once, proposals first and then the newest.
     func changes(atMost count: Int) async throws -> [BulkChange]
@@ -188,11 +188,12 @@ package struct Dispute: Sendable, Hashable, Encodable {
     package let application: String?
     package let user: String?
     package let dialogue: [ConversationTurn]?
+    package let format: String?
     package let answers: [Side]
 
     package init(id: String, topic: Topic, answers: [Side]) {
         (self.id, question, application, dialogue, self.answers) = (id, topic.question, topic.audience.application, topic.dialogue, answers)
-        user = topic.audience.user.isEmpty ? nil : topic.audience.user
+        (user, format) = (topic.audience.user.isEmpty ? nil : topic.audience.user, topic.format)
     }
 }
 
@@ -201,7 +202,7 @@ package struct BulkChange: Sendable, Hashable, Encodable {
     package enum Kind: String, Sendable, Encodable {
         /// Sets aside the feedback of an application from before its users began to want other answers.
         case drift
-        /// Sets aside the feedback of a user whom others mostly contradict.
+        /// Sets aside the feedback of a user whom others often contradict.
         case distrust
         case `import`
     }

@@ -42,7 +42,7 @@ final class LiveJournal: ConversationJournal {
     private let clock: any WorldClock
     private let model: String
     private let access: [String]
-    private let recalls: Bool
+    let recalls: Bool
     private let throttle: TrainingThrottle
     private let state = Mutex(State())
     /// Signals that there are answers to store.

@@ -21,7 +21,8 @@ extension LiveJournal: MemoryAdministration {
         asker.application = asker.application ?? Audience.withoutSystem
         let found = try await search.finding(
             for: Topic(question, for: isPrivate ? asker : Audience(application: asker.application)), asker: asker)
-        return MemoryPreview(found.matches.first, threshold: found.threshold, nearest: Array(found.nearest.prefix(Self.portions.previewed)))
+        return MemoryPreview(
+            recalls ? found.matches.first : nil, threshold: found.threshold, nearest: Array(found.nearest.prefix(Self.portions.previewed)))
     }
 
     func importFile(_ bytes: [UInt8], named name: String, columns: (question: String?, answer: String?)) async throws -> ImportSummary {
@@ -50,9 +51,9 @@ extension LiveJournal: MemoryAdministration {
 
     func disputes(atMost count: Int) async throws -> [Dispute] { try await writer.write(isLong: true) { try $0.disputes(last: count) } }
 
-    func settle(_ dispute: String, with answer: String) async throws -> MemoryEntry {
-        guard let topic = try store.topic(ofDispute: dispute) else { throw Forgettable.dispute(dispute).absence }
-        return try await write(EntryDraft(topic, answer: answer))
+    func topic(ofDispute id: String) throws -> Topic {
+        guard let topic = try store.topic(ofDispute: id) else { throw Forgettable.dispute(id).absence }
+        return topic
     }
 
     func changes(atMost count: Int) async throws -> [BulkChange] { try await writer.write(isLong: true) { try $0.changes(last: count) } }

@@ -23,10 +23,13 @@ final class MemorySearch: Sendable {
     /// Nil without a sentence encoder.
     let meanings: MeaningSearch?
     private let notify: @Sendable (String) -> Void
-    private let state = Mutex<(fault: String?, wanted: [MemoryEntry.ID])>((nil, []))
+    /// The last failure of the search, and the untried entries that requests could have used as examples.
+    private let state = Mutex<(fault: (message: String, time: ContinuousClock.Instant)?, wanted: [MemoryEntry.ID])>((nil, []))
 
     /// The most examples in a prompt, and the entries that are read to find them.
     private static let most = (examples: 4, neighbours: 16)
+    /// The time after a failure in which the encoder is not asked, so that requests do not all wait for an endpoint that is down.
+    private static let rest = Duration.seconds(10)
 
     /// - Parameter notify: Receives a message when the search begins to fail.
     init(
@@ -62,11 +65,14 @@ final class MemorySearch: Sendable {
     /// - Parameter byMeaning: Whether the sentence encoder is used, if there is one; otherwise shared words count.
     func neighbours(of topic: Topic, asker: Audience, byMeaning: Bool = true) async throws -> Finding {
         let store = writer.store
-        guard byMeaning, let meanings, let result = try await meanings.search(topic, for: asker, neighbours: Self.most.neighbours) else {
+        guard byMeaning, !isResting, let meanings,
+            let result = try await meanings.search(topic, for: asker, neighbours: Self.most.neighbours)
+        else {
             let alike = try store.examples(like: topic, for: asker, isPrivate: isPrivate, atMost: Self.most.neighbours)
             return Finding(
                 nearest: alike.map { .init($0, similarity: nil) }, similar: alike.filter { $0.isLike(topic.question) && !$0.hasCalls })
         }
+        state.withLock { $0.fault = nil }
         var found = Finding(threshold: Double(result.threshold))
         func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try store.entry(id).flatMap { meanings.isSearched($0) ? $0 : nil } }
         // The arguments of a call come from the words of its own question.
@@ -85,7 +91,11 @@ final class MemorySearch: Sendable {
 
     /// Brings changed entries into the index of embeddings, up to `count` of them after a bulk change.
     func catchUp(atMost count: Int) async {
-        if let meanings, meanings.changes.backlog > 0 { await noting { try await meanings.catchUp(atMost: count) } }
+        guard let meanings, meanings.changes.backlog > 0, !isResting else { return }
+        await noting {
+            try await meanings.catchUp(atMost: count)
+            state.withLock { $0.fault = nil }
+        }
     }
 
     /// Removes and returns an untried entry that a request could have used as an example.
@@ -94,20 +104,20 @@ final class MemorySearch: Sendable {
     /// The search's fault or backlog as a sentence; nil if there is none.
     var warning: String? {
         let backlog = meanings?.changes.backlog ?? 0
-        return state.withLock { $0.fault } ?? (backlog == 0 ? nil : "entries that are not yet found by meaning: \(backlog)")
+        return state.withLock { $0.fault?.message } ?? (backlog == 0 ? nil : "entries that are not yet found by meaning: \(backlog)")
     }
 
-    /// Runs a step of the search, and reports its failure once.
+    private var isResting: Bool { state.withLock { $0.fault.map { $0.time + Self.rest > .now } ?? false } }
+
+    /// Runs a step of the search, and reports a failure unless it repeats the last one.
     @discardableResult
     private func noting<Result>(_ step: () async throws -> Result) async -> Result? {
         do {
-            let result = try await step()
-            state.withLock { $0.fault = nil }
-            return result
+            return try await step()
         } catch {
             if Task.isCancelled { return nil }
-            let fault = "the memory cannot be searched, so the model answers without it: \(errorMessage(for: error))"
-            if state.withLock({ exchange(&$0.fault, with: fault) }) != fault { notify(fault) }
+            let message = "a search of the memory failed, so the model answered without it: \(errorMessage(for: error))"
+            if state.withLock({ exchange(&$0.fault, with: (message, .now)) })?.message != message { notify(message) }
             return nil
         }
     }

@@ -48,15 +48,14 @@ struct LearningPlan: Sendable {
     /// generations, so the chance of a false promotion stays below α for any number of rounds.
     func request(seed: UInt64, refusals: Int) throws -> RunRequest {
         let key = "gate.confidence"
-        let own = request.settings.filter { [key, "generations"].contains(SettingsChanges.key(of: $0)) }
-        let settings = try SettingsChanges(assignments: own).applied(to: SettingsTree(defaults: RunSettings())).resolved()
-        // A run of one generation spends only 6/π² of its α, and a longer one up to all of it.
-        let looks = Double(1 + refusals), share = (settings.generations > 1 ? 6 / (Double.pi * .pi) : 1) / (looks * looks)
+        let own = request.settings.filter { SettingsChanges.key(of: $0) == key }
+        let confidence = try SettingsChanges(assignments: own).applied(to: SettingsTree(defaults: RunSettings())).resolved().gate.confidence
+        let looks = Double(1 + refusals)
         var round = request
         round.settings = ["seed=\(seed)"] + request.settings
-        if share < 1 {
-            round.settings.removeAll { SettingsChanges.key(of: $0) == key }
-            round.settings.append("\(key)=\(1 - (1 - settings.gate.confidence) * share)")
+        if refusals > 0 {
+            round.settings.removeAll(where: own.contains)
+            round.settings.append("\(key)=\(1 - (1 - confidence) / (looks * looks))")
         }
         return round
     }

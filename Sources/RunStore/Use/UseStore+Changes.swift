@@ -109,7 +109,8 @@ extension TopicEditor {
         for (user, share) in weighing.trust.sorted(by: { $0.key < $1.key }) {
             // The user may have been forgotten meanwhile.
             try db.run("INSERT OR REPLACE INTO trust SELECT ?1, ?2, ?3 FROM statement WHERE user = ?2 LIMIT 1", [application, user, share])
-            guard share < 0.5, db.changesCount > 0, try db.row(Self.known, [application, BulkChange.Kind.distrust.rawValue, user]) == nil
+            guard share < LessonBook.leastCertainty, db.changesCount > 0,
+                try db.row(Self.known, [application, BulkChange.Kind.distrust.rawValue, user]) == nil
             else { continue }
             let entries = try entriesLost(by: .distrust, [application, user])
             guard entries > 0 else { continue }
@@ -173,7 +174,7 @@ extension TopicEditor {
             case .drift: "set aside \(count) of application \(application) from before its users began to want other answers"
             case .distrust:
                 "set aside \(count) of application \(application) from \(subject.isEmpty ? "anonymous users" : "user '\(subject.shown)'"), "
-                    + "whom others mostly contradict"
+                    + "whom others often contradict"
             }
         return BulkChange(
             id: try reader.value("id"), kind: kind, state: state, time: try reader.value("time"), entries: entries, summary: summary)
@@ -196,7 +197,7 @@ extension TopicEditor {
 
     /// The condition on the statements that a change sets aside; `?2` is its time or its user.
     private static func isTaken(by kind: BulkChange.Kind) -> String {
-        kind == .drift ? "statement.user IS NOT NULL AND statement.time <= ?2" : "statement.user = ?2"
+        kind == .drift ? "statement.user IS NOT NULL AND statement.time < ?2" : "statement.user = ?2"
     }
 
     private func topics(setAsideBy change: Int64) throws -> [Int64] {

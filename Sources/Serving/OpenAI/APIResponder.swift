@@ -84,9 +84,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
     }
 
     private func embed(_ body: [UInt8]) async throws(APIError) -> JSONNode {
-        guard let encoder = options.encoder else {
-            throw .invalid("this server has no sentence encoder; start it with --embeddings MODEL", code: "unknown_url", status: .notFound)
-        }
+        guard let encoder = options.encoder else { throw .noEncoder }
         let asked = try EmbeddingsRequest(body: body)
         // Many clients have one setting for the names of both models.
         guard encoderName?.isMeant(by: asked.model) == true || model.isMeant(by: asked.model) else { throw .noModel(asked.model) }

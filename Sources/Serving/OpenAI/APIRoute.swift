@@ -21,7 +21,9 @@ enum APIRoute: Hashable {
         case "/v1/completions": self = .answers(.completions)
         case "/v1/chat/completions": self = .answers(.chat)
         case "/v1/responses": self = .answers(.responses)
-        case "/v1/embeddings": self = .embeddings
+        case "/v1/embeddings":
+            guard encoder != nil else { throw Refused(.noEncoder) }
+            self = .embeddings
         default:
             guard path.hasPrefix(Self.models) else {
                 let all = (learns ? Self.learning : "") + Self.all
@@ -64,6 +66,9 @@ enum APIRoute: Hashable {
 }
 
 extension APIError {
+    static let noEncoder = invalid(
+        "this server has no sentence encoder; start it with --embeddings MODEL", code: "unknown_url", status: .notFound)
+
     /// The error for a model that is not served here.
     static func noModel(_ name: String) -> Self {
         .invalid(

@@ -30,9 +30,7 @@ extension Request {
 
     /// Reads a body that must be empty, or a JSON object without members.
     func refuseFields(within limits: ServerLimits) async throws {
-        // A browser asks before it sends DELETE to another site, so that needs no content type.
-        let isBare = head.method == .delete && !hasBody && head.headerFields[.contentType] == nil
-        let body = isBare ? [] : try await json(within: limits)
+        let body = try await json(within: limits)
         if !body.isEmpty { try RequestFields(body).refuseRest() }
     }
 }

@@ -33,7 +33,8 @@ struct AnswerShape {
         return "is not JSON that follows the request's response format"
     }
 
-    private static func follows(_ json: String, _ schema: String) -> Bool {
+    /// Whether a text is JSON that follows a schema.
+    static func follows(_ json: String, _ schema: String) -> Bool {
         guard let value = try? JSONNode.read(json, keepsNumbers: true) else { return false }
         var grammar = JSONGrammar()
         // A schema that the sampler cannot enforce is a hint here too.

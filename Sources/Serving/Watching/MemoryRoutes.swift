@@ -42,7 +42,9 @@ struct MemoryRoutes {
             return try WatchPage.json(of: try await owner.disputes(atMost: try QueryParameters(of: head, known: ["limit"]).limit))
         case .changes: return try WatchPage.json(of: try await owner.changes(atMost: try QueryParameters(of: head, known: ["limit"]).limit))
         case .dispute(let id) where head.method == .post:
-            return try WatchPage.json(of: try await owner.settle(id, with: try await answer()))
+            let (answer, topic) = (try await answer(), try owner.topic(ofDispute: id))
+            try check(answer, in: topic.format)
+            return try WatchPage.json(of: try await owner.write(EntryDraft(topic, answer: answer)))
         case .dispute(let id): return try await forget(.dispute(id), named: .string(id)).text
         case .question(let id): return try await forget(.question(id), named: .string(id)).text
         case .user(let name): return try await forget(.user(name), named: .string(name)).text
@@ -107,13 +109,23 @@ struct MemoryRoutes {
         let absent = APIError.invalid("the memory has no entry '\(name.shown)'", code: "no_entry", status: .notFound)
         let answer = head.method == .delete ? nil : try await answer()
         if answer == nil { try await request.refuseFields(within: limits) }
-        guard let id = MemoryEntry.ID(name), try await journal.overwrite(id, with: answer) else { throw absent }
+        guard let id = MemoryEntry.ID(name), id < .max else { throw absent }
+        if let answer, let entry = try await journal.memory(with: nil, before: id + 1, atMost: 1).first, entry.id == id {
+            try check(answer, in: entry.format)
+        }
+        guard try await journal.overwrite(id, with: answer) else { throw absent }
         return .object(["id": .number("\(id)"), answer == nil ? "deleted" : "answer": answer.map(JSONNode.string) ?? .bool(true)])
     }
 
     private func forget(_ subject: Forgettable, named id: JSONNode) async throws -> JSONNode {
         try await request.refuseFields(within: limits)
         return .object(["id": id, "deleted": .bool(true), "entries": .number("\(try await owner.forget(subject))")])
+    }
+
+    /// Refuses an answer that the requests for its entry's JSON format would never be given.
+    private func check(_ answer: String, in format: String?) throws(APIError) {
+        guard let format, ToolCall.split(answer).calls.isEmpty, !AnswerShape.follows(answer, format) else { return }
+        throw .invalid("'answer' must be JSON that follows the schema \(format.shown)", parameter: "answer", code: "invalid_value")
     }
 
     /// Reads a body that has only an answer.

@@ -8,8 +8,8 @@ struct MemoryEntryTests {
     @Test(
         "know their own question in other spellings",
         arguments: [
-            ("When do you close?", "when do you  close", true), ("When do you close?", "When do you open?", false), ("2+3?", "2+3", false),
-            ("Code of A", "code of A?", true), ("Code of A", "code of a", false), ("A", "a", false), ("2+3=?\n", " 2+3=?", true),
+            ("When do you close?", "when do you  close", true), ("When do you close?", "When do you open?", false), ("2+3?", "2-3", false),
+            ("Code of A", "code of a?", true), ("A", "a", true), ("2+3=?\n", " 2+3=?", true),
         ])
     func asked(question: String, other: String, isSame: Bool) { #expect(entry(question).isAsked(by: other) == isSame) }
 

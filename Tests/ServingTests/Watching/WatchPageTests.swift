@@ -117,7 +117,7 @@ struct WatchPageTests {
         }
         watched.withLock { $0 = page }
         let head = HTTPRequest(method: .get, scheme: "http", authority: "localhost", path: "/v1/learning/events")
-        let response = try #require(try await page.answer(to: head, about: journal) { [] })
+        let response = try #require(try await page.answer(to: Request(head: head), about: journal, limits: ServerLimits()))
         #expect(response.status == .ok && response.headers[.contentType] == "text/event-stream; charset=utf-8")
         await #expect(throws: ConnectionEnded.self) {
             try await response.body.write { piece in written.withLock { $0.append(String(decoding: piece, as: UTF8.self)) } }
@@ -196,7 +196,7 @@ struct WatchPageTests {
 
     @Test("what the page asks is counted by its path, without the entry")
     func counts() {
-        func counted(_ path: String) -> String? { WatchPage.counted(HTTPRequest(method: .get, scheme: "http", authority: "x", path: path)) }
+        func counted(_ path: String) -> String? { PageRoute.counted(HTTPRequest(method: .get, scheme: "http", authority: "x", path: path)) }
         #expect(counted("/v1/learning?x") == "/v1/learning" && counted("/v1/memory/7") == "/v1/memory" && counted("/v1/models") == nil)
     }
 
