@@ -236,7 +236,8 @@ let package = Package(
         ),
         .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(
-            name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Randomness", "TestSupport"], exclude: ["Fixtures"],
+            name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Randomness", "SQLiteAccess", "TestSupport"],
+            exclude: ["Fixtures"],
             swiftSettings: quick
         ),
         .testTarget(

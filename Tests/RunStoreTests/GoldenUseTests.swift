@@ -8,12 +8,12 @@ import Testing
 /// Those of the present format are made where they are missing, and then have to be committed.
 @Suite("records of use that earlier releases wrote")
 struct GoldenUseTests {
-    static let formats = 1...2
+    static let formats = 1...3
 
     @Test("every format opens, reads as it was written, and goes on to the same end", arguments: formats)
     func opens(format: Int) async throws {
         let golden = GoldenStoreTests.fixtures.appendingPathComponent("use-format-\(format)")
-        if !FileManager.default.fileExists(atPath: golden.path) { try make(golden) }
+        if !FileManager.default.fileExists(atPath: golden.path) { try make(golden, by: ScriptedUse.begin) }
         try await withFolder { folder in
             let (copy, anew) = (folder.appendingPathComponent("copy"), folder.appendingPathComponent("anew"))
             try FileManager.default.copyItem(at: golden, to: copy)
@@ -27,6 +27,40 @@ struct GoldenUseTests {
             let end = try UseState(store)
             #expect(try end == UseState(other))
             #expect(end.served.map { $0?.weights } == ["one", "base"] && end.open == nil && end.answers[2] == nil, "\(end)")
+        }
+    }
+
+    @Test("the topics of format 3 are found by their stored digests, and its feedback and imports go on")
+    func topics() async throws {
+        let turns = [
+            (ConversationTurn.Speaker.system, "Shop."), (.user, "Plan B?"), (.assistant, "Small."), (.user, "¿Wie groß ist es, 1.5-2?"),
+        ]
+        var inquiry = Inquiry(AskedConversation(turns.map(ConversationTurn.init)), user: "ann", format: Inquiry.anyObject)
+        inquiry.isPrivate = true
+        let draft = try EntryDraft(question: "Когда вы закрываетесь?", answer: "At 6.", system: nil, application: nil, user: nil)
+        let golden = GoldenStoreTests.fixtures.appendingPathComponent("use-format-3-topics")
+        if !FileManager.default.fileExists(atPath: golden.path) {
+            try make(golden) { store in
+                var answer = RecordedAnswer(id: "a", time: 1, user: "ann", question: inquiry.joined, responses: ["{}"], weights: "w")
+                answer.details = RecordedAnswer.Details(inquiry)
+                try store.add([answer])
+                _ = try store.learn(from: Feedback(on: "a", by: "ann", at: 2, .correction(#"{"a": 1}"#)))
+                _ = try store.write([draft], from: "faq.csv", at: 3)
+                try store.keep([2: [0.6, 0.8]])
+            }
+        }
+        try await withFolder { folder in
+            let copy = folder.appendingPathComponent("copy")
+            try FileManager.default.copyItem(at: golden, to: copy)
+            let store = try UseStore(folder: copy)
+            func answers() throws -> [String?] {
+                try [inquiry.topic, draft.topic].map { try store.entries(answering: $0, for: inquiry.asker, isPrivate: true).first?.answer }
+            }
+            #expect(try answers() == [#"{"a": 1}"#, "At 6."])
+            #expect(try store.answer("a")?.inquiry == inquiry && store.embeddedEntries([2]).first?.vector == [0.6, 0.8])
+            _ = try store.learn(from: Feedback(on: "a", by: "ann", at: 4, .correction("{}")))
+            _ = try store.decide(1, .undo, at: 5).get()
+            #expect(try answers() == ["{}", nil])
         }
     }
 
@@ -59,9 +93,9 @@ struct GoldenUseTests {
     }
 
     /// Writes the records that later releases have to open.
-    private func make(_ golden: URL) throws {
+    private func make(_ golden: URL, by script: (UseStore) throws -> Void) throws {
         Issue.record("\(golden.lastPathComponent) was missing and has been written; commit it")
         try FileManager.default.createDirectory(at: golden, withIntermediateDirectories: true)
-        try ScriptedUse.begin(try UseStore(folder: golden))
+        try script(try UseStore(folder: golden))
     }
 }

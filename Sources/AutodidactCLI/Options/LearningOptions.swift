@@ -32,7 +32,7 @@ struct LearningOptions: ParsableArguments {
     @Option(
         name: .customLong("learn-after"),
         help: ArgumentHelp("New lessons that start a training run. (default: \(defaults.lessonsPerRound))", valueName: "lessons"),
-        transform: WholeNumber.reader(1...CountLimits.items))
+        transform: WholeNumber.reader(LearningRequest.roundSizes))
     var after: Int?
 
     @Option(

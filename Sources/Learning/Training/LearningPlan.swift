@@ -80,9 +80,12 @@ struct LearningPlan: Sendable {
 }
 
 extension LearningRequest {
+    /// The allowed `lessonsPerRound`; a number above the size of the memory turns training off.
+    package static let roundSizes = 1...1_000_000_000
+
     /// Returns each count with its option's name and its allowed range.
     package static func ranges(lessonsPerRound: Int?, window: Int?) -> [(name: String, number: Int?, range: ClosedRange<Int>)] {
-        [("learn-after", lessonsPerRound, 1...CountLimits.items), ("learn-from", window, 1...CountLimits.items)]
+        [("learn-after", lessonsPerRound, roundSizes), ("learn-from", window, 1...CountLimits.items)]
     }
 
     /// Throws `BadInput` for settings that are out of range or would have no effect.
