@@ -111,7 +111,10 @@ let package = Package(
         .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: light),
         .target(
             name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging],
-            resources: ["html", "css", "js"].map { .embedInCode("Watching/Resources/watch.\($0)") },
+            resources: [
+                "watch.html", "watch.css", "watch.js", "audience.js", "changes.js", "connection.js", "controls.js", "elements.js",
+                "entries.js", "learning.js", "memory.js", "plot.js", "questions.js", "requests.js", "scans.js", "transfer.js", "trial.js",
+            ].map { .embedInCode("Watching/Resources/\($0)") },
             swiftSettings: light
         ),
         .target(

@@ -19,7 +19,17 @@ final class WatchPage: Sendable {
     /// Links are relative, so that the page also works behind a proxy that serves it under another path.
     static let html = String(decoding: PackageResources.watch_html, as: UTF8.self)
     static let css = String(decoding: PackageResources.watch_css, as: UTF8.self)
-    static let javaScript = String(decoding: PackageResources.watch_js, as: UTF8.self)
+    /// The JavaScript modules by their paths.
+    static let scripts: [Substring: String] = [
+        "/audience.js": PackageResources.audience_js, "/changes.js": PackageResources.changes_js,
+        "/connection.js": PackageResources.connection_js, "/controls.js": PackageResources.controls_js,
+        "/elements.js": PackageResources.elements_js, "/entries.js": PackageResources.entries_js,
+        "/learning.js": PackageResources.learning_js, "/memory.js": PackageResources.memory_js,
+        "/plot.js": PackageResources.plot_js, "/questions.js": PackageResources.questions_js,
+        "/requests.js": PackageResources.requests_js, "/scans.js": PackageResources.scans_js,
+        "/transfer.js": PackageResources.transfer_js, "/trial.js": PackageResources.trial_js,
+        "/watch.js": PackageResources.watch_js,
+    ].mapValues { String(decoding: $0, as: UTF8.self) }
 
     private let bearer: Bearer
     /// Rejects cross-site requests.

@@ -32,7 +32,7 @@ struct WatchPageTests {
     func texts() async throws {
         for (path, type, text) in [
             ("/", "text/html", "<!doctype html>"), ("/?x=1", "text/html", "watch.js"), ("/watch.css", "text/css", "--paper"),
-            ("/watch.js", "text/javascript", "\"use strict\";"),
+            ("/watch.js", "text/javascript", "import "),
         ] {
             let answer = try await WatchedJournal().ask(.get, path, fields: [:], token: "token")
             #expect(answer.status == 200 && answer.headers[.contentType] == "\(type); charset=utf-8" && answer.text.contains(text))
@@ -46,8 +46,20 @@ struct WatchPageTests {
         let inline = try Regex("<style|<script>| style=| on[a-z]+=|javascript:")
         #expect(WatchPage.html.firstMatch(of: inline) == nil)
         for name in ["innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "Function(", "\"style\""] {
-            #expect(!WatchPage.javaScript.contains(name), "\(name)")
+            for (path, script) in WatchPage.scripts { #expect(!script.contains(name), "\(name) in \(path)") }
         }
+    }
+
+    @Test("the modules that the page imports are exactly those that are served, and need no token")
+    func modules() async throws {
+        var (reached, waiting): (Set<Substring>, [Substring]) = ([], ["/watch.js"])
+        while let path = waiting.popLast() {
+            guard reached.insert(path).inserted else { continue }
+            let answer = try await WatchedJournal().ask(.get, String(path), fields: [:], token: "token")
+            #expect(answer.status == 200 && answer.headers[.contentType] == "text/javascript; charset=utf-8", "\(path)")
+            waiting += answer.text.matches(of: #/"\.(/\w+\.js)";/#).map(\.1)
+        }
+        #expect(reached == Set(WatchPage.scripts.keys))
     }
 
     @Test("every answer tells the browser what may run, a refusal too", arguments: all)
@@ -117,7 +129,7 @@ struct WatchPageTests {
         }
         watched.withLock { $0 = page }
         let head = HTTPRequest(method: .get, scheme: "http", authority: "localhost", path: "/v1/learning/events")
-        let response = try #require(try await page.answer(to: head, about: journal) { [] })
+        let response = try #require(try await page.answer(to: Request(head: head), about: journal, limits: ServerLimits()))
         #expect(response.status == .ok && response.headers[.contentType] == "text/event-stream; charset=utf-8")
         await #expect(throws: ConnectionEnded.self) {
             try await response.body.write { piece in written.withLock { $0.append(String(decoding: piece, as: UTF8.self)) } }
@@ -196,7 +208,7 @@ struct WatchPageTests {
 
     @Test("what the page asks is counted by its path, without the entry")
     func counts() {
-        func counted(_ path: String) -> String? { WatchPage.counted(HTTPRequest(method: .get, scheme: "http", authority: "x", path: path)) }
+        func counted(_ path: String) -> String? { PageRoute.counted(HTTPRequest(method: .get, scheme: "http", authority: "x", path: path)) }
         #expect(counted("/v1/learning?x") == "/v1/learning" && counted("/v1/memory/7") == "/v1/memory" && counted("/v1/models") == nil)
     }
 
