@@ -1,32 +1,26 @@
 """The page of a server that learns, in a real browser. Called by Scripts/page."""
 
-import contextlib
 import json
 import os
 import re
-import signal
-import subprocess
 import sys
-import threading
+import tempfile
 import time
 import urllib.request
 
+import check_owner
+import check_sites
+from browsing import PATIENCE, PLANTED, SITE, SIZES, TOKEN, check, opened, picture, reach, sent, serving, sound, view
 from playwright.sync_api import expect, sync_playwright
 
-SIZES = {"phone": (390, 844), "desk": (1440, 900)}
-PLANTED = "<img src=x onerror=planted()>"
-TOKEN = "planted-token"
-# Only what hangs takes as long.
-PATIENCE = 120
 
-
-def main(browser, command, folder):
+def main(browser, command, folder, nginx):
     expect.set_options(timeout=1000 * PATIENCE)
-    with sync_playwright() as playwright:
+    with sync_playwright() as playwright, tempfile.TemporaryDirectory() as scratch:
         # Chromium's sandbox does not run as root, and nothing is opened here but the server under test.
         options = ["--no-sandbox"] if os.geteuid() == 0 else []
-        chromium = playwright.chromium.launch(executable_path=browser, args=options)
-        with serving(command) as url:
+        chromium = playwright.chromium.launch(executable_path=browser, args=[*options, f"--host-resolver-rules=MAP {SITE} 127.0.0.1"])
+        with serving(f"{command} --store '{scratch}/page'") as url:
             for size in SIZES:
                 for scheme in ("light", "dark"):
                     served_as_it_is(chromium, url, size, scheme, folder)
@@ -35,119 +29,18 @@ def main(browser, command, folder):
             keyboard(chromium, url)
             print("rolled back, edited and forgotten by keyboard alone")
             taught(chromium, url)
-            print("what the server was taught is on its page at once, and can be changed and forgotten there")
+            print("what the server was taught is on its page, and can be changed and forgotten there")
             # It is still open when the server is asked to end, and must not hold it up.
             watching = opened(chromium, url, "desk")
             expect(watching.locator("#link")).to_have_text("Live")
         expect(watching.locator("#link")).to_contain_text("next try")
         print("an open page does not hold up the end of the server, and says that it has gone")
-        with serving(command, AUTODIDACT_API_TOKEN=TOKEN) as url:
+        with serving(f"{command} --store '{scratch}/page'", AUTODIDACT_API_TOKEN=TOKEN) as url:
             token(chromium, url)
         print("the page asks for the token, and keeps it while the tab is open")
+        check_owner.run(chromium, command, scratch, folder)
+        check_sites.run(chromium, command, scratch, nginx)
         chromium.close()
-
-
-@contextlib.contextmanager
-def serving(command, **variables):
-    """The address of a server in a process of its own, which must end in order when it is asked to."""
-    process = subprocess.Popen(
-        ["bash", "-c", f"exec {command}"], env={**os.environ, **variables}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    said = []
-    try:
-        for line in process.stdout:
-            said.append(line)
-            if found := re.search(r"http://(127\.0\.0\.1|localhost):\d+", line):
-                break
-        else:
-            raise SystemExit(f"error: the server does not start: {''.join(said)}")
-        # Whoever is not read any more would be held up.
-        reader = threading.Thread(target=lambda: said.extend(process.stdout), daemon=True)
-        reader.start()
-        yield found[0]
-        started = time.monotonic()
-        process.send_signal(signal.SIGTERM)
-        code = process.wait(PATIENCE)
-        took = time.monotonic() - started
-        check(code == 0 and took < 10, f"the server ended with {code} after {took:.0f} s: {''.join(said)}")
-    finally:
-        if process.poll() is None:
-            process.kill()
-            process.wait()
-
-
-def check(holds, said):
-    if not holds:
-        raise SystemExit(f"error: {said}")
-
-
-def opened(chromium, url, size, scheme="light", report=None):
-    """The page in a tab of its own, where every fault of it counts; with a report of ours in place of the server's, if there is one."""
-    width, height = SIZES[size]
-    context = chromium.new_context(viewport={"width": width, "height": height}, color_scheme=scheme, reduced_motion="reduce")
-    page = context.new_page()
-    page.faults = []
-    page.on("pageerror", lambda error: page.faults.append(f"{error}"))
-    page.on("console", lambda message: page.faults.append(message.text) if "Content Security Policy" in message.text else None)
-    page.add_init_script("""
-        window.violations = [];
-        document.addEventListener("securitypolicyviolation", event => violations.push(event.violatedDirective + " " + event.blockedURI));
-        window.planted = () => violations.push("a planted text has run");
-    """)
-    if report:
-        page.add_init_script("""{
-            const real = window.fetch, report = REPORT;
-            window.fetch = (path, options) => {
-                if (path !== "v1/learning/events") return real(path, options);
-                const event = new TextEncoder().encode(`data: ${JSON.stringify(report)}\\n\\n`);
-                // It never ends, as the server's.
-                return Promise.resolve(new Response(new ReadableStream({ start: stream => stream.enqueue(event) })));
-            };
-        }""".replace("REPORT", json.dumps(report)))
-    page.goto(url)
-    return page
-
-
-def sound(page, what):
-    """Nothing has run that must not, and all can be read without scrolling sideways."""
-    faults = page.faults + page.evaluate("violations")
-    check(not faults, f"{what}: {faults}")
-    check(page.locator("body img").count() == 0, f"{what}: a text has become a picture")
-    wide = page.evaluate("[document.documentElement.scrollWidth, document.documentElement.scrollHeight, innerWidth, innerHeight]")
-    check(wide[0] <= wide[2] and wide[1] <= wide[3], f"{what}: the page has {wide[:2]} pixels, the screen {wide[2:]}")
-    for name in ("lessons", "decisions", "memory"):
-        check(page.locator(f"#{name}").evaluate("list => list.scrollWidth <= list.clientWidth"), f"{what}: {name} scroll sideways")
-    pale = page.evaluate(CONTRAST)
-    check(not pale, f"{what}: too little contrast: {pale}")
-
-
-# Every text that is shown, against the colour behind it (WCAG 2.2, 1.4.3).
-CONTRAST = """() => {
-    const numbers = color => color.match(/[\\d.]+/g).map(Number);
-    const light = color => numbers(color).slice(0, 3).map(part => part / 255)
-        .map(part => part <= .04045 ? part / 12.92 : ((part + .055) / 1.055) ** 2.4)
-        .reduce((sum, part, place) => sum + part * [.2126, .7152, .0722][place], 0);
-    const behind = element => {
-        for (let at = element; at; at = at.parentElement) {
-            const color = getComputedStyle(at).backgroundColor;
-            if (numbers(color)[3] !== 0) return color;
-        }
-        return "rgb(255, 255, 255)";
-    };
-    return Array.from(document.querySelectorAll("body *")).flatMap(element => {
-        const isText = Array.from(element.childNodes).some(node => node.nodeType === 3 && node.data.trim());
-        if (!isText || !element.checkVisibility()) return [];
-        const style = getComputedStyle(element);
-        const pair = [light(element instanceof SVGElement ? style.fill : style.color), light(behind(element))];
-        const ratio = (Math.max(...pair) + .05) / (Math.min(...pair) + .05);
-        return ratio < 4.5 ? [`${ratio.toFixed(1)} ${element.textContent.slice(0, 40)}`] : [];
-    });
-}"""
-
-
-def picture(page, folder, name):
-    if folder:
-        os.makedirs(folder, exist_ok=True)
-        page.screenshot(path=f"{folder}/{name}.png")
 
 
 def served_as_it_is(chromium, url, size, scheme, folder):
@@ -164,19 +57,36 @@ def served_as_it_is(chromium, url, size, scheme, folder):
 
 def full(chromium, url, size, scheme, folder):
     page = opened(chromium, url, size, scheme, everything())
+
+    def look(*names):
+        for name in names:
+            expect(page.locator(f"#{name}")).to_be_visible()
+            expect(page.locator(f"#{name}")).to_contain_text(PLANTED)
+        sound(page, f"{size}, {scheme}, {names[0]}")
+        picture(page, folder, f"full-{size}-{scheme}-{names[0]}")
+
+    look("unanswered", "proposals", "warning")
+    for name in ("disputes", "disliked"):
+        page.locator(f"#show-{name} + span").click()
+        look(name)
+    page.locator("#disliked").get_by_role("button", name="Answer").first.click()
+    page.get_by_role("button", name="Try").click()
+    look("found", "nearest", "reach")
+    expect(page.locator("#verdict")).to_contain_text("by meaning. An answer by meaning needs a similarity of 0.85")
+    expect(page.locator("#found")).to_contain_text("similarity 0.91")
+    view(page, "Memory")
+    look("memory", "changes", "access")
+    view(page, "Learning")
     expect(page.locator("#plot svg")).to_be_visible()
-    for name in ("lessons", "decisions", "memory"):
-        if size == "phone":
-            page.get_by_text(name.capitalize(), exact=True).locator("visible=true").first.click()
-        expect(page.locator(f"#{name} li").first).to_be_visible()
-        check(PLANTED in page.locator(f"#{name}").inner_text(), f"{name} do not show a text with markup as it is")
-        sound(page, f"{size}, {scheme}, {name}")
-        picture(page, folder, f"full-{size}-{scheme}-{name}" if size == "phone" else f"full-{size}-{scheme}")
+    look("lessons")
+    if size == "phone":
+        page.locator("#show-decisions + span").click()
+    look("decisions")
     page.context.close()
 
 
 def keyboard(chromium, url):
-    page = opened(chromium, url, "desk", report=everything())
+    page = opened(chromium, url, "desk", replies=everything())
     asked = []
     page.on("request", lambda request: asked.append(request.url) if request.method != "GET" else None)
     expect(page.locator("#rollback")).to_be_enabled()
@@ -192,6 +102,8 @@ def keyboard(chromium, url):
     # A server that has learned nothing yet has nothing to go back to, and must say so to its own page.
     changed(page, "Enter", "POST", f"{url}/v1/learning/rollback", (200, 409))
 
+    reach(page, "a:text('Memory')")
+    page.keyboard.press("Enter")
     reach(page, "#memory li:first-child button:text('Edit')")
     page.keyboard.press("Enter")
     page.keyboard.type(" and more")
@@ -205,6 +117,8 @@ def keyboard(chromium, url):
     page.wait_for_timeout(500)
     changed(page, "Space", "DELETE", f"{url}/v1/memory/900000001", (404,))
 
+    reach(page, "a:text('Learning')")
+    page.keyboard.press("Enter")
     reach(page, "#plot")
     page.keyboard.press("Home")
     expect(page.locator("#reading")).to_contain_text("50")
@@ -221,6 +135,7 @@ def taught(chromium, url):
     page = opened(chromium, url, "desk")
     expect(page.locator("#link")).to_have_text("Live")
     sent(f"{url}/v1/feedback", {"id": answer["id"], "correction": "At 6."})
+    view(page, "Memory")
     entry = page.locator("#memory li")
     expect(entry).to_contain_text("At 6.")
     expect(page.locator("#lessons li")).to_contain_text(PLANTED)
@@ -241,32 +156,15 @@ def taught(chromium, url):
     page.context.close()
 
 
-def sent(url, body):
-    """What the server answers to a client."""
-    request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as answer:
-        return json.load(answer)
-
-
 def changed(page, key, method, url, statuses, done="answer again"):
     """Presses a key that asks for a change: the server must take the page for its own, and the page must say what came of it."""
     with page.expect_response(lambda answer: answer.request.method == method) as asked:
         page.keyboard.press(key)
     answer = asked.value
-    check(re.fullmatch(url, answer.url) and answer.status in statuses, f"{method} {answer.url} is answered {answer.status}: {answer.text()}")
+    is_expected = re.fullmatch(url, answer.url) and answer.status in statuses
+    check(is_expected, f"{method} {answer.url} is answered {answer.status}: {answer.text()}")
     said = done if answer.ok else json.loads(answer.text())["error"]["message"]
     expect(page.locator("#said")).to_contain_text(said)
-
-
-def reach(page, selector):
-    """Goes on by the tabulator until something has the focus, which must be seen."""
-    target = page.locator(selector)
-    for _ in range(60):
-        page.keyboard.press("Tab")
-        if target.evaluate("element => element === document.activeElement"):
-            check(target.evaluate("element => getComputedStyle(element).outlineStyle") != "none", f"the focus on {selector} is not seen")
-            return
-    raise SystemExit(f"error: the tabulator does not reach {selector}")
 
 
 def token(chromium, url):
@@ -286,11 +184,11 @@ def token(chromium, url):
 
 
 def everything():
-    """A report with a lot of everything, and markup wherever models and people write."""
+    """Replies with a lot of everything, and markup wherever models and people write."""
     now = time.time()
     long = "You answer for a bicycle shop.\n\n" + "My chain skips on the smallest sprocket. " * 30
     questions = [PLANTED, long, "word" * 100] + [f"What is 17 × {number}?" for number in range(20)]
-    return {
+    report = {
         "model": "seedling", "weights": "fp_" + "9c41e07ab2d35f18" * 4, "answers": 18204, "feedback": 613, "waiting": 38,
         "activity": f"learns from 40 lessons {PLANTED}", "canRollBack": True, "disputed": 2,
         "disputes": [f"Who is right? {PLANTED}", long],
@@ -303,9 +201,26 @@ def everything():
         "decisions": [
             {"time": now - 30000 * place, "run": None if place % 3 else PLANTED, "outcome": outcome, "reason": f"{PLANTED} {long}",
              "weights": "fp_1"} for place, outcome in enumerate(["promoted", "refused", "rolled back", "promoted", "failed"])],
-        "memory": [
-            {"id": 900_000_001 + place, "question": question, "answer": PLANTED, "origin": f"correction by {PLANTED}", "time": now,
-             "standing": "on trial", "uses": place} for place, question in enumerate(questions)],
+        "entries": 23, "proposals": 1, "access": [f"every client can teach {PLANTED}"], "warning": f"the encoder failed: {PLANTED}",
+    }
+    dialogue = [{"speaker": "user", "text": long}, {"speaker": "assistant", "text": PLANTED}, {"speaker": "user", "text": "Yes"}]
+    audiences = [{"application": "9c41e07ab2d35f189c41e07a", "user": PLANTED, "dialogue": dialogue}, {"application": "none"}, {}]
+    entries = [
+        {"id": 900_000_001 + place, "question": question, "answer": PLANTED, "origin": f"correction by {PLANTED}", "time": now,
+         "standing": "on trial", "uses": place, **audiences[place % 3]} for place, question in enumerate(questions)]
+    asked = [
+        {"id": f"{place}", "question": question, "count": 30 - place, "time": now, "answer": question, "correction": PLANTED,
+         **audiences[place % 2]} for place, question in enumerate(questions)]
+    sides = [{"answer": answer, "right": 2, "wrong": 1} for answer in questions[:3]]
+    return {
+        "v1/learning": report, "v1/memory": entries, "v1/questions?kind=unanswered": asked, "v1/questions?kind=disliked": asked,
+        "v1/disputes": [{"id": f"{place}", "question": questions[place], "answers": sides, **audiences[place]} for place in range(3)],
+        "v1/changes": [
+            {"id": place, "kind": "distrust", "state": state, "time": now, "entries": 85, "summary": f"set aside 85 entries of {PLANTED}"}
+            for place, state in enumerate(["proposed", "applied", "declined", "undone"])],
+        "v1/memory/try": {
+            "entry": entries[0], "match": "meaning", "similarity": 0.912, "threshold": 0.85,
+            "nearest": [{"entry": entry, "similarity": 0.7} for entry in entries[:5]]},
     }
 
 
