@@ -12,11 +12,16 @@ struct Bearer: Sendable {
     var guardsOwner: Bool { (ownerToken ?? token) != nil }
 
     /// Whether the request's `Authorization` header has one of the tokens.
-    func admits(_ head: HTTPRequest) -> Bool { token == nil || has(token, head) || has(ownerToken, head) }
+    func admits(_ head: HTTPRequest) -> Bool { token == nil || has(token, head) || hasOwnerToken(head) }
+
+    func hasOwnerToken(_ head: HTTPRequest) -> Bool { has(ownerToken, head) }
+
+    /// Whether the request may use the owner's routes.
+    func admitsOwner(_ head: HTTPRequest) -> Bool { ownerToken == nil ? admits(head) : hasOwnerToken(head) }
 
     /// Throws unless the request may use the owner's routes.
     func checkOwner(_ head: HTTPRequest) throws(Refused) {
-        if ownerToken == nil ? admits(head) : has(ownerToken, head) { return }
+        if admitsOwner(head) { return }
         guard ownerToken != nil else { throw Refused(.unauthorized) }
         let message = "only the owner may do this: send the owner's token as 'Authorization: Bearer TOKEN'"
         throw Refused(.invalid(message, code: "owner_only", status: has(token, head) ? .forbidden : .unauthorized))
@@ -48,6 +53,9 @@ extension HTTPRequest {
 
     /// The values of the header fields with this lower-case name.
     func values(of name: String) -> [String] { headerFields.filter { $0.name.canonicalName == name }.map(\.value) }
+
+    /// Whether the request says that it comes from the server's own page.
+    var isOfOwnPage: Bool { values(of: "x-requested-with") == ["autodidact"] }
 
     /// The path without its query.
     var barePath: Substring { (path ?? "").prefix { $0 != "?" } }

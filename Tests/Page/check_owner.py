@@ -86,12 +86,12 @@ def trial(page: Page, url: str) -> None:
     page.locator("#application").select_option("typed")
     page.locator("#system").fill("Be brief.")
     page.locator("#question").fill("Where are you now?")
-    with page.expect_request("**/v1/chat/completions") as asked:
+    with page.expect_response("**/v1/chat/completions") as asked:
         page.keyboard.press("Enter")
-    check(asked.value.post_data_json["messages"][0] == {"role": "system", "content": "Be brief."}, "the system message is not sent")
+    check(asked.value.request.post_data_json["messages"][0] == {"role": "system", "content": "Be brief."}, "the system message is not sent")
     expect(page.locator("#generated")).to_have_attribute("aria-busy", "false")
-    given = [asked["answer"] for asked in sent(f"{url}/v1/questions") if asked["question"] == "Where are you now?"]
-    check(given == [page.locator("#response").text_content()], f"the page does not show the model's answer {given}")
+    check(asked.value.ok and bool(page.locator("#response").text_content()), "the page does not show the model's answer")
+    check(all(listed["question"] != "Where are you now?" for listed in sent(f"{url}/v1/questions")), "a trial counts as a user's question")
     expect(page.locator("#unknown")).to_be_empty()
     expect(page.locator("#nearest")).to_contain_text("Where are you?")
     page.locator("#user").fill("bob")

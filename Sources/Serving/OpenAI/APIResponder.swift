@@ -48,7 +48,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         do {
             // An unauthorized client learns nothing about the routes.
             guard bearer.admits(head) else { throw Refused(.unauthorized) }
-            if bearer.token == nil { try page.site.checkHost(ofBrowser: head) }
+            if bearer.token == nil, !bearer.hasOwnerToken(head) { try page.site.checkHost(ofBrowser: head) }
             if let journal, head.barePath == Self.feedback {
                 guard head.method == .post else { throw Refused(.wrongMethod(of: head, allowed: [.post])) }
                 if options.origins.allowed(head) == nil { try page.site.checkOrigin(of: head) }
@@ -95,6 +95,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         _ body: [UInt8], for endpoint: CompletionRequest.Endpoint, head: HTTPRequest
     ) async throws(APIError) -> Response {
         let work = journal?.answering()
+        // The questions that the owner tries on the page are not those of users.
+        let journal = head.isOfOwnPage && bearer.admitsOwner(head) ? nil : journal
         let asked = try CompletionRequest(body: body, for: endpoint)
         guard model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
         let root = entropy()

@@ -37,10 +37,10 @@ struct SiteGuard: Sendable {
     /// differs from `Host` behind a proxy. So the server's own page adds `X-Requested-With`, which a page of another site cannot send
     /// without a preflight request.
     func checkOrigin(of head: HTTPRequest) throws(Refused) {
-        let (sites, isOwnPage) = (head.values(of: "sec-fetch-site"), head.values(of: "x-requested-with") == ["autodidact"])
+        let sites = head.values(of: "sec-fetch-site")
         let origin = head.headerFields[.origin]
         let own = ["http://", "https://"].map { $0 + (head.authority ?? "").lowercased() }
-        guard sites.isEmpty ? isOwnPage || origin.map({ own.contains($0.lowercased()) }) ?? true : sites == ["same-origin"] else {
+        guard sites.isEmpty ? head.isOfOwnPage || origin.map({ own.contains($0.lowercased()) }) ?? true : sites == ["same-origin"] else {
             throw Refused(
                 .invalid(
                     "cross-origin request from \(origin?.shown ?? "another site"); only the server's own page may change the memory, and "

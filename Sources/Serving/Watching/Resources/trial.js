@@ -54,8 +54,6 @@ function useAnswer(text, user) {
     page.answer.focus();
 }
 
-
-
 function foundRow({ entry }) {
     let current;
     const row = entryRow(entry, button("Use", () => useAnswer(current.answer, current.user), askIfDraft));
@@ -98,7 +96,6 @@ async function askModel(signal) {
     for await (const { data } of events(await ask("v1/chat/completions", { method: "POST", body, signal }))) {
         for (const chunk of data.filter(text => text !== "[DONE]").map(text => JSON.parse(text))) {
             if (chunk.error) throw new Refusal(chunk.error.message);
-            if (chunk.memory && isUnknown) set(page.unknown, "This is the memory's answer to requests without a system message.");
             page.response.append(chunk.choices[0]?.delta.content ?? "");
         }
     }
