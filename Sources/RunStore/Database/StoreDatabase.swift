@@ -30,7 +30,7 @@ struct StoreDatabase: Sendable {
                             + "--store")
                 }
                 try Self.checkVersion(try String.fetchOne(db, sql: "SELECT sqlite_version()") ?? "")
-                try db.execute(sql: "PRAGMA synchronous = FULL")
+                try db.execute(sql: "PRAGMA synchronous = FULL;" + format.pragmas)
                 // Before any table, so that a store whose creation was interrupted is recognised as one. It is also a commit at each
                 // opening: a killed process's unsynchronised commits become durable before artifacts are removed because of them.
                 try db.execute(sql: "PRAGMA application_id = \(format.applicationID)")
@@ -140,6 +140,8 @@ struct StoreFormat: Sendable {
     let version: Int
     /// Distinguishes the file from any other SQLite file.
     let applicationID: Int
+    /// Further settings of the connection that writes.
+    var pragmas = ""
     /// Brings a database from the format before to the one of that number.
     let migration: @Sendable (Database, Int) throws -> Void
 

@@ -2,7 +2,10 @@ import SQLiteAccess
 
 /// The tables of `use.sqlite`, as numbered migrations that are never edited.
 enum UseTables {
-    static let format = StoreFormat(version: 3, applicationID: 0x4175_5573) { db, format in
+    /// Users' words go into no temporary file, and a large import finds its indexes in the cache of 64 MiB.
+    private static let pragmas = "PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536"
+
+    static let format = StoreFormat(version: 3, applicationID: 0x4175_5573, pragmas: pragmas) { db, format in
         switch format {
         case 1: try db.execute(sql: first)
         case 2: try db.execute(sql: "ALTER TABLE answer ADD COLUMN system BLOB")
