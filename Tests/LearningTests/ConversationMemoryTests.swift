@@ -34,12 +34,26 @@ struct ConversationMemoryTests {
         }
     }
 
+    @Test("a correction in a later turn belongs to its conversation, says so, and leaves the general entry")
+    func laterCorrection() async throws {
+        try await SupportBot.with { bot in
+            try await bot.teach(Self.question, answer: "At 6.")
+            try await bot.teach("Opening hours?", answer: "9 to 6.")
+            let reply = try await bot.say("correction", "At 7.", on: try await bot.ask("I am in Paris.", "Fine.", Self.question).id)
+            #expect(reply["remembered"] == .bool(true) && reply["note"].plain.contains("earlier turns"))
+            #expect(try await [bot.ask(Self.question).text, bot.ask("I am in Paris.", "Fine.", Self.question).text] == ["At 6.", "At 7."])
+            #expect(try await bot.ask("Hi", "Hello! What brings you to our shop?", "Opening hours?").text == "9 to 6.")
+        }
+    }
+
     @Test("an answer that may depend on earlier turns is given only after the same turns")
     func followUps() async throws {
         try await SupportBot.with { bot in
             try await bot.teach("Tell me about Basic.", "It is small.", "How much is it?", answer: "10")
             try await bot.teach("How much is it?", answer: "Which one?")
             try await bot.teach("Hi", "Hello Alice!", "What is my name?", answer: "Alice")
+            try await bot.teach("Hi", "Hello. Your card was blocked.", "Why was my card blocked?", answer: "Fraud.")
+            #expect(try await !bot.ask("Why was my card blocked?").isFromMemory)
             #expect(try await bot.ask("tell me about basic", "It is small.", "how much is it").text == "10")
             #expect(try await !bot.ask("Tell me about Pro.", "It is large.", "How much is it?").isFromMemory)
             #expect(try await !bot.ask("Hi", "Hello Bob!", "What is my name?").isFromMemory)
@@ -108,6 +122,10 @@ struct ConversationMemoryTests {
             }
             bot.engine.release()
             let id = first.withLock { $0 }
+            try await journal.flush()
+            #expect(
+                try journal.store.statements().map(\.support) == [-1]
+                    && journal.store.isRejected("N", for: Inquiry(joined: Self.question).topic))
             #expect(try await bot.say("verdict", "right", on: id)["remembered"] == .bool(false))
             #expect(try bot.entries.isEmpty)
             #expect(try await bot.say("correction", "At 6.", on: id).status == 200)

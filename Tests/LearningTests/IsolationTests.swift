@@ -84,7 +84,7 @@ struct IsolationTests {
             #expect(try await !bot.ask("What is my balance?", user: "bob").isFromMemory)
             #expect(try bot.journal.store.tally().waiting == 0)
             let asked = try await bot.ask("What is my credit?", user: "ann")
-            #expect(try await bot.say("correction", "0", on: asked.id, user: "bob").status == 404)
+            #expect(try await bot.say("correction", "0", on: asked.id, user: "bob").status == 403)
             #expect(try await bot.say("correction", "500", on: asked.id)["remembered"] == .bool(true))
             bot.isPrivate = false
             try await bot.restart()

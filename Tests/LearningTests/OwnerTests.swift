@@ -167,12 +167,17 @@ struct OwnerTests {
             let (spelled, near) = (try await bot.ask("what is the zebra password"), try await bot.ask("What is the zebra password please?"))
             for reply in [spelled, near] { try await bot.say("verdict", "right", on: reply.id, user: "bob") }
             try await bot.teach("What is the zebra password please?", "quokka1", "Thanks, and the door?", answer: "Open.")
+            try await bot.teach(
+                "What is the zebra password?", answer: #"{"a": "quokka3"}"#, more: #", "response_format": {"type": "json_object"}"#)
             try await bot.send(.post, "/v1/memory/import", "question,answer\nWhat is the zebra password?,quokka2\n")
             try await bot.ask("What is the zebra password?", "quokka2", "Thanks!")
             #expect(try await bot.send(.delete, "/v1/memory/\(try bot.entry(saying: "quokka2").id)").status == 200)
             for word in ["zebra", "quokka"] { #expect(try SupportBot.files(in: bot.folder, containing: word) == []) }
             #expect(try await !bot.ask("What is the zebra password please?").isFromMemory)
-            #expect(try bot.entries.map(\.answer) == ["At 6."])
+            // The entry of a later turn stays, and still answers its conversation.
+            #expect(try bot.entries.map(\.answer) == ["Open.", "At 6."])
+            #expect(try await bot.ask("What is the zebra password please?", "quokka1", "Thanks, and the door?").text == "Open.")
+            #expect(try bot.journal.store.conversationLessons(last: 9).map(\.answer) == ["At 6."])
         }
     }
 
@@ -191,6 +196,75 @@ struct OwnerTests {
             #expect(try await bot.send(.delete, "/v1/users/zebra%2Fann").status == 200)
             #expect(try SupportBot.files(in: bot.folder, containing: "zebra") == [] && bot.entries.map(\.answer) == ["Here."])
             #expect(try await bot.send(.delete, "/v1/users/zebra%2Fann").status == 404)
+        }
+    }
+
+    @Test("a forgotten user's corrections go also if they were anonymous or replaced, and the same correction for another user stays")
+    func forgottenCorrections() async throws {
+        try await SupportBot.with { bot in
+            let (first, second) = (try await bot.ask("What is the code?", user: "ann"), try await bot.ask("What is the pin?"))
+            try await bot.say("correction", "zebra1", on: first.id)
+            try await bot.say("correction", "zebra2", on: second.id, user: "ann")
+            for question in ["What is the code?", "What is the pin?"] {
+                #expect(try await bot.ask(question, user: "bob").text.hasPrefix("zebra"))
+            }
+            try await bot.say("correction", "None.", on: second.id, user: "ann")
+            for asked in [try await bot.ask(Self.question, user: "bob"), try await bot.ask(Self.question, user: "ann")] {
+                try await bot.say("correction", "At 6.", on: asked.id, user: "agent")
+            }
+            try await bot.send(.delete, "/v1/users/ann")
+            #expect(try SupportBot.files(in: bot.folder, containing: "zebra") == [] && bot.entries.map(\.answer) == ["At 6."])
+        }
+    }
+
+    @Test("a disliked message within a conversation is forgotten with its later turns")
+    func forgottenMessage() async throws {
+        try await SupportBot.with { bot in
+            try await bot.say("verdict", "wrong", on: try await bot.ask("I lost my card", "Which?", "It is zebra1").id)
+            try await bot.ask("I lost my card", "Which?", "It is zebra1", SupportBot.modelsAnswer, "Hello?")
+            let listed = try #require(try await bot.list("/v1/questions?kind=disliked").first)
+            try await bot.send(.delete, "/v1/questions/\(listed.field("id"))")
+            #expect(try SupportBot.files(in: bot.folder, containing: "zebra") == [])
+        }
+    }
+
+    @Test("a new answer for everybody reaches the entries that the owner had only edited, and names those written for an application")
+    func widerAnswer() async throws {
+        try await SupportBot.with { bot in
+            try await bot.teach(Self.question, answer: "At 4.", system: "Shop")
+            try await bot.post("/v1/memory/\(try bot.entry(saying: "At 4.").id)", ["answer": "At 5."])
+            let own = try await bot.post("/v1/memory", ["question": Self.question, "answer": "Never.", "system": "Bar"])
+            let summary = try await bot.send(.post, "/v1/memory/import", "question,answer,format\n\(Self.question), At 6.,text\n")
+            #expect(
+                try await [bot.ask(Self.question, system: "Shop").text, bot.ask(Self.question, system: "Bar").text] == ["At 6.", "Never."])
+            #expect(summary["notes", "0"].plain.hasSuffix(": \(own.id)"))
+            try await bot.post("/v1/changes/\(summary["change"].plain)/undo")
+            #expect(try await bot.ask(Self.question, system: "Shop").text == "At 5.")
+            #expect(try await bot.post("/v1/memory", ["question": Self.question, "answer": "At 7."])["exceptions", "0"].plain == own.id)
+            #expect(try await bot.ask(Self.question, system: "Shop").text == "At 7.")
+        }
+    }
+
+    @Test("private entries are passed over while the owner has an entry of their question, and outlast it")
+    func privateEntriesStay() async throws {
+        try await SupportBot.with(isPrivate: true, byMeaning: true) { bot in
+            try await bot.teach("What is my balance?", answer: "9250", user: "ann")
+            let written = try await bot.post("/v1/memory", ["question": "What is my balance?", "answer": "Log in."])
+            for question in ["What is my balance?", "What is my balance please?"] {
+                #expect(try await bot.ask(question, user: "ann").text == "Log in.")
+            }
+            try await bot.send(.delete, "/v1/memory/\(written.id)")
+            #expect(try await bot.ask("What is my balance?", user: "ann").text == "9250")
+        }
+    }
+
+    @Test("one user's flood of corrections does not push out an answer that many have confirmed")
+    func flood() async throws {
+        try await SupportBot.with { bot in
+            try await bot.teach(Self.question, answer: "At 6.", user: "ann")
+            for user in ["bob", "cy", "dan"] { try await bot.say("verdict", "right", on: try await bot.ask(Self.question).id, user: user) }
+            for number in 0..<140 { try await bot.teach(Self.question, answer: "Never \(number)", user: "mal") }
+            #expect(try await bot.ask(Self.question).text == "At 6.")
         }
     }
 

@@ -44,8 +44,8 @@ package struct FeedbackReceipt: Sendable, Hashable {
     package var isConfirmed: Bool?
     /// Whether the memory now has the response that the feedback calls right; nil if it calls none right.
     package var isRemembered: Bool?
+    /// The reason why it is not remembered, or only for some requests; nil if there is none.
+    package var note: String?
 
-    package init(isConfirmed: Bool? = nil, isRemembered: Bool? = nil) {
-        (self.isConfirmed, self.isRemembered) = (isConfirmed, isRemembered)
-    }
+    package init(isConfirmed: Bool?) { self.isConfirmed = isConfirmed }
 }

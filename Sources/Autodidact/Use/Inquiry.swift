@@ -103,14 +103,7 @@ package struct Topic: Sendable, Hashable {
     package init(_ question: String, for audience: Audience, dialogue: [ConversationTurn]? = nil, format: String? = nil) {
         (self.question, self.audience, self.dialogue, self.format) = (question, audience, dialogue, format)
         wording = Self.wording(of: question)
-        turnDigests = (dialogue ?? []).map { turn in
-            let text = ToolCall.text(turn.text, calling: turn.calls)
-            return switch turn.speaker {
-            case .user: Self.wording(of: text)
-            case .assistant: Self.digest(ofResponse: text)
-            case .system, .tool: Self.digest([turn.speaker.rawValue, text])
-            }
-        }
+        turnDigests = (dialogue ?? []).map(\.digest)
     }
 
     /// The identifier of the topic.
@@ -120,7 +113,7 @@ package struct Topic: Sendable, Hashable {
     package var group: String { Self.digest([audience.application ?? "", audience.user, format?.filter { !$0.isWhitespace } ?? ""]) }
 
     /// Whether the answer to the question alone also fits here, because no earlier turn is needed to understand it.
-    package var standsAlone: Bool { dialogue.map { $0.last?.speaker == .user && SmallTalk.isSelfContained(question) } ?? true }
+    package var standsAlone: Bool { dialogue.map(SmallTalk.standsAlone) ?? true }
 
     /// The topics whose entries may answer this one for an asker, the most specific first.
     package func candidates(for asker: Audience) -> [Topic] {
@@ -148,5 +141,28 @@ package struct Topic: Sendable, Hashable {
         String(ContentHash.hexadecimal(of: texts.map { "\($0.utf8.count):\($0)" }.joined()).prefix(digestLength))
     }
 
-    private static func wording(of question: String) -> String { digest(["question", Wording.comparable(question)]) }
+    fileprivate static func wording(of question: String) -> String { digest(["question", Wording.comparable(question)]) }
+}
+
+// A turn that was forgotten keeps only its digest, so that the topic of its conversation stays the same.
+extension ConversationTurn {
+    private static let forgottenMark = "[forgotten "
+
+    /// The digest by which the turns of dialogues are compared; the ids of calls do not count.
+    package var digest: String {
+        if isForgotten { return String(text.dropFirst(Self.forgottenMark.count).dropLast()) }
+        let said = ToolCall.text(text, calling: calls)
+        return switch speaker {
+        case .user: Topic.wording(of: said)
+        case .assistant: Topic.digest(ofResponse: said)
+        case .system, .tool: Topic.digest([speaker.rawValue, said])
+        }
+    }
+
+    /// The turn without its words.
+    package var forgotten: ConversationTurn { ConversationTurn(speaker, Self.forgottenMark + digest + "]") }
+
+    package var isForgotten: Bool {
+        text.hasPrefix(Self.forgottenMark) && text.hasSuffix("]") && text.utf8.count == Self.forgottenMark.count + Topic.digestLength + 1
+    }
 }

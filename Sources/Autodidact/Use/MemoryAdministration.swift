@@ -5,7 +5,7 @@ import Texts
 /// Its methods throw `MemoryRefusal` for a request that cannot be met, and other errors if the store fails.
 package protocol MemoryAdministration: Sendable {
     /// Writes an entry, which overrules users' feedback on its question.
-    func write(_ draft: EntryDraft) async throws -> MemoryEntry
+    func write(_ draft: EntryDraft) async throws -> WrittenEntry
 
     /// Returns the entries whose question or answer contains every word of a text, the newest first.
     func entries(containing text: String, before earlier: MemoryEntry.ID?, atMost count: Int) async throws -> [MemoryEntry]
@@ -56,6 +56,8 @@ package struct EntryDraft: Sendable, Hashable {
     package var answer: String
     /// The system message of the topic's application, for training; nil if it is not known.
     package var system: String?
+    /// `MemoryEntry.written`, or `MemoryEntry.edited` if the question and its audience come from users.
+    package var origin = MemoryEntry.written
 
     /// The maximum size of a question or an answer in bytes.
     package static let longestText = 64 << 10
@@ -96,6 +98,23 @@ extension Audience {
                 "'application' is '\(application.shown)'; give the id that an entry shows, or leave it out and give the 'system' message")
         }
         self.init(application: named ?? application, user: user ?? "")
+    }
+}
+
+/// An entry that the owner has written, encoded as that entry with a further member `exceptions`.
+package struct WrittenEntry: Sendable, Hashable, Encodable {
+    package let entry: MemoryEntry
+    /// The owner's entries of the same question for narrower audiences, which keep another answer.
+    package let exceptions: [MemoryEntry.ID]
+
+    private enum CodingKeys: CodingKey { case exceptions }
+
+    package init(_ entry: MemoryEntry, exceptions: [MemoryEntry.ID]) { (self.entry, self.exceptions) = (entry, exceptions) }
+
+    package func encode(to encoder: any Encoder) throws {
+        try entry.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        if !exceptions.isEmpty { try container.encode(exceptions, forKey: .exceptions) }
     }
 }
 

@@ -16,8 +16,8 @@ package enum SmallTalk {
             }
             guard turn.speaker == .assistant, turn.calls.isEmpty else { break }
             let isCourtesy = Wording.words(of: turn.text).allSatisfy(courtesies.contains)
-            // A longer welcome may offer something that the next message refers to, or address the user by name.
-            guard isCourtesy || isSelfContained(dialogue[place + 1].text) && !namesSomething(turn.text, unknownTo: system) else { break }
+            // A longer welcome may offer something that the next message refers to, or tell the user something of their own.
+            guard isCourtesy || isSelfContained(dialogue[place + 1].text) && isImpersonalWelcome(turn.text, system: system) else { break }
             start = place + 1
         }
         return Array(dialogue[start...])
@@ -25,12 +25,44 @@ package enum SmallTalk {
 
     /// Whether a message can be understood without the turns before it.
     package static func isSelfContained(_ message: String) -> Bool {
-        let words = Array(Wording.words(of: message).drop(while: openers.contains))
-        guard words.count >= 3, !connectives.contains(words[0]), words[1] != "about" else { return false }
-        return !words.indices.contains { place in
-            let isDummySubject = words[place] == "it" && place + 1 < words.count && ["possible", "true"].contains(words[place + 1])
+        let words = content(of: message)
+        return words.count >= 8 || words.count >= 3 && !refersBack(words)
+    }
+
+    /// Whether the last message of a dialogue can be answered as if it were the only one.
+    static func standsAlone(_ dialogue: [ConversationTurn]) -> Bool {
+        guard let last = dialogue.last, last.speaker == .user else { return false }
+        if isSelfContained(last.text) { return true }
+        // After nothing but a greeting, a short question has no earlier subject.
+        let hasOnlyGreeted = dialogue.dropLast().allSatisfy {
+            $0.speaker == .assistant || content(of: $0.text).allSatisfy(courtesies.contains)
+        }
+        return hasOnlyGreeted && last.text.contains { "?？؟".contains($0) } && !refersBack(content(of: last.text))
+    }
+
+    /// The words of a message after its greeting or thanks.
+    private static func content(of message: String) -> [String] { Array(Wording.words(of: message).drop(while: openers.contains)) }
+
+    private static func refersBack(_ words: [String]) -> Bool {
+        guard let first = words.first else { return true }
+        if words.dropFirst().first == "about" || connectives.contains(first) && words.count < 6 { return true }
+        return words.indices.contains { place in
+            // As in "is it possible" and "does it cost to".
+            let isDummySubject =
+                words[place] == "it" && words[place...].prefix(3).dropFirst().contains { $0 == "possible" || $0 == "true" }
+                || words[place] == "it" && words.dropFirst(place + 2).first == "to"
             return references.contains(words[place]) && !isDummySubject
         }
+    }
+
+    /// Whether a text begins with a greeting, names nobody, and states nothing about the user.
+    private static func isImpersonalWelcome(_ text: String, system: [String]) -> Bool {
+        let sentences = text.split(whereSeparator: { ".!?\n".contains($0) }).map { Wording.words(of: String($0)) }
+        let isPersonal = sentences.contains { words in
+            words.contains { ["your", "youre", "back"].contains($0) }
+                && !words.contains { ["help", "assist", "mind", "assistant"].contains($0) }
+        }
+        return sentences.first?.first.map(courtesies.contains) == true && !isPersonal && !namesSomething(text, unknownTo: system)
     }
 
     /// Whether a text has a number, an address, or a capitalised word within a sentence that the system messages lack.
@@ -48,7 +80,7 @@ package enum SmallTalk {
 
     private static let openers = words(
         """
-        hi hello hey hiya howdy greetings ok okay thanks please sorry hallo moin servus danke hola buenas gracias bonjour bonsoir salut
+        hi hello hey hiya howdy greetings ok okay great cool perfect thanks please sorry hallo moin servus danke hola buenas gracias bonjour bonsoir salut
         merci ciao salve buongiorno buonasera grazie olá oi hej hei hoi cześć merhaba привет здравствуйте вітаю γεια مرحبا שלום नमस्ते 안녕하세요
         """)
 

@@ -42,6 +42,7 @@ struct ServeCommand: AsyncParsableCommand {
                 + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL.", valueName: "model"))
     var embeddings: String?
 
+    @OptionGroup var remote: RemoteOptions
     @OptionGroup var precision: PrecisionOptions
 
     @OptionGroup(title: "Learning") var learning: LearningOptions
@@ -54,6 +55,7 @@ struct ServeCommand: AsyncParsableCommand {
     func validate() throws {
         if let runName, let model { throw ValidationError("'\(runName)' names a run and --model '\(model)' a model; name one of them") }
         if adapter != nil && model == nil { throw ValidationError("--adapter needs --model, the model that it belongs to") }
+        if remote.keyFile != nil && embeddings == nil { throw ValidationError("--api-key-file would have no effect without --embeddings") }
         if let name, name.isEmpty { throw ValidationError("--name is empty") }
         if let conversation { try ConversationHelp.check(conversation) }
     }
@@ -61,7 +63,7 @@ struct ServeCommand: AsyncParsableCommand {
     mutating func run() async throws {
         let (console, store) = (output.console, store)
         let request = try request()
-        let environment = RunEnvironment(console, models: models, engine: engine, own: learning.own)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: learning.own)
         do {
             try await request.run(environment: environment, storeOption: store.repeated) { server in
                 try await Self.announce(server, learns: request.learning != nil, untilInterruptedOn: console)

@@ -46,6 +46,12 @@ struct QuestionDifference {
             let isLight = question.lightTerms.isSuperset(of: added) && entry.lightTerms.isSuperset(of: dropped)
             return isLight ? max(threshold, SimilarityScale.lightTerms) : .infinity
         }
+        // An encoder hardly tells a synonym from a sibling, such as "front wheel" from "rear wheel", if all other terms are the same.
+        if added.count == 1, dropped.count == 1, question.terms.count > 1, !question.lightTerms.contains(added[0]),
+            !entry.lightTerms.contains(dropped[0])
+        {
+            return max(threshold, SimilarityScale.replacedTerm)
+        }
         // Common terms raise the similarity whatever the others mean, so the allowed distance shrinks with the share of the others.
         let (different, common) = (Float(added.count + dropped.count), Float(2 * (question.terms.count - added.count)))
         return max(threshold, SimilarityScale.synonyms, 1 - 0.45 * different / (different + common))

@@ -8,21 +8,30 @@ extension QuestionLexicon {
             may will would should shall please hi hello hey thanks thank sorry tell explain know want need_to like wondering help \
             possible way steps what whats which how about of in on at for by with and or if so any some just also as_well exactly \
             good_morning good_evening one find offer available mean meaning \
-            give_me show_me let_me_know quick_question
+            give_me show_me let_me_know quick_question ok okay great cool perfect u r the_shop the_store
             """,
         negations: "not no never without cannot cant dont doesnt didnt isnt arent wasnt wont hasnt havent couldnt unable except free_of",
-        from: "from", to: "to into", owners: "my/our your",
-        kinds: "when/whens/what_time/hours where/wheres/located why/how_come who/whos how_much/cost*/price*/pricing how_long how_many",
+        from: "from", to: "to into", owners: "my/our your/ur",
+        kinds: """
+            when/whens/what_time/hours/time/times where/wheres/located why/how_come who/whos how_much/cost*/price*/pricing \
+            how_long/how_much_time how_many
+            """,
         numbers: "two/second three/third four/fourth five/fifth six seven eight nine ten eleven twelve",
         days: "monday* tuesday* wednesday* thursday* friday* saturday* sunday* weekend* today/tonight tomorrow yesterday",
         months: "january february march april in_may/of_may june july august september october november december",
-        details: "fourteen fifteen twenty thirty sixty ninety hundred thousand morning* evening* daily weekly monthly yearly/annual*",
+        details:
+            "fourteen fifteen twenty thirty sixty ninety hundred thousand morning* evening* daily weekly monthly yearly/annual* did_you",
         opposites: """
-            open* close/closes/closing/shut* enabl*/activat*/turn_on/switch_on disabl*/deactivat*/turn_off/switch_off before after \
-            max/maximum/most min/minimum/least buy* sell* deposit* withdraw* send* receiv* arriv* depart* first last \
+            open* close/closes/closed/closing/shut* enabl*/activat*/turn_on/switch_on disabl*/deactivat*/turn_off/switch_off before after \
+            max/maximum/most min/minimum/least buy*/purchas*/sell_you sell* deposit* withdraw* send* receiv* arriv* depart* first last \
             check_in/log_in/login/sign_in check_out/log_out/logout/sign_out start*/begin* end/ends/ending/finish*
             """,
-        lightVerbs: "get got give take takes make go use need run work works happen happens say says see put provide contain contains")
+        lightVerbs: "get got give take takes make go use need run work works happen happens say says see put provide contain contains",
+        synonyms: """
+            fix*/repair*/mend ship/ships/shipping/deliver* shop/shops/store/stores change/changing/updat*/edit/modify delet*/remov*/erase \
+            phone/telephone email/e_mail fee/fees/charge/charges contact*/reach book/booking/reserv* kid/kids/child* \
+            allow*/permit*
+            """)
 
     private static let german = QuestionLexicon(
         fillers: """

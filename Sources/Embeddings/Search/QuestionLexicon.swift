@@ -19,6 +19,8 @@ struct QuestionLexicon: Sendable {
         case day(Int), month(Int), detail(Int)
         /// One of two opposites, which are the items 2n and 2n + 1.
         case opposite(Int)
+        /// One of several words with the same meaning.
+        case synonym(Int)
     }
 
     /// A word with its role; a phrase is represented by its first word.
@@ -37,7 +39,8 @@ struct QuestionLexicon: Sendable {
 
     init(
         fillers: String, negations: String, from: String, to: String, owners: String, kinds: String, numbers: String, days: String,
-        months: String, details: String = "", opposites: String, lightVerbs: String = "", capitalizesNouns: Bool = false
+        months: String, details: String = "", opposites: String, lightVerbs: String = "", synonyms: String = "",
+        capitalizesNouns: Bool = false
     ) {
         self.capitalizesNouns = capitalizesNouns
         add(fillers) { _ in .filler }
@@ -52,6 +55,7 @@ struct QuestionLexicon: Sendable {
         add(months, as: Role.month)
         add(details, as: Role.detail)
         add(opposites, as: Role.opposite)
+        add(synonyms, as: Role.synonym)
     }
 
     /// Returns the tokens of folded words, and the number of words that the lexicon knows.

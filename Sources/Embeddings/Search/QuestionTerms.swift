@@ -5,7 +5,7 @@ struct QuestionTerms {
     /// A word that is neither a filler nor a detail.
     enum Term: Hashable {
         case word([Unicode.Scalar])
-        /// A question word or one of two opposites, in any language.
+        /// A question word or one of two opposites, in any language; or a listed synonym.
         case concept(QuestionLexicon.Role)
 
         init(_ word: String) { self = .word(Array(word.unicodeScalars)) }
@@ -97,6 +97,7 @@ struct QuestionTerms {
             case nil where !word.contains(where: \.isDigit): if capitalized.contains(word) { names.append(term) }
             case .lightVerb: lightTerms.insert(term)
             case .opposite(let position): term = .concept(.opposite(position))
+            case .synonym(let position): term = .concept(.synonym(position))
             case .from, .to:
                 direction = role
                 continue

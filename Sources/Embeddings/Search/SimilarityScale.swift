@@ -25,6 +25,8 @@ package struct SimilarityScale: Sendable {
     static let synonyms: Float = 0.85
     /// The lowest limit for questions of which one has an additional light verb or question word.
     static let lightTerms: Float = 0.92
+    /// The lowest limit for questions that differ in exactly one term.
+    static let replacedTerm: Float = 0.96
     /// The lead that an entry needs over one with another answer.
     static let margin: Float = 0.025
 

@@ -12,11 +12,20 @@ struct JournalWriter: Sendable {
     init(_ store: UseStore) { self.store = store }
 
     /// Runs `body` after all earlier writes.
-    ///
-    /// - Parameter isLong: Whether it mostly computes, and so runs beside the other writes.
-    func write<Result: Sendable>(isLong: Bool = false, _ body: @escaping @Sendable (UseStore) throws -> Result) async throws -> Result {
+    func write<Result: Sendable>(_ body: @escaping @Sendable (UseStore) throws -> Result) async throws -> Result {
+        try await run(body, on: queue)
+    }
+
+    /// Runs a long computation or read beside the writes.
+    func compute<Result: Sendable>(_ body: @escaping @Sendable (UseStore) throws -> Result) async throws -> Result {
+        try await run(body, on: .global())
+    }
+
+    private func run<Result: Sendable>(_ body: @escaping @Sendable (UseStore) throws -> Result, on queue: DispatchQueue) async throws
+        -> Result
+    {
         try await withCheckedThrowingContinuation { continuation in
-            (isLong ? DispatchQueue.global() : queue).async { continuation.resume(with: Swift.Result { try body(store) }) }
+            queue.async { continuation.resume(with: Swift.Result { try body(store) }) }
         }
     }
 }

@@ -167,12 +167,28 @@ final class LiveJournal: ConversationJournal {
         guard try await writer.write({ [verdicts] in try $0.learn(from: feedback, verdicts: verdicts) }) else {
             throw FeedbackRefusal.unknownAnswer(feedback.answer)
         }
-        let source = answer.details?.isFromMemory == true ? answer.recalled.first : nil
-        let isRemembered = try endorsed.map { text in
-            let entry = try search.exactEntries(for: answer.inquiry).first ?? source.flatMap(store.entry)
-            return recalls && entry?.answer.collapsingSpace == text.collapsingSpace
-        }
-        return FeedbackReceipt(isConfirmed: feedback.isConfirmed(by: verdicts), isRemembered: isRemembered)
+        var receipt = FeedbackReceipt(isConfirmed: feedback.isConfirmed(by: verdicts))
+        guard let endorsed else { return receipt }
+        let (exact, source) = (
+            try search.exactEntries(for: answer.inquiry), answer.details?.isFromMemory == true ? answer.recalled.first : nil
+        )
+        let entry = try exact.first { $0.format == answer.inquiry.format } ?? exact.first ?? source.flatMap(store.entry)
+        receipt.isRemembered = recalls && entry?.answer.collapsingSpace == endorsed.collapsingSpace
+        receipt.note =
+            if receipt.isRemembered == true {
+                entry?.dialogue == nil ? nil : "it may depend on the earlier turns, so it answers only after the same ones"
+            } else if !recalls {
+                "the server has --no-memory"
+            } else if entry?.isOwners == true {
+                "the owner has written another answer"
+            } else if receipt.isConfirmed == false {
+                "the task's verifier finds it wrong"
+            } else if endorsed == response && !answer.isWhole(feedback.choice) {
+                "the answer was cut short"
+            } else {
+                "other feedback contradicts it, or has contradicted its user too often"
+            }
+        return receipt
     }
 
     func recollection(for inquiry: Inquiry) async -> Recollection {

@@ -7,13 +7,13 @@ extension LiveJournal: MemoryAdministration {
     /// The entries that an export reads at a time, and that a preview shows.
     private static let portions = (exported: 2000, previewed: 5)
 
-    func write(_ draft: EntryDraft) async throws -> MemoryEntry {
+    func write(_ draft: EntryDraft) async throws -> WrittenEntry {
         try await flush()
         return try await writer.write { [now] in try $0.write(draft, at: now) }
     }
 
     func entries(containing text: String, before earlier: MemoryEntry.ID?, atMost count: Int) async throws -> [MemoryEntry] {
-        try await writer.write(isLong: true) { try $0.entries(last: count, before: earlier, containing: text) }
+        try await writer.compute { try $0.entries(last: count, before: earlier, containing: text) }
     }
 
     func preview(_ question: String, for asker: Audience) async throws -> MemoryPreview {
@@ -26,12 +26,12 @@ extension LiveJournal: MemoryAdministration {
     }
 
     func importFile(_ bytes: [UInt8], named name: String, columns: (question: String?, answer: String?)) async throws -> ImportSummary {
-        let file = try await writer.write(isLong: true) { _ in try MemoryFile(bytes, named: name, columns: columns) }
+        let file = try await writer.compute { _ in try MemoryFile(bytes, named: name, columns: columns) }
         try await flush()
         var summary = try await writer.write { [now] in try $0.write(file.drafts, from: name, at: now) }
         (summary.skipped, summary.unchanged) = (file.leftOut.unanswered, summary.unchanged + file.leftOut.repeated)
         await search.catchUp(atMost: MeaningSearch.awaited)
-        summary.notes = file.notes + [search.warning].compactMap(\.self)
+        summary.notes += file.notes + [search.warning].compactMap(\.self)
         return summary
     }
 
@@ -46,17 +46,17 @@ extension LiveJournal: MemoryAdministration {
 
     func openQuestions(_ kind: OpenQuestion.Kind, atMost count: Int) async throws -> [OpenQuestion] {
         try await flush()
-        return try await writer.write(isLong: true) { try $0.openQuestions(kind, atMost: count) }
+        return try await writer.compute { try $0.openQuestions(kind, atMost: count) }
     }
 
-    func disputes(atMost count: Int) async throws -> [Dispute] { try await writer.write(isLong: true) { try $0.disputes(last: count) } }
+    func disputes(atMost count: Int) async throws -> [Dispute] { try await writer.compute { try $0.disputes(last: count) } }
 
     func topic(ofDispute id: String) throws -> Topic {
         guard let topic = try store.topic(ofDispute: id) else { throw Forgettable.dispute(id).absence }
         return topic
     }
 
-    func changes(atMost count: Int) async throws -> [BulkChange] { try await writer.write(isLong: true) { try $0.changes(last: count) } }
+    func changes(atMost count: Int) async throws -> [BulkChange] { try await writer.compute { try $0.changes(last: count) } }
 
     func decide(_ change: Int64, _ decision: BulkChange.Decision) async throws -> BulkChange {
         let decided = try await writer.write { [now] in try $0.decide(change, decision, at: now) }.get()

@@ -28,6 +28,8 @@ struct MemoryFile {
             let known =
                 Self.columns + Self.usual.question + Self.usual.answer + ["system", named.question, named.answer].compactMap(\.self)
             try read(try RowFile(bytes, named: name, columns: ColumnNames(whole: Set(known.map(Self.plain)))), named: named)
+        } catch let error as TaskFileError where error.fault == .noRows {
+            throw MemoryRefusal.invalid("\(name) has no rows; each needs a question and an answer")
         } catch let error as TaskFileError {
             throw MemoryRefusal.invalid(error.description)
         }
@@ -61,63 +63,88 @@ struct MemoryFile {
         }
         let question = try column("question", named.question, Self.usual.question),
             answer = try column("answer", named.answer, Self.usual.answer)
-        // An export guards cells that a spreadsheet would take as formulas.
-        let isGuarded = if case .delimited = file.layout { present.isSuperset(of: ["origin", "uses"]) } else { false }
-        var known: [String: (line: Int, answer: String)] = [:]
+        let isDelimited = if case .delimited = file.layout { true } else { false }
+        let reader = EntryRow(
+            question: question, answer: answer, isExport: present.isSuperset(of: ["origin", "uses"]), isDelimited: isDelimited)
+        var (known, conflicts) = ([String: (line: Int, answer: String)](), [(line: Int, earlier: Int)]())
         leftOut.repeated = file.repetitions.count
         for (row, line) in zip(rows, file.rows.map(\.number)) {
-            let place = file.unit.place(line, in: file.name)
-            guard let draft = try Self.draft(row, question: question, answer: answer, isGuarded: isGuarded, at: place) else {
+            let draft: EntryDraft?
+            do { draft = try reader.draft(row) } catch MemoryRefusal.invalid(let reason) {
+                throw MemoryRefusal.invalid("\(file.unit.place(line, in: file.name)): \(reason)")
+            }
+            guard let draft else {
                 leftOut.unanswered += 1
                 continue
             }
-            guard let earlier = known.updateValue((line, draft.answer), forKey: draft.topic.digest) else {
+            guard let earlier = known[draft.topic.digest] else {
+                known[draft.topic.digest] = (line, draft.answer)
                 drafts.append(draft)
                 continue
             }
-            guard earlier.answer.collapsingSpace == draft.answer.collapsingSpace else {
-                throw MemoryRefusal.invalid(
-                    "\(place): '\(answer)' differs from that of the same question in \(file.unit.rawValue) \(earlier.line); keep one of them"
-                )
+            if earlier.answer.collapsingSpace == draft.answer.collapsingSpace {
+                leftOut.repeated += 1
+            } else {
+                conflicts.append((line, earlier.line))
             }
-            leftOut.repeated += 1
+        }
+        if let (line, earlier) = conflicts.first {
+            let others = conflicts.dropFirst().prefix(20).map { "\($0.line) against \($0.earlier)" }.joined(separator: ", ")
+            throw MemoryRefusal.invalid(
+                "\(file.unit.place(line, in: file.name)): '\(answer)' differs from that of the same question in \(file.unit.rawValue) "
+                    + "\(earlier); keep one of them" + (others.isEmpty ? "" : " (and \(conflicts.count - 1) more: \(others))"))
         }
         if drafts.isEmpty { throw MemoryRefusal.invalid("\(file.name): no row has a text in '\(answer)'; fill it, or name another column") }
         notes = file.encodingGuess.map { ["\(file.name) was read as \($0)"] } ?? []
-    }
-
-    /// Returns the entry of a row; nil if the row has no answer.
-    private static func draft(_ row: [String: JSONNode], question: String, answer: String, isGuarded: Bool, at place: String) throws
-        -> EntryDraft?
-    {
-        func cell(_ name: String) throws -> String? {
-            let text: String
-            switch row[name] ?? .null {
-            case .null: return nil
-            case .string(let written): text = isGuarded ? RowOutput.unguarded(written) : written
-            case .array where name == question, .object where name == question:
-                throw MemoryRefusal.invalid("\(place): '\(name)' is \(row[name]?.name ?? ""); write the question as a text")
-            case let other: text = other.text
-            }
-            return text.allSatisfy(\.isWhitespace) ? nil : text
-        }
-        guard let right = try cell(answer) else { return nil }
-        guard let asked = try cell(question) else {
-            throw MemoryRefusal.invalid("\(place): '\(question)' is empty; fill it, or remove the row")
-        }
-        let dialogue = try cell("dialogue").map { text in
-            do { return try JSONDecoder().decode([ConversationTurn].self, from: Data(text.utf8)) } catch {
-                throw MemoryRefusal.invalid("\(place): 'dialogue' is not a conversation as an export writes it; empty it, or export again")
-            }
-        }
-        do {
-            return try EntryDraft(
-                question: asked, answer: right, system: try cell("system"), application: try cell("application"), user: try cell("user"),
-                dialogue: dialogue, format: try cell("format"))
-        } catch MemoryRefusal.invalid(let reason) {
-            throw MemoryRefusal.invalid("\(place): \(reason)")
+        if !reader.isExport {
+            notes += ["system", "user"].filter(present.contains).map { "a row with a '\($0)' answers only requests with that '\($0)'" }
         }
     }
 
     private static func plain(_ name: String) -> String { name.withoutOuterSpace.lowercased() }
+}
+
+/// The reader of one row of a `MemoryFile`.
+private struct EntryRow {
+    /// The names of the two columns.
+    let question: String, answer: String
+    /// Whether the file is an export, whose further columns are read and whose texts are exact.
+    let isExport: Bool
+    let isDelimited: Bool
+
+    /// Returns the entry of a row; nil if the row has no answer.
+    func draft(_ row: [String: JSONNode]) throws -> EntryDraft? {
+        guard let right = try cell(answer, of: row) else { return nil }
+        guard let asked = try cell(question, of: row) else {
+            throw MemoryRefusal.invalid("'\(question)' is empty; fill it, or remove the row")
+        }
+        var draft = try EntryDraft(
+            question: asked, answer: right, system: try cell("system", of: row), application: try cell("application", of: row),
+            user: try cell("user", of: row),
+            dialogue: isExport ? try cell("dialogue", of: row).map { try dialogue($0, asking: asked) } : nil,
+            format: isExport ? try cell("format", of: row) : nil)
+        if isExport, try cell("origin", of: row) ?? MemoryEntry.written != MemoryEntry.written { draft.origin = MemoryEntry.edited }
+        return draft
+    }
+
+    private func cell(_ name: String, of row: [String: JSONNode]) throws -> String? {
+        let text: String
+        switch row[name] ?? .null {
+        case .null: return nil
+        // An export guards cells that a spreadsheet would take as formulas.
+        case .string(let written): text = !isExport ? written.withoutOuterSpace : isDelimited ? RowOutput.unguarded(written) : written
+        case .array where name == question, .object where name == question:
+            throw MemoryRefusal.invalid("'\(name)' is \(row[name]?.name ?? ""); write the question as a text")
+        case let other: text = other.text
+        }
+        return text.allSatisfy(\.isWhitespace) ? nil : text
+    }
+
+    private func dialogue(_ json: String, asking question: String) throws -> [ConversationTurn] {
+        guard var turns = try? JSONDecoder().decode([ConversationTurn].self, from: Data(json.utf8)), turns.count > 1,
+            let last = turns.lastIndex(where: { $0.speaker == .user })
+        else { throw MemoryRefusal.invalid("'dialogue' is not a conversation as an export writes it; empty it, or export again") }
+        turns[last].text = question
+        return turns
+    }
 }

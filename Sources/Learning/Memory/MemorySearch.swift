@@ -63,7 +63,7 @@ final class MemorySearch: Sendable {
     /// Returns the entries of other questions near a topic's.
     ///
     /// - Parameter byMeaning: Whether the sentence encoder is used, if there is one; otherwise shared words count.
-    func neighbours(of topic: Topic, asker: Audience, byMeaning: Bool = true) async throws -> Finding {
+    private func neighbours(of topic: Topic, asker: Audience, byMeaning: Bool = true) async throws -> Finding {
         let store = writer.store
         guard byMeaning, !isResting, let meanings,
             let result = try await meanings.search(topic, for: asker, neighbours: Self.most.neighbours)
@@ -75,9 +75,14 @@ final class MemorySearch: Sendable {
         state.withLock { $0.fault = nil }
         var found = Finding(threshold: Double(result.threshold))
         func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try store.entry(id).flatMap { meanings.isSearched($0) ? $0 : nil } }
-        // The arguments of a call come from the words of its own question.
-        if let match = result.match, let entry = try entry(match.id), !entry.hasCalls, try !store.isRejected(entry.answer, for: topic) {
-            found.matches = [Recollection.Match(entry, similarity: Double(match.similarity))]
+        if let match = result.match, let near = try entry(match.id) {
+            // Another entry of that question, such as the owner's, may come first.
+            let first =
+                try store.entries(answering: near.topic, for: asker, isPrivate: isPrivate).first { $0.format == near.format } ?? near
+            // The arguments of a call come from the words of its own question.
+            if !first.hasCalls, try !store.isRejected(first.answer, for: topic) {
+                found.matches = [Recollection.Match(first, similarity: Double(match.similarity))]
+            }
         }
         for neighbour in result.neighbours {
             guard let entry = try entry(neighbour.id), !entry.isAsked(by: topic.question) else { continue }
@@ -87,6 +92,11 @@ final class MemorySearch: Sendable {
             }
         }
         return found
+    }
+
+    /// Returns the entries that are similar enough to an entry to have it as an example; none if the search fails.
+    func similar(to entry: MemoryEntry, byMeaning: Bool) async -> [MemoryEntry] {
+        await noting { try await neighbours(of: entry.topic, asker: entry.topic.audience, byMeaning: byMeaning).similar } ?? []
     }
 
     /// Brings changed entries into the index of embeddings, up to `count` of them after a bulk change.

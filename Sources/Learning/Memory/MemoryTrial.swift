@@ -41,7 +41,7 @@ actor MemoryTrial {
         guard let entry = try store.entry(id), entry.standing == .onTrial, entry.dialogue == nil, try !store.isJoined(id) else {
             return false
         }
-        let similar = try await search.neighbours(of: entry.topic, asker: entry.topic.audience, byMeaning: byMeaning).similar
+        let similar = await search.similar(to: entry, byMeaning: byMeaning)
         guard similar.count >= questions.fewest else { return false }
         let isHelpful = try await helps(entry, with: Array(similar.prefix(questions.most)))
         try await search.writer.write { try $0.judge(id, isHelpful ? .admitted : .unhelpful) }

@@ -58,14 +58,18 @@ struct LearningServer: Sendable {
         model = try folders.model(of: serving.weights)
         engine = EngineSwitch(try folders.engine(over: model, serving.weights))
         folders.attach(engine, serving: serving.weights)
-        try use.train(onlyOnOwnersEntries: learning.isPrivate)
-        var meanings: MeaningSearch?
-        if let encoder, learning.usesMemory {
-            let changes = MeaningSearch.Changes()
-            use.observer = changes.note
-            meanings = try await MeaningSearch(encoder, writer: JournalWriter(use), changes: changes, isPrivate: learning.isPrivate)
+        if try use.train(onlyOnOwnersEntries: learning.isPrivate), serving.before != nil {
+            notify("note: the served weights may have learned from users before --private-memory; a rollback removes that")
         }
-        let search = MemorySearch(JournalWriter(use), isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
+        if plan.protectsNothing {
+            notify("note: the gate does not test the model's other skills; try the model after a promotion, and roll back if it got worse")
+        }
+        let changes = MeaningSearch.Changes(), encoder = learning.usesMemory ? encoder : nil
+        if encoder != nil { use.observer = changes.note }
+        let writer = JournalWriter(use)
+        var meanings: MeaningSearch?
+        if let encoder { meanings = try await MeaningSearch(encoder, writer: writer, changes: changes, isPrivate: learning.isPrivate) }
+        let search = MemorySearch(writer, isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
         let throttle = TrainingThrottle()
         journal = LiveJournal(
             search, model: request.name ?? opened.name, access: request.accessRules, recalls: learning.usesMemory, throttle: throttle,
@@ -83,7 +87,12 @@ struct LearningServer: Sendable {
             trial: learning.usesMemory ? MemoryTrial(search, engine: engine) : nil, environment: environment)
         // The learner holds the journal, and a reference cycle would keep the store open.
         journal.attach(
-            .init(rollBack: { [weak learner] in try await learner?.rollBack() }, purge: { [weak learner] in try await learner?.purge() }))
+            .init(
+                rollBack: { [weak learner] in try await learner?.rollBack() },
+                purge: { [weak learner] in
+                    guard let learner else { throw WorkFailed("the server is shutting down, and finishes forgetting at its next start") }
+                    try await learner.purge()
+                }))
     }
 
     /// Writes the journal and learns until `work` returns.

@@ -118,7 +118,7 @@ actor Learner {
             if let run = try run(of: round) { try runs.deleteRun(run.id) }
             try journal.store.abandon(round.number)
             open = nil
-            environment.notify("training starts again, because one of its lessons was deleted")
+            environment.notify("training starts again, because one of its lessons was withdrawn")
         }
         if open == nil {
             await training?.end()
@@ -137,7 +137,7 @@ actor Learner {
 
     /// Estimates the users' reliability again if that is due, and reports the changes that follow.
     private func weigh() async throws {
-        for change in try await journal.writer.write(isLong: true, { [now = clock.secondsSince1970()] in try $0.weigh(at: now) }) {
+        for change in try await journal.writer.compute({ [now = clock.secondsSince1970()] in try $0.weigh(at: now) }) {
             let state = change.state == .proposed ? "waits for the owner's word" : "was applied, and can be undone"
             environment.notify("change \(change.id) \(state): \(change.summary)")
         }

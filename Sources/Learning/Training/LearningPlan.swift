@@ -40,6 +40,9 @@ struct LearningPlan: Sendable {
         (lessons, window, runner) = (learning.lessonsPerRound, learning.window, learning.runner)
     }
 
+    /// Whether no task is rehearsed and tested beside the lessons' own.
+    var protectsNothing: Bool { !request.settings.contains { SettingsChanges.key(of: $0) == "retention.tasks" } }
+
     /// Returns the request of a round.
     ///
     /// It divides the gate's α by k² for the k-th attempt since the last promotion.

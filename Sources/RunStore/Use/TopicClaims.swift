@@ -20,7 +20,10 @@ struct TopicClaims {
     /// - Parameter reweighing: Whether the authors' present reliability counts.
     init(of topic: Int64, in editor: TopicEditor, reweighing: Bool) throws {
         let db = editor.db
-        var digests: [String] = []
+        // No flood of other responses pushes the present answer out.
+        var digests = try db.rows("SELECT taught FROM topic WHERE key = ? AND taught IS NOT NULL", [topic]).map {
+            Topic.digest(ofResponse: try editor.reader($0).text("taught"))
+        }
         for (isFor, count) in [(true, Self.most.statements), (false, 1)] {
             for row in try db.rows(Self.newest, [topic, isFor, count]) {
                 let digest: String = try editor.reader(row).value("digest")

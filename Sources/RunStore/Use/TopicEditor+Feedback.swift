@@ -40,7 +40,9 @@ extension TopicEditor {
         try db.run(
             "UPDATE answer SET responses = ?1, cut = ?2, verified = ?3, is_right = coalesce(?3, is_right) WHERE key = ?4",
             [try Self.json(answer.responses), (answer.details?.cut ?? []).map(String.init).joined(separator: " "), verdict, key])
-        return try verdict.map { try addVerdict($0, on: answer, at: key) } ?? []
+        // Feedback that came while the answer was streamed had no response to speak of.
+        let early = completes ? try addStatements(ofFeedbackOn: answer, at: key) : []
+        return try early + (verdict.map { try addVerdict($0, on: answer, at: key) } ?? [])
     }
 
     /// Stores an answer's request, and the digests by which it is found.
@@ -113,19 +115,31 @@ extension TopicEditor {
         return try add([statement], on: answer, at: key, feedback: nil, written: nil)
     }
 
+    /// Adds the statements of all feedback that is stored on an answer.
     @discardableResult
-    func addStatements(
+    func addStatements(ofFeedbackOn answer: RecordedAnswer, at key: Int64) throws -> [Int64] {
+        try db.rows("SELECT * FROM feedback WHERE answer = ? ORDER BY key", [key]).flatMap { row in
+            let (feedback, verdicts) = try feedback(in: row, on: answer.id)
+            return try addStatements(of: feedback, at: try reader(row).value("key"), verdicts: verdicts, on: answer, at: key)
+        }
+    }
+
+    private func addStatements(
         of feedback: Feedback, at stored: Int64, verdicts: FeedbackVerdicts, on answer: RecordedAnswer, at key: Int64
     ) throws -> [Int64] {
         if let isRight = feedback.statement.isRight { try db.run("UPDATE answer SET is_disliked = ? WHERE key = ?", [!isRight, key]) }
-        let statements = feedback.statements(on: answer, verdicts: verdicts)
-        return try add(statements, on: answer, at: key, feedback: stored, written: feedback.statement.columns.text)
+        let (statements, written) = (feedback.statements(on: answer, verdicts: verdicts), feedback.statement.columns.text)
+        if let written, written != answer.responses.first {
+            let sql = "INSERT OR IGNORE INTO correction SELECT key, ?, topic, ? FROM answer WHERE key = ?"
+            try db.run(sql, [feedback.user, Topic.digest(ofResponse: written), key])
+        }
+        return try add(statements, on: answer, at: key, feedback: stored, written: written)
     }
 
     /// Files statements under the answer's own topic, or under that of the entry that gave the answer.
     ///
     /// Praise for an entry's answer goes to that entry and makes no copy, which would outlive it. Blame for an answer by meaning is about
-    /// the match and leaves the entry alone. Private feedback never reaches a shared entry.
+    /// the match and leaves the entry alone, and so does a correction that belongs to its conversation. Private feedback never reaches a shared entry.
     private func add(
         _ statements: [LessonBook.Statement], on answer: RecordedAnswer, at key: Int64, feedback: Int64?, written: String?
     ) throws -> [Int64] {
@@ -137,7 +151,9 @@ extension TopicEditor {
             let isWritten = statement.response == written && statement.response != answer.responses.first
             let isOnSource = source != nil && statement.response == answer.responses.first
             var targets = isOnSource && statement.support > 0 ? [] : [own]
-            if let source, isOnSource, source.audience == own.audience, statement.support > 0 || source.wording == own.wording {
+            if let source, isOnSource, source.audience == own.audience,
+                statement.support > 0 || source.wording == own.wording && written == nil
+            {
                 targets.append(source)
             }
             for target in targets {
@@ -149,24 +165,24 @@ extension TopicEditor {
         return topics
     }
 
-    /// Adds a statement; if its author has made it before, only its time and strength change.
+    /// Adds a statement, which from now on stands for its author's earlier one of the same kind.
+    ///
+    /// Only a user's last two endorsements count, the earlier one for drift, so that no user can crowd out the responses of others.
     private func add(_ statement: LessonBook.Statement, to topic: Int64, answer: Int64, feedback: Int64?, isWritten: Bool) throws {
         let (digest, isFor) = (Topic.digest(ofResponse: statement.response), statement.support > 0)
+        let own = "FROM statement INDEXED BY statement_by WHERE user IS ?1 AND topic = ?2 AND set_aside IS NULL AND is_for = ?3"
         try db.run(
             """
-            UPDATE statement INDEXED BY statement_by SET strength = iif(?1 >= time, ?2, strength), time = max(time, ?1), since = min(since, ?1)
-            WHERE user IS ?3 AND topic = ?4 AND digest = ?5 AND is_for = ?6 AND is_written >= ?7 AND set_aside IS NULL
-            """, [statement.time, abs(statement.support), statement.user, topic, digest, isFor, isWritten])
-        if db.changesCount > 0 { return }
-        try db.run(
-            """
-            INSERT INTO statement (topic, answer, feedback, user, response, digest, is_for, strength, is_written, time, since)
-            VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?10)
+            INSERT INTO statement (user, topic, is_for, digest, answer, feedback, response, strength, is_written, time, since)
+            VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, min(?10, coalesce((SELECT min(since) \(own) AND digest = ?4), ?10)))
             """,
             [
-                topic, answer, feedback, statement.user, Data(statement.response.utf8), digest, isFor, abs(statement.support), isWritten,
+                statement.user, topic, isFor, digest, answer, feedback, Data(statement.response.utf8), abs(statement.support), isWritten,
                 statement.time,
             ])
+        let (older, cover) = ("ORDER BY time DESC, key DESC LIMIT -1 OFFSET", "UPDATE statement SET set_aside = 0 WHERE key IN")
+        try db.run("\(cover) (SELECT key \(own) AND digest = ?4 \(older) 1)", [statement.user, topic, isFor, digest])
+        if isFor, statement.user != nil { try db.run("\(cover) (SELECT key \(own) \(older) 2)", [statement.user, topic, isFor]) }
     }
 
     private func sourceDigest(of answer: RecordedAnswer) throws -> String? {

@@ -79,17 +79,19 @@ final class TopicEditor {
     }
 
     /// Writes the owner's answer, and updates the topics that it overrules.
-    @discardableResult
-    func write(_ answer: String, in key: Int64, topic: Topic, origin: String, at time: Double) throws -> MemoryEntry.ID {
-        let id = try put(answer, in: key, topic: topic, origin: origin, at: time)
+    func write(_ answer: String, in key: Int64, topic: Topic, origin: String, at time: Double) throws {
+        let wasOwners = try entries(of: key).first?.isOwners == true
+        try put(answer, in: key, topic: topic, origin: origin, at: time)
         try close("is_disliked", topic)
-        try refreshAll(worded: topic.wording)
-        return id
+        try refresh(key)
+        if !wasOwners { try refreshOthers(worded: topic.wording, than: key) }
     }
 
-    /// Refreshes a question in all its audiences and conversations.
-    func refreshAll(worded wording: String) throws {
-        for row in try db.rows("SELECT key FROM topic WHERE wording = ?", [wording]) { try refresh(try reader(row).value("key")) }
+    /// Refreshes a question in its other shared audiences and conversations.
+    func refreshOthers(worded wording: String, than key: Int64) throws {
+        for row in try db.rows("SELECT key FROM topic WHERE wording = ? AND user = '' AND key <> ?", [wording, key]) {
+            try refresh(try reader(row).value("key"))
+        }
     }
 
     /// A topic's entries, the owner's and the newest first; only a store of an earlier format can have several.
@@ -119,15 +121,15 @@ final class TopicEditor {
     /// The text in which the owner's search looks.
     static func folded(_ question: String, _ answer: String) -> String { Wording.folded(question + "\n" + answer) }
 
-    /// Whether an entry of the owner answers the topic's requests in its place.
+    /// Whether an entry of the owner answers a shared topic's requests in its place; a private entry stays, and is passed over when asked.
     private func isOverruled(_ topic: Topic) throws -> Bool {
-        try topic.candidates(for: topic.audience).dropFirst().contains { other in
-            try other.format == topic.format && db.row(Self.ownersEntry, [other.digest]) != nil
-        }
+        try topic.audience.user.isEmpty
+            && topic.candidates(for: topic.audience).dropFirst().contains { other in
+                try other.format == topic.format && db.row(Self.ownersEntry, [other.digest]) != nil
+            }
     }
 
-    @discardableResult
-    private func put(_ answer: String, in key: Int64, topic: Topic, origin: String, at time: Double) throws -> MemoryEntry.ID {
+    private func put(_ answer: String, in key: Int64, topic: Topic, origin: String, at time: Double) throws {
         let (known, onTrial) = (try entries(of: key), MemoryEntry.Standing.onTrial.rawValue)
         let isEdited = [MemoryEntry.edited, MemoryEntry.written].contains(origin)
         try remove(known.dropFirst().map(\.id))
@@ -140,8 +142,7 @@ final class TopicEditor {
                     entry.answer == answer && !isEdited ? entry.standing.rawValue : onTrial, isEdited, entry.id,
                 ])
             if entry.answer != answer || entry.isOwners != isEdited { changedEntries.insert(entry.id) }
-            try db.run("UPDATE topic SET entry = ?1 WHERE key = ?2 AND entry IS NOT ?1", [entry.id, key])
-            return entry.id
+            return try db.run("UPDATE topic SET entry = ?1 WHERE key = ?2 AND entry IS NOT ?1", [entry.id, key])
         }
         // An entry that comes back, after a dispute or an undo, has its old id.
         try db.run(
@@ -154,7 +155,6 @@ final class TopicEditor {
         try index(topic.question, as: id)
         if topic.dialogue == nil { try close("is_unanswered", topic) }
         changedEntries.insert(id)
-        return id
     }
 
     /// Takes the answers to a question, within its audience, off one of the owner's lists.

@@ -34,11 +34,7 @@ struct TopicMigration {
             try editor.file(answer, at: key)
             let verdict: Bool? = try editor.reader(row).optional("verified")
             if let verdict { try editor.addVerdict(verdict, on: answer, at: key) }
-            let said = try db.rows("SELECT * FROM feedback WHERE answer = ? ORDER BY key", [key])
-            for row in said {
-                let (feedback, verdicts) = try editor.feedback(in: row, on: answer.id)
-                try editor.addStatements(of: feedback, at: try editor.reader(row).value("key"), verdicts: verdicts, on: answer, at: key)
-            }
+            let said = try editor.addStatements(ofFeedbackOn: answer, at: key)
             let text = answer.question.collapsingSpace.withoutNUL
             if verdict != nil || !said.isEmpty, origins[text] == nil { origins[text] = (answer.inquiry.topic, answer.details == nil) }
         }
@@ -57,6 +53,7 @@ struct TopicMigration {
                 SELECT id, ?, ?, answer, ?, origin, time, standing, uses, is_edited FROM old_memory WHERE id = ?
                 """,
                 [try editor.key(of: topic, isJoined: isJoined), Data(topic.question.utf8), TopicEditor.folded(topic.question, answer), id])
+            try db.run("UPDATE topic SET entry = ?1 WHERE key = (SELECT topic FROM memory WHERE id = ?1)", [id])
             try editor.index(topic.question, as: id)
         }
     }
@@ -107,7 +104,7 @@ struct TopicMigration {
             is_said_right INTEGER,
             teacher INTEGER NOT NULL DEFAULT 0
         ) STRICT;
-        CREATE INDEX topic_wording ON topic (wording);
+        CREATE INDEX topic_wording ON topic (wording, user, teacher);
         CREATE INDEX topic_context ON topic (context) WHERE context IS NOT NULL;
         CREATE INDEX topic_repeated ON topic (repeated) WHERE repeated IS NOT NULL;
         CREATE INDEX topic_disputed ON topic (disputed) WHERE disputed IS NOT NULL;
@@ -127,14 +124,31 @@ struct TopicMigration {
             time REAL NOT NULL,
             since REAL NOT NULL,
             trust REAL,
+            -- The change that has set it aside, or 0 if a later statement of its author stands for it.
             set_aside INTEGER
         ) STRICT;
         CREATE INDEX statement_side ON statement (topic, is_for, time) WHERE set_aside IS NULL;
-        CREATE INDEX statement_on ON statement (topic, digest, time);
-        CREATE INDEX statement_by ON statement (user, topic, digest);
+        CREATE INDEX statement_on ON statement (topic, digest, time) WHERE set_aside IS NULL;
+        CREATE INDEX statement_by ON statement (user, topic, set_aside, is_for, digest);
+        CREATE INDEX statement_topic ON statement (topic);
         CREATE INDEX statement_answer ON statement (answer);
         CREATE INDEX statement_feedback ON statement (feedback);
         CREATE INDEX statement_set_aside ON statement (set_aside) WHERE set_aside IS NOT NULL;
+        CREATE TRIGGER statement_removed AFTER DELETE ON statement WHEN old.set_aside IS NULL BEGIN
+            UPDATE statement SET set_aside = NULL WHERE key = (
+                SELECT key FROM statement INDEXED BY statement_by
+                WHERE user IS old.user AND topic = old.topic AND set_aside = 0 AND is_for = old.is_for AND digest = old.digest
+                ORDER BY key DESC LIMIT 1);
+        END;
+        -- The author of every correction, also of one that was replaced, so that forgetting the author finds its copies.
+        CREATE TABLE correction (
+            answer INTEGER NOT NULL REFERENCES answer (key) ON DELETE CASCADE,
+            user TEXT NOT NULL,
+            topic TEXT NOT NULL,
+            digest TEXT NOT NULL,
+            PRIMARY KEY (answer, user, digest)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX correction_of ON correction (topic, digest);
         CREATE TABLE trust (application TEXT NOT NULL, user TEXT NOT NULL, share REAL NOT NULL, PRIMARY KEY (application, user)) STRICT;
 
         ALTER TABLE memory RENAME TO old_memory;

@@ -5,20 +5,24 @@ import Texts
 
 /// The owner's entries, and the changes of many entries at once.
 extension UseStore {
-    /// Writes an entry of the owner.
-    package func write(_ draft: EntryDraft, at time: Double) throws(StoreError) -> MemoryEntry {
+    /// Writes an entry of the owner, and its answer into the entries that follow it.
+    package func write(_ draft: EntryDraft, at time: Double) throws(StoreError) -> WrittenEntry {
         try edit("write an entry") { editor in
-            let key = try editor.key(of: draft)
-            try editor.write(draft.answer, in: key, topic: draft.topic, origin: MemoryEntry.written, at: time)
-            return try editor.entries(of: key)[0]
+            let (followers, exceptions) = try editor.narrowerEntries(than: draft)
+            for draft in [draft] + followers {
+                try editor.write(draft.answer, in: try editor.key(of: draft), topic: draft.topic, origin: draft.origin, at: time)
+            }
+            return WrittenEntry(try editor.entries(of: try editor.key(of: draft.topic))[0], exceptions: exceptions.map(\.id))
         }
     }
 
     /// Writes entries of the owner, all or none, as one change that can be undone; their topics must differ.
     package func write(_ drafts: [EntryDraft], from file: String, at time: Double) throws(StoreError) -> ImportSummary {
         try edit("import entries") { editor in
-            var summary = ImportSummary()
-            for draft in drafts {
+            var (summary, topics) = (ImportSummary(), Set(drafts.map(\.topic.digest)))
+            let narrower = try drafts.map(editor.narrowerEntries)
+            let exceptions = narrower.flatMap(\.exceptions).filter { !topics.contains($0.topic.digest) }
+            for draft in drafts + narrower.flatMap(\.followers).filter({ topics.insert($0.topic.digest).inserted }) {
                 let key = try editor.key(of: draft), known = try editor.entries(of: key).first, own = known?.isOwners == true ? known : nil
                 if own?.answer == draft.answer {
                     summary.unchanged += 1
@@ -29,9 +33,13 @@ extension UseStore {
                 try editor.db.run(
                     "INSERT INTO replaced VALUES (?, ?, ?, ?, ?)",
                     [key, summary.change, own.map { Data($0.answer.utf8) }, own?.origin, own?.time])
-                try editor.write(draft.answer, in: key, topic: draft.topic, origin: MemoryEntry.written, at: time)
+                try editor.write(draft.answer, in: key, topic: draft.topic, origin: draft.origin, at: time)
             }
             try editor.db.run("UPDATE change SET entries = ? WHERE id = ?", [summary.added + summary.replaced, summary.change])
+            if !exceptions.isEmpty {
+                let ids = exceptions.prefix(20).map { "\($0.id)" }.joined(separator: ", ") + (exceptions.count > 20 ? ", …" : "")
+                summary.notes = ["the entries that you wrote for single applications keep their answers: \(ids)"]
+            }
             return summary
         }
     }
@@ -76,6 +84,23 @@ extension TopicEditor {
     private static let weighed = (topics: 1000, statements: 20_000)
     /// The most entries of an unreliable user that are set aside without asking the owner.
     private static let fewEntries = 3
+
+    /// The owner's entries that answer a draft's question otherwise, for parts of its audience.
+    ///
+    /// Those that the owner has only edited follow the draft, since users chose their audience. Those that the owner wrote are exceptions.
+    fileprivate func narrowerEntries(than draft: EntryDraft) throws -> (followers: [EntryDraft], exceptions: [MemoryEntry]) {
+        let sql = Self.entries + "WHERE wording = ? AND user = '' AND teacher = ?", own = draft.topic
+        let narrower = try db.rows(sql, [own.wording, Teacher.owner.rawValue]).map(entry(in:)).filter { entry in
+            entry.answer != draft.answer && entry.format == own.format
+                && entry.topic.candidates(for: entry.topic.audience).dropFirst().contains { $0.digest == own.digest }
+        }
+        let followers = narrower.filter { $0.origin == MemoryEntry.edited }.map { entry in
+            var follower = EntryDraft(entry.topic, answer: draft.answer)
+            follower.origin = entry.origin
+            return follower
+        }
+        return (followers, narrower.filter { $0.origin != MemoryEntry.edited })
+    }
 
     fileprivate func key(of draft: EntryDraft) throws -> Int64 {
         let key = try key(of: draft.topic)
@@ -227,7 +252,8 @@ extension TopicEditor {
                 try write(answer, in: key, topic: topic, origin: try reader.value("origin"), at: try reader.value("time"))
             } else {
                 try remove([entry.id])
-                try refreshAll(worded: topic.wording)
+                try refresh(key)
+                try refreshOthers(worded: topic.wording, than: key)
             }
         }
     }

@@ -49,9 +49,19 @@ extension UseStore {
     }
 
     /// Sets whether only the owner's entries may train the weights, or also the feedback that users gave to a whole application.
-    package func train(onlyOnOwnersEntries: Bool) throws(StoreError) {
+    ///
+    /// - Returns: Whether that has just excluded users' feedback; an open round is then due to be abandoned.
+    @discardableResult
+    package func train(onlyOnOwnersEntries: Bool) throws(StoreError) -> Bool {
         let least: TopicEditor.Teacher = onlyOnOwnersEntries ? .owner : .users
-        try edit("choose the lessons") { try $0.db.run("UPDATE tally SET least_teacher = ?", [least.rawValue]) }
+        return try edit("choose the lessons") { editor in
+            try editor.db.run("UPDATE tally SET least_teacher = ?1 WHERE least_teacher <> ?1", [least.rawValue])
+            let excludes = onlyOnOwnersEntries && editor.db.changesCount > 0
+            if excludes, try editor.db.row("SELECT 1 FROM learning_round WHERE closed IS NULL") != nil {
+                try editor.notePurge(ofLessons: true)
+            }
+            return excludes
+        }
     }
 
     /// The lessons that changed last first, private ones too.
@@ -69,14 +79,16 @@ extension UseStore {
 
     /// The newest lessons that may train the weights, the oldest first, each in the conversation in which it was served.
     ///
-    /// Users' lessons are weighed with their present reliability. A lesson whose system message is unknown is left out.
+    /// Users' lessons are weighed with their present reliability. A lesson is left out if its system message is unknown, or a turn forgotten.
     package func conversationLessons(last count: Int) throws(StoreError) -> [ConversationLesson] {
         try read("read lessons") { editor in
             let sql =
                 "SELECT * FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally) ORDER BY time DESC LIMIT ?"
             return try editor.db.rows(sql, [count]).reversed().compactMap { row in
                 let reader = editor.reader(row), key: Int64 = try reader.value("key")
-                guard let conversation = try editor.conversation(of: row) else { return nil }
+                guard let conversation = try editor.conversation(of: row), !conversation.turns.contains(where: \.isForgotten) else {
+                    return nil
+                }
                 if try reader.value("teacher") == TopicEditor.Teacher.owner.rawValue {
                     return ConversationLesson(conversation, answer: try reader.text("taught"), certainty: 1)
                 }
@@ -142,7 +154,7 @@ extension TopicEditor {
     fileprivate func conversation(of row: Row) throws -> AskedConversation? {
         let judged = """
             SELECT answer.* FROM statement JOIN answer ON answer.key = statement.answer
-            WHERE statement.topic = ? AND is_for = 1 AND set_aside IS NULL AND answer.topic = ? ORDER BY statement.time DESC LIMIT 1
+            WHERE statement.topic = ? AND is_for = 1 AND answer.topic = ? ORDER BY statement.time DESC LIMIT 1
             """
         if let served = try db.row(judged, [row["key"], row["digest"]]) { return try answer(in: served).inquiry.conversation }
         let topic = try topic(in: row), turns = topic.dialogue ?? [ConversationTurn(.user, topic.question)]

@@ -64,7 +64,7 @@ extension UseStore {
                     continue
                 }
                 if !entry.isOwners {
-                    let support = "SELECT 1 FROM statement WHERE user = ? AND topic = ? AND digest = ? AND is_for"
+                    let support = "SELECT 1 FROM statement WHERE user = ? AND topic = ? AND set_aside IS NULL AND is_for = 1 AND digest = ?"
                     if isPrivate, entry.user == nil,
                         try asker.user.isEmpty || editor.db.row(support, [asker.user, key, Topic.digest(ofResponse: entry.answer)]) == nil
                     {

@@ -1,4 +1,5 @@
 import Autodidact
+import HTTPTypes
 import Texts
 
 /// The parsed body of `POST /v1/feedback`.
@@ -86,6 +87,7 @@ struct FeedbackRequest: Sendable, Hashable {
         }
         var kept: [String: JSONNode] = ["object": .string("feedback"), "id": .string(answer), "status": .string("kept")]
         (kept["confirmed"], kept["remembered"]) = (receipt.isConfirmed.map(JSONNode.bool), receipt.isRemembered.map(JSONNode.bool))
+        kept["note"] = receipt.note.map(JSONNode.string)
         return .object(kept)
     }
 
@@ -97,7 +99,11 @@ struct FeedbackRequest: Sendable, Hashable {
                 "the memory is private, and this answer belongs to no user; send 'user' with the question, and give feedback on that answer",
                 parameter: "id", code: "no_user")
         }
-        guard [nil, "", inquiry.user].contains(user) else { throw .refusal(.unknownAnswer(answer)) }
+        guard [nil, "", inquiry.user].contains(user) else {
+            throw .invalid(
+                "the memory is private, and this answer belongs to another user; send the 'user' who asked", parameter: "user",
+                code: "other_user", status: .forbidden)
+        }
         return inquiry.user
     }
 

@@ -20,9 +20,11 @@ struct RememberedAnswer: Sendable {
         let text = stop.map { String(whole[..<$0]) } ?? whole
         let (tokens, most) = (try Self.tokens(of: text[...], engine: engine), asked.maximumTokens ?? .max)
         (self.match, isCut) = (match, tokens.count > most || stop != nil)
+        // A part of a call is no text for the user.
+        let part = ToolCall.split(whole).calls.isEmpty ? engine.text(of: Array(tokens.prefix(most))) : ""
         ticket = .answered(
             tokens.prefix(most).map { GeneratedToken($0, logprob: nil) },
-            text: tokens.count > most ? engine.text(of: Array(tokens.prefix(most))) : text,
+            text: tokens.count > most ? part : text,
             stopReason: tokens.count > most ? .length : stop == nil ? .endOfText : .stopString, weights: engine.weights)
     }
 

@@ -44,7 +44,9 @@ struct MemoryRoutes {
         case .dispute(let id) where head.method == .post:
             let (answer, topic) = (try await answer(), try owner.topic(ofDispute: id))
             try check(answer, in: topic.format)
-            return try WatchPage.json(of: try await owner.write(EntryDraft(topic, answer: answer)))
+            var draft = EntryDraft(topic, answer: answer)
+            draft.origin = MemoryEntry.edited
+            return try WatchPage.json(of: try await owner.write(draft))
         case .dispute(let id): return try await forget(.dispute(id), named: .string(id)).text
         case .question(let id): return try await forget(.question(id), named: .string(id)).text
         case .user(let name): return try await forget(.user(name), named: .string(name)).text
@@ -101,7 +103,7 @@ struct MemoryRoutes {
             throw Refused(.invalid("send the file itself as the body, as curl's --data-binary @FILE does", status: .unsupportedMediaType))
         }
         let bytes = try await request.bytes(upTo: max(Self.largestFile, limits.bodyBytes))
-        return try await owner.importFile(bytes, named: query["name"]?.shown ?? "the file", columns: (query["question"], query["answer"]))
+        return try await owner.importFile(bytes, named: query["name"]?.shown ?? "upload", columns: (query["question"], query["answer"]))
     }
 
     /// Replaces an entry's answer, or forgets the entry.

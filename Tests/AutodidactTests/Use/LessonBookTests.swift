@@ -105,12 +105,14 @@ struct LessonBookTests {
         #expect(lesson?.since == 1 && lesson?.time == 9 && lesson?.certainty == LessonBook.startingTrust.share)
     }
 
-    @Test("one person alone changes no needs, unless nobody else says anything")
+    @Test("one person alone changes no needs, but anonymous users may be many")
     func turnOfOne() {
         let flood = (0..<60).map { Self.says("no", true, by: "eve", at: 2000 + Double($0), on: "\($0)") }
         #expect(Self.book(Self.crowd(1000, wanting: "short") + flood).weighing().turn == nil)
         let (first, then) = ((0..<20).map { ("6", Double($0), "\($0)") }, (0..<20).map { ("7", 100 + Double($0), "\($0)") })
-        let alone = Self.book((first + then).map { Self.says($0, true, by: "ann", at: $1, on: $2) })
-        #expect(alone.weighing().turn != nil)
+        for user in ["ann", ""] {
+            let alone = Self.book((first + then).map { Self.says($0, true, by: user, at: $1, on: $2) })
+            #expect((alone.weighing().turn != nil) == user.isEmpty)
+        }
     }
 }

@@ -26,7 +26,8 @@ struct WordingTests {
     @Test(
         "a message stands alone unless it is short, continues an earlier turn or refers to one",
         arguments: [
-            ("When do you close?", true), ("Thanks! Is it possible to pay by card?", true), ("你们几点关门", true), ("Yes please", false),
+            ("When do you close?", true), ("Thanks! Is it possible to pay by card?", true), ("你们几点关门", true),
+            ("What does it cost to park?", true), ("And do you ship to Ireland?", true), ("Yes please", false),
             ("How much is it?", false), ("And on Sunday then?", false), ("What about the Pro plan?", false), ("Was kostet das?", false),
         ])
     func selfContained(message: String, isSo: Bool) { #expect(SmallTalk.isSelfContained(message) == isSo) }

@@ -44,10 +44,16 @@ struct MatchRuleTests {
 
     @Test("A replaced term needs more similarity the more terms are common")
     func replacedTerms() throws {
-        #expect(try SyntheticVectors.match("Are dogs permitted?", among: [("Are dogs allowed?", "", 0.88)]) == 0)
-        #expect(try SyntheticVectors.match("Are dogs permitted?", among: [("Are dogs allowed?", "", 0.82)]) == nil)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome?", among: [("Are dogs tolerated?", "", 0.88)]) == 0)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome?", among: [("Are dogs tolerated?", "", 0.82)]) == nil)
         let rest = " in the large hotel garden during summer?"
-        #expect(try SyntheticVectors.match("Are dogs permitted" + rest, among: [("Are dogs allowed" + rest, "", 0.88)]) == nil)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome" + rest, among: [("Are dogs tolerated" + rest, "", 0.88)]) == nil)
+    }
+
+    @Test("A single replaced term needs a very high similarity, unless it is a listed synonym")
+    func singleReplacedTerm() throws {
+        #expect(try SyntheticVectors.match("How much is a rear wheel?", among: [("How much is a front wheel?", "", 0.94)]) == nil)
+        #expect(try SyntheticVectors.match("Do you fix bikes?", among: [("Do you repair bikes?", "", 0.8)]) == 0)
     }
 
     @Test("An added light verb needs a very high similarity")
@@ -74,8 +80,8 @@ struct MatchRuleTests {
 
     @Test("Two entries that are equally near match only if their answers agree", arguments: [("yes", true), ("no", false)])
     func rivals(answer: String, matches: Bool) throws {
-        let entries: [(String, String, Float)] = [("Are dogs allowed?", "yes", 0.96), ("Are dogs welcome?", answer, 0.95)]
-        #expect(try (SyntheticVectors.match("Are dogs permitted?", among: entries) == 0) == matches)
+        let entries: [(String, String, Float)] = [("Are dogs tolerated?", "yes", 0.96), ("Are dogs welcome?", answer, 0.95)]
+        #expect(try (SyntheticVectors.match("Are pet dogs welcome?", among: entries) == 0) == matches)
     }
 
     @Test("Three wordings of an answer admit a looser paraphrase, but no qualifier")

@@ -5,9 +5,9 @@ import Testing
 struct SimilarityScaleTests {
     @Test("An encoder with high cosines gets higher limits, and none gets lower ones")
     func limits() throws {
-        #expect(try SyntheticVectors.match("Are dogs permitted?", among: [("Are dogs allowed?", "", 0.94)], related: 0.88) == nil)
-        #expect(try SyntheticVectors.match("Are dogs permitted?", among: [("Are dogs allowed?", "", 0.98)], related: 0.88) == 0)
-        #expect(try SyntheticVectors.match("Are dogs permitted?", among: [("Are dogs allowed?", "", 0.82)], related: 0.1) == nil)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome?", among: [("Are dogs tolerated?", "", 0.94)], related: 0.88) == nil)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome?", among: [("Are dogs tolerated?", "", 0.98)], related: 0.88) == 0)
+        #expect(try SyntheticVectors.match("Are pet dogs welcome?", among: [("Are dogs tolerated?", "", 0.82)], related: 0.1) == nil)
     }
 
     @Test("Results state the encoder's own cosines")
