@@ -16,15 +16,24 @@ struct EntryGroup: Sendable {
         }
     }
 
+    /// The limits that a group's entries set for a match, on the scale of similarities.
+    struct Thresholds: Sendable {
+        /// The similarity that a single wording needs at least.
+        var single = SimilarityScale.thresholds.lowerBound
+        /// The `MatchRule.score` that an answer with several wordings needs.
+        var score = SimilarityScale.scores.lowerBound
+    }
+
     /// The entries, in an order on which no result depends.
     private(set) var entries: [Entry] = []
-    /// The threshold, and the largest key whose insertion or removal changes the sample.
-    private var calibration: (threshold: Float, lastKey: UInt64)?
+    /// The thresholds, and the largest key whose insertion or removal changes the sample.
+    private var calibration: (thresholds: Thresholds, lastKey: UInt64)?
 
     private static let sampleSize = 1024
     private static let probeCount = 256
     private static let rivalsPerProbe = 4
-    private static let quantile = 0.7
+    /// The shares of the probes that stay below each threshold.
+    private static let quantiles = (single: 0.7, score: 0.93)
 
     mutating func append(_ entry: Entry) {
         invalidateCalibration(for: entry)
@@ -38,36 +47,41 @@ struct EntryGroup: Sendable {
         entries.removeLast()
     }
 
-    /// Returns the scaled similarity that 70 % of the entries do not exceed with any entry of another answer.
+    /// Returns the thresholds that most entries do not reach with entries of other answers.
     ///
     /// Each probe stands for a question whose answer the memory lacks. Pairs with a conflict do not count, since they never match.
-    mutating func threshold(on scale: SimilarityScale) -> Float {
-        if let calibration { return calibration.threshold }
+    mutating func thresholds(on scale: SimilarityScale) -> Thresholds {
+        if let calibration { return calibration.thresholds }
         var shortlist = Shortlist<(key: UInt64, id: Int64, slot: Int)>(capacity: Self.sampleSize) { ($0.key, $0.id) < ($1.key, $1.id) }
         for slot in entries.indices { shortlist.offer((entries[slot].key, entries[slot].id, slot)) }
         let sample = shortlist.elements.map { entries[$0.slot] }
-        let similarities = sample.prefix(Self.probeCount).map { Self.nearestRival(of: $0, in: sample, on: scale) }.sorted()
-        let threshold = min(similarities[Int(Self.quantile * Double(similarities.count - 1))], SimilarityScale.thresholds.upperBound)
-        calibration = (threshold, shortlist.limit?.key ?? .max)
-        return threshold
+        let reached = sample.prefix(Self.probeCount).map { Self.reached(by: $0, in: sample, on: scale) }
+        func quantile(_ share: Double, of values: [Float]) -> Float { values.sorted()[Int(share * Double(values.count - 1))] }
+        let thresholds = Thresholds(
+            single: min(quantile(Self.quantiles.single, of: reached.map(\.single)), SimilarityScale.thresholds.upperBound),
+            score: min(quantile(Self.quantiles.score, of: reached.map(\.score)), SimilarityScale.scores.upperBound))
+        calibration = (thresholds, shortlist.limit?.key ?? .max)
+        return thresholds
     }
 
     private mutating func invalidateCalibration(for entry: Entry) {
         if let calibration, entry.key <= calibration.lastKey { self.calibration = nil }
     }
 
-    /// Returns the scaled similarity of the nearest entry with another answer and no conflict, or the lowest threshold if that is more.
-    private static func nearestRival(of probe: Entry, in sample: [Entry], on scale: SimilarityScale) -> Float {
-        let lowest = SimilarityScale.thresholds.lowerBound
-        var rivals = Shortlist<(similarity: Float, slot: Int)>(capacity: rivalsPerProbe) { $0.similarity > $1.similarity }
+    /// Returns the similarity and the score of the nearest entry with another answer and no conflict, and at least the lowest thresholds.
+    private static func reached(by probe: Entry, in sample: [Entry], on scale: SimilarityScale) -> Thresholds {
+        var rivals = Shortlist<(similarity: Float, slot: Int)>(capacity: MatchRule.candidateCount) { $0.similarity > $1.similarity }
         for slot in sample.indices {
             let similarity = scale.scaled(probe.vector.cosine(with: sample[slot].vector))
-            if similarity >= lowest, sample[slot].answer != probe.answer { rivals.offer((similarity, slot)) }
+            if similarity >= SimilarityScale.related, sample[slot].answer != probe.answer { rivals.offer((similarity, slot)) }
         }
-        guard !rivals.elements.isEmpty, let question = QuestionTerms(probe.question) else { return lowest }
-        let nearest = rivals.elements.first { rival in
+        let (lowest, near) = (Thresholds(), rivals.elements.prefix(rivalsPerProbe).prefix { $0.similarity >= Thresholds().single })
+        guard let first = near.first, let question = QuestionTerms(probe.question) else { return lowest }
+        let nearest = near.first { rival in
             QuestionTerms(sample[rival.slot].question).map { QuestionDifference(question: question, entry: $0).conflict == nil } ?? false
         }
-        return nearest?.similarity ?? lowest
+        guard let nearest else { return lowest }
+        let next = rivals.elements.first { sample[$0.slot].answer != sample[first.slot].answer }
+        return Thresholds(single: nearest.similarity, score: max(lowest.score, MatchRule.score(first.similarity, rival: next?.similarity)))
     }
 }

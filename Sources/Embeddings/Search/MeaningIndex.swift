@@ -55,7 +55,7 @@ package struct MeaningIndex: Sendable {
         precondition(vector.count == scale.dimension, "the vector is not from the index's encoder")
         precondition(neighbours >= 0, "the number of neighbours is negative")
         let (scale, names) = (scale, names.map { GroupName($0.utf8) })
-        let thresholds = names.map { groups[$0]?.threshold(on: scale) ?? SimilarityScale.thresholds.lowerBound }
+        let thresholds = names.map { groups[$0]?.thresholds(on: scale) ?? EntryGroup.Thresholds() }
         let hits = nearest(max(neighbours, MatchRule.candidateCount), to: QuantizedVector(vector), in: names)
         let found = hits.map {
             Neighbour(id: $0.entry.id, similarity: $0.cosine, isExample: scale.scaled($0.cosine) >= SimilarityScale.related)
@@ -66,12 +66,12 @@ package struct MeaningIndex: Sendable {
                 QuestionTerms(hit.entry.question).map {
                     MatchRule.Candidate(
                         id: hit.entry.id, answer: hit.entry.answer, rank: hit.rank, similarity: scale.scaled(hit.cosine),
-                        threshold: thresholds[hit.rank], difference: QuestionDifference(question: asked, entry: $0))
+                        thresholds: thresholds[hit.rank], difference: QuestionDifference(question: asked, entry: $0))
                 }
             }
             return MatchRule(candidates: candidates).match()
         }
-        let threshold = match?.threshold ?? hits.first.map { thresholds[$0.rank] } ?? SimilarityScale.thresholds.lowerBound
+        let threshold = match?.threshold ?? hits.first.map { thresholds[$0.rank].single } ?? SimilarityScale.thresholds.lowerBound
         return Result(
             match: found.first { $0.id == match?.id }, threshold: scale.cosine(of: threshold), neighbours: Array(found.prefix(neighbours)))
     }

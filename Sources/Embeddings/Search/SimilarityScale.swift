@@ -19,6 +19,8 @@ package struct SimilarityScale: Sendable {
     static let sameTerms: Float = 0.62
     /// The range of a calibrated threshold.
     static let thresholds: ClosedRange<Float> = 0.7...0.95
+    /// The range of a calibrated score; its ends are the scores of the similarities 0.7 and 0.9 without a rival.
+    static let scores: ClosedRange<Float> = 0.8...1.1
     /// The lowest limit for questions in two languages.
     static let translation: Float = 0.82
     /// The lowest limit for questions in which terms are replaced.

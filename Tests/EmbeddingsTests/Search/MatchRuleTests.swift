@@ -92,6 +92,8 @@ struct MatchRuleTests {
         #expect(try SyntheticVectors.match("The courier mislaid my package", among: entries) == 0)
         #expect(try SyntheticVectors.match("The courier mislaid my package", among: Array(entries.prefix(2))) == nil)
         #expect(try SyntheticVectors.match("Is my insured parcel lost?", among: entries) == nil)
+        // The nearer another answer is, the more similarity it takes.
+        #expect(try SyntheticVectors.match("The courier mislaid my package", among: entries + [("Who delivers?", "b", 0.72)]) == nil)
     }
 
     @Test("A very long question never matches")
