@@ -80,8 +80,9 @@ package enum SmallTalk {
 
     private static let openers = words(
         """
-        hi hello hey hiya howdy greetings ok okay great cool perfect thanks please sorry hallo moin servus danke hola buenas gracias bonjour bonsoir salut
-        merci ciao salve buongiorno buonasera grazie olá oi hej hei hoi cześć merhaba привет здравствуйте вітаю γεια مرحبا שלום नमस्ते 안녕하세요
+        hi hello hey hiya howdy greetings ok okay great cool perfect thanks please sorry hallo moin servus danke hola
+        buenas gracias bonjour bonsoir salut merci ciao salve buongiorno buonasera grazie olá oi hej hei hoi cześć
+        merhaba привет здравствуйте вітаю γεια مرحبا שלום नमस्ते 안녕하세요
         """)
 
     /// The words of greetings and of offers to help.

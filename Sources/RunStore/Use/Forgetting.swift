@@ -85,7 +85,8 @@ final class Forgetting {
             UNION ALL SELECT 1 FROM replaced WHERE topic = ?1
             UNION ALL SELECT 1 FROM topic JOIN statement ON statement.topic = topic.key JOIN answer ON answer.key = statement.answer
                 WHERE topic.key = ?1 AND answer.wording = topic.wording
-            UNION ALL SELECT 1 FROM topic JOIN answer ON answer.source = topic.digest WHERE topic.key = ?1 AND answer.wording = topic.wording
+            UNION ALL SELECT 1 FROM topic JOIN answer ON answer.source = topic.digest
+                WHERE topic.key = ?1 AND answer.wording = topic.wording
             LIMIT 1
             """
         for key in touched.sorted() where try db.row(isOthersToo, [key, MemoryEntry.written]) == nil { try delete(topic: key) }
@@ -97,7 +98,8 @@ final class Forgetting {
     private func condemnCorrections(of user: String) throws {
         let sql = """
             WITH all_of (topic, digest, is_own) AS NOT MATERIALIZED (
-                SELECT correction.topic, digest, ?1 IN (correction.user, answer.user) FROM correction JOIN answer ON key = correction.answer)
+                SELECT correction.topic, digest, ?1 IN (correction.user, answer.user)
+                FROM correction JOIN answer ON key = correction.answer)
             SELECT DISTINCT own.digest AS said, topic.key, topic.digest, entry FROM all_of AS own JOIN topic ON topic.digest = own.topic
             WHERE is_own AND NOT EXISTS (SELECT 1 FROM all_of WHERE topic = own.topic AND digest = own.digest AND NOT is_own)
             """

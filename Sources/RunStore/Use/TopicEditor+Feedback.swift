@@ -139,7 +139,8 @@ extension TopicEditor {
     /// Files statements under the answer's own topic, or under that of the entry that gave the answer.
     ///
     /// Praise for an entry's answer goes to that entry and makes no copy, which would outlive it. Blame for an answer by meaning is about
-    /// the match and leaves the entry alone, and so does a correction that belongs to its conversation. Private feedback never reaches a shared entry.
+    /// the match and leaves the entry alone, and so does a correction that belongs to its conversation. Private feedback never reaches a
+    /// shared entry.
     private func add(
         _ statements: [LessonBook.Statement], on answer: RecordedAnswer, at key: Int64, feedback: Int64?, written: String?
     ) throws -> [Int64] {

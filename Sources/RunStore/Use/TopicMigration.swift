@@ -209,7 +209,8 @@ struct TopicMigration {
         ) STRICT;
         CREATE VIEW last_learned AS
             SELECT coalesce(
-                (SELECT opened FROM learning_round WHERE closed IS NOT NULL AND outcome <> 'failed' ORDER BY number DESC LIMIT 1), 0) AS time;
+                (SELECT opened FROM learning_round WHERE closed IS NOT NULL AND outcome <> 'failed' ORDER BY number DESC LIMIT 1),
+                0) AS time;
         INSERT INTO tally (feedback, learned) VALUES ((SELECT count(*) FROM feedback), (SELECT time FROM last_learned));
         CREATE TRIGGER feedback_added AFTER INSERT ON feedback BEGIN
             UPDATE tally SET feedback = feedback + 1, weighing_in = weighing_in - 1;
@@ -243,6 +244,7 @@ struct TopicMigration {
     private static let cleanUp = """
         DROP TABLE old_memory;
         ALTER TABLE answer DROP COLUMN system;
-        UPDATE answer SET is_unanswered = 0 WHERE is_unanswered AND topic IN (SELECT digest FROM topic JOIN memory ON memory.topic = topic.key);
+        UPDATE answer SET is_unanswered = 0 WHERE is_unanswered
+            AND topic IN (SELECT digest FROM topic JOIN memory ON memory.topic = topic.key);
         """
 }

@@ -171,7 +171,8 @@ extension TopicEditor {
             }
             state = .applied
             let sql =
-                "UPDATE statement SET set_aside = ?3 WHERE set_aside IS NULL AND \(Self.isTaken(by: change.kind)) AND topic IN (\(Self.shared))"
+                "UPDATE statement SET set_aside = ?3 WHERE set_aside IS NULL AND topic IN (\(Self.shared)) AND "
+                + Self.isTaken(by: change.kind)
             try db.run(sql, [row["application"], change.kind == .drift ? row["until"] : row["subject"], id])
             for key in try topics(setAsideBy: id) { try refresh(key) }
         case (.undo, .applied):
@@ -210,7 +211,8 @@ extension TopicEditor {
     /// - Parameter arguments: The application, and the user or the time.
     private func entriesLost(by kind: BulkChange.Kind, _ arguments: StatementArguments) throws -> Int {
         let supporting =
-            "SELECT 1 FROM statement WHERE statement.topic = topic.key AND is_for = 1 AND set_aside IS NULL AND response = memory.answer AND"
+            "SELECT 1 FROM statement WHERE statement.topic = topic.key AND is_for = 1 AND set_aside IS NULL "
+            + "AND response = memory.answer AND"
         let sql = """
             SELECT count(*) FROM memory JOIN topic ON topic.key = memory.topic
             WHERE NOT is_edited AND application = ?1 AND topic.user = ''

@@ -79,11 +79,13 @@ extension UseStore {
 
     /// The newest lessons that may train the weights, the oldest first, each in the conversation in which it was served.
     ///
-    /// Users' lessons are weighed with their present reliability. A lesson is left out if its system message is unknown, or a turn forgotten.
+    /// Users' lessons are weighed with their present reliability. A lesson is left out if its system message is unknown, or if a
+    /// turn was forgotten.
     package func conversationLessons(last count: Int) throws(StoreError) -> [ConversationLesson] {
         try read("read lessons") { editor in
             let sql =
-                "SELECT * FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally) ORDER BY time DESC LIMIT ?"
+                "SELECT * FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally) "
+                + "ORDER BY time DESC LIMIT ?"
             return try editor.db.rows(sql, [count]).reversed().compactMap { row in
                 let reader = editor.reader(row), key: Int64 = try reader.value("key")
                 guard let conversation = try editor.conversation(of: row), !conversation.turns.contains(where: \.isForgotten) else {
@@ -131,7 +133,8 @@ extension UseStore {
     package func openQuestions(_ kind: OpenQuestion.Kind, atMost count: Int) throws(StoreError) -> [OpenQuestion] {
         try read("read open questions") { editor in
             let sql = """
-                SELECT answer.*, count, (SELECT text FROM feedback WHERE answer = latest AND text IS NOT NULL ORDER BY key DESC) AS correction
+                SELECT answer.*, count,
+                    (SELECT text FROM feedback WHERE answer = latest AND text IS NOT NULL ORDER BY key DESC) AS correction
                 FROM (SELECT count(*) AS count, max(key) AS latest FROM answer WHERE is_\(kind.rawValue) GROUP BY wording
                     ORDER BY count DESC, latest DESC LIMIT ?)
                 JOIN answer ON key = latest ORDER BY count DESC, latest DESC

@@ -96,7 +96,7 @@ struct FeedbackRequest: Sendable, Hashable {
         guard inquiry.isPrivate else {
             guard isPrivate else { return user ?? "" }
             throw .invalid(
-                "the memory is private, and this answer belongs to no user; send 'user' with the question, and give feedback on that answer",
+                "the memory is private, and this answer belongs to no user; send 'user' with the question",
                 parameter: "id", code: "no_user")
         }
         guard [nil, "", inquiry.user].contains(user) else {

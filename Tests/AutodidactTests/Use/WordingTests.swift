@@ -9,7 +9,9 @@ struct WordingTests {
             ("When do you close?", "WHEN, do you  close!!"), ("What's the Wi-Fi?", "whats the wifi"),
             ("¿Cuándo cierran?", "CUÁNDO CIERRAN"),
             ("Wann schließt ihr?", "WANN SCHLIESST IHR"), ("Когда вы закрываетесь?", "«когда ВЫ закрываетесь»"), ("ποιος;", "ΠΟΙΟΣ"),
-            ("几点关门？", "几点关门。"), ("متى تغلقون؟", "متى تغلقون"), ("आप कब बंद करते हैं?", "आप कब बंद करते हैं।"), ("İade var mı?", "iade VAR MI"),
+            ("几点关门？", "几点关门。"), ("متى تغلقون؟", "متى تغلقون"),
+            ("आप कब बंद करते हैं?", "आप कब बंद करते हैं।"),
+            ("İade var mı?", "iade VAR MI"),
             ("Cafe\u{301}", "ＣＡＦÉ\u{200B}"), ("HELP", "help…"), ("Is COVID-19 over?", "is covid 19 over"),
             ("Order 12, please.", "order 12 please"),
         ])
