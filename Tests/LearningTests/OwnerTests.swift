@@ -217,6 +217,16 @@ struct OwnerTests {
         }
     }
 
+    @Test("a later turn in which the model has repeated a forgotten answer loses its response")
+    func forgottenEcho() async throws {
+        try await SupportBot.with { bot in
+            let written = try await bot.post("/v1/memory", ["question": "What is the password?", "answer": "idea"])
+            let later = try await bot.ask("What is the password?", "idea", "Say again?")
+            try await bot.send(.delete, "/v1/memory/\(written.id)")
+            #expect(try later.text.contains("idea") && SupportBot.files(in: bot.folder, containing: "idea") == [])
+        }
+    }
+
     @Test("a disliked message within a conversation is forgotten with its later turns")
     func forgottenMessage() async throws {
         try await SupportBot.with { bot in

@@ -95,7 +95,8 @@ struct ServeRequestTests {
                 Self.request(learning: LearningRequest(retain: ["choice:1"], settings: settings)), try RunStore(folder: folder)
             )
             try await request.run(in: store) { server in
-                let rows = (0..<300).map { "zebra \($0)?,\($0)\n" }.joined()
+                // The last row is too long for the model, and must not make the run fail.
+                let rows = (0..<300).map { "zebra \($0)?,\($0)\n" }.joined() + String(repeating: "long ", count: 2000) + ",no\n"
                 _ = try await server.send("POST /v1/memory/import", "question,answer\n" + rows)
                 let learned = try await server.report { !$0.decisions.isEmpty }
                 #expect(learned.decisions.map(\.outcome) == ["promoted"] && learned.access?.count == 3, "\(learned.decisions)")

@@ -40,6 +40,16 @@ final class ServedFolders: Sendable {
         }
     }
 
+    /// Whether the model's chat format takes a lesson's conversation, and its context has room for the answer too.
+    ///
+    /// An imported entry has never been served, and one that does not fit would make every run fail.
+    func fits(_ lesson: ConversationLesson) -> Bool {
+        var whole = lesson.conversation
+        guard let last = whole.turns.indices.last, let engine = state.withLock({ $0.engine }) else { return false }
+        whole.turns[last].text += " " + lesson.answer
+        return (try? engine.prompt(of: whole).count).map { $0 < first.model.directory.transformer.architecture.contextLength } ?? false
+    }
+
     /// Returns the model whose weights have this hash.
     func model(of weights: String) throws -> ServedModel {
         if weights == first.weights { return first.model }

@@ -189,7 +189,7 @@ actor Learner {
         }
         if tooFewAt == [tally.lessons, tally.waiting] { return }
         tooFewAt = [tally.lessons, tally.waiting]
-        let stored = try journal.store.conversationLessons(last: plan.window), newest = try LessonFiles.readable(stored)
+        let stored = try journal.store.conversationLessons(last: plan.window), newest = try LessonFiles.readable(stored.filter(served.fits))
         if newest.isEmpty { return report("waits for lessons that a run can read") }
         if plan.request.task.name == nil {
             let (heldOut, sealed) = try LessonFiles.splits(of: newest)
@@ -201,7 +201,8 @@ actor Learner {
         }
         (kills, tooFewAt) = (0, nil)
         if newest.count < stored.count {
-            environment.notify("left out of training as repeated or unreadable: \(counted(stored.count - newest.count, "lesson"))")
+            environment.notify(
+                "left out of training as repeated, unreadable or too long: \(counted(stored.count - newest.count, "lesson"))")
         }
         let round = try journal.store.beginRound(lessons: newest.count, at: now) {
             try LessonFiles(folder: runs.folder).write(newest, of: $0)

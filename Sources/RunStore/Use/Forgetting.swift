@@ -127,7 +127,9 @@ final class Forgetting {
                 let mentions = try editor.reader(row).value("mentions", as: String.self).split(separator: " ").map(String.init)
                 let exchanges = zip(mentions, mentions.dropFirst()).filter { copied.questions.contains($0) && responses.contains($1) }
                 let gone = Set(exchanges.flatMap { [$0, $1] } + mentions.dropLast().filter { $0 == question })
-                if !gone.isEmpty, try isWithin(audience, row) { try redact(gone, in: column, of: table, at: row["key"]) }
+                guard !gone.isEmpty, try isWithin(audience, row) else { continue }
+                try redact(gone, in: column, of: table, at: row["key"])
+                if table == "answer" { try removeEchoes(at: row["key"]) }
             }
         }
         for key in touched.sorted() { try editor.refresh(key) }
@@ -150,6 +152,23 @@ final class Forgetting {
         hadLessons = hadLessons || table == "topic"
     }
 
+    /// Empties the responses of a later turn if they repeat a condemned one, unless a user has called them right.
+    private func removeEchoes(at key: DatabaseValue?) throws {
+        let sql =
+            "SELECT * FROM answer WHERE key = ?1 AND NOT EXISTS (SELECT 1 FROM statement WHERE answer = ?1 AND is_for AND NOT is_written)"
+        guard let answer = try db.row(sql, [key]).map(editor.answer(in:)),
+            answer.responses.contains(where: { shown.values.joined().contains(where: $0.contains) })
+        else { return }
+        try removeResponses(of: answer, at: key)
+    }
+
+    /// Empties an answer's responses, and removes the statements on them.
+    private func removeResponses(of answer: RecordedAnswer, at key: DatabaseValue?) throws {
+        try touch(topicsOf: key)
+        try db.run("DELETE FROM statement WHERE answer = ? AND NOT is_written", [key])
+        try db.run("UPDATE answer SET responses = ? WHERE key = ?", [try TopicEditor.json(answer.withoutResponses.responses), key])
+    }
+
     /// Removes the condemned responses from the answers that repeated them; a correction of such an answer is its author's own, and stays.
     private func removeCopies() throws {
         for row in condemned.isEmpty ? [] : try db.rows("SELECT key, wording, source, recalled FROM answer WHERE recalled <> ''") {
@@ -164,10 +183,7 @@ final class Forgetting {
             guard !copies.isEmpty else { continue }
             copied.questions.insert(try reader.value("wording"))
             copied.responses.formUnion(copies.map(Topic.digest(ofResponse:)))
-            try touch(topicsOf: row["key"])
-            try db.run("DELETE FROM statement WHERE answer = ? AND NOT is_written", [row["key"]])
-            try db.run(
-                "UPDATE answer SET responses = ? WHERE key = ?", [try TopicEditor.json(answer.withoutResponses.responses), row["key"]])
+            try removeResponses(of: answer, at: row["key"])
             try db.run("DELETE FROM answer WHERE key = ?1 AND NOT EXISTS (SELECT 1 FROM statement WHERE answer = ?1)", [row["key"]])
         }
     }
