@@ -100,7 +100,8 @@ struct ConversationMemoryTests {
             let asked = try await bot.ask(Self.question, more: Self.format), json = #"{"close": 18, "open": 9}"#
             #expect(!asked.isFromMemory)
             for wrong in ["At 6.", #"{"open": 9}"#] { #expect(try await bot.say("correction", wrong, on: asked.id).status == 400) }
-            #expect(try await bot.say("correction", json, on: asked.id)["remembered"] == .bool(true))
+            #expect(
+                try await bot.say("correction", json, on: asked.id).body == #"{"id":"\#(asked.id)","object":"feedback","status":"kept"}"#)
             #expect(try await [bot.ask(Self.question, more: Self.format).text, bot.ask(Self.question).text] == [json, "At 6."])
             #expect(try await bot.post("/v1/memory/\(try bot.entry(saying: json).id)", ["answer": "At 7."]).status == 400)
         }

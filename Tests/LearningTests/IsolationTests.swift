@@ -85,7 +85,7 @@ struct IsolationTests {
             #expect(try bot.journal.store.tally().waiting == 0)
             let asked = try await bot.ask("What is my credit?", user: "ann")
             #expect(try await bot.say("correction", "0", on: asked.id, user: "bob").status == 403)
-            #expect(try await bot.say("correction", "500", on: asked.id)["remembered"] == .bool(true))
+            #expect(try await bot.say("correction", "500", on: asked.id).status == 200)
             bot.isPrivate = false
             try await bot.restart()
             #expect(try await bot.ask("What is my credit?", user: "ann").text == "500")

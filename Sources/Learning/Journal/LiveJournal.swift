@@ -168,7 +168,8 @@ final class LiveJournal: ConversationJournal {
             throw FeedbackRefusal.unknownAnswer(feedback.answer)
         }
         var receipt = FeedbackReceipt(isConfirmed: feedback.isConfirmed(by: verdicts))
-        guard let endorsed else { return receipt }
+        // If the verifier disagrees, that is the whole reason.
+        guard let endorsed, receipt.isConfirmed != false else { return receipt }
         let (exact, source) = (
             try search.exactEntries(for: answer.inquiry), answer.details?.isFromMemory == true ? answer.recalled.first : nil
         )
@@ -181,8 +182,6 @@ final class LiveJournal: ConversationJournal {
                 "the server has --no-memory"
             } else if entry?.isOwners == true {
                 "the owner has written another answer"
-            } else if receipt.isConfirmed == false {
-                "the task's verifier finds it wrong"
             } else if endorsed == response && !answer.isWhole(feedback.choice) {
                 "the answer was cut short"
             } else {

@@ -86,8 +86,8 @@ struct FeedbackRequest: Sendable, Hashable {
             throw error as? APIError ?? .refusal(error as? FeedbackRefusal ?? .failed("\(error)"))
         }
         var kept: [String: JSONNode] = ["object": .string("feedback"), "id": .string(answer), "status": .string("kept")]
-        (kept["confirmed"], kept["remembered"]) = (receipt.isConfirmed.map(JSONNode.bool), receipt.isRemembered.map(JSONNode.bool))
-        kept["note"] = receipt.note.map(JSONNode.string)
+        kept["confirmed"] = receipt.isConfirmed.map(JSONNode.bool)
+        if let note = receipt.note { (kept["remembered"], kept["note"]) = (receipt.isRemembered.map(JSONNode.bool), .string(note)) }
         return .object(kept)
     }
 
