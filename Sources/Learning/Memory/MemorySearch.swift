@@ -13,7 +13,7 @@ final class MemorySearch: Sendable {
         var matches: [Recollection.Match] = []
         /// Entries of other questions, the most similar first.
         var nearest: [MemoryPreview.Neighbour] = []
-        /// Those of `nearest` that are similar enough to be examples, whatever their standing.
+        /// The entries of `nearest` that are similar enough to be examples, whatever their standing.
         var similar: [MemoryEntry] = []
         var threshold: Double?
     }

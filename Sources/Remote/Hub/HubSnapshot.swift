@@ -58,7 +58,7 @@ public struct HubSnapshot: Sendable {
         return (unknownFiles(among: Self.usual), false)
     }
 
-    /// Those of the files that are not in the cache, and of which it is not known that the commit lacks them.
+    /// Returns the named files that are neither in the cache nor known to be absent from the commit.
     package func unknownFiles(among names: [String]) -> [String] { names.filter { !has($0) && !isMarkedAbsent($0) } }
 
     /// Notes that the commit does not have a file, as other tools do.

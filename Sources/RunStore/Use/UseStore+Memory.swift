@@ -221,7 +221,7 @@ extension UseStore {
         }
     }
 
-    /// Those of some entries that exist, each with its embedding if it has one.
+    /// Returns the entries with these ids that still exist, each with its embedding if it has one.
     package func embeddedEntries(_ ids: [MemoryEntry.ID]) throws(StoreError) -> [(entry: MemoryEntry, vector: [Float]?)] {
         try read("read embeddings") { editor in
             try ids.compactMap { id in
