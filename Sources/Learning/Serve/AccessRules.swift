@@ -1,4 +1,5 @@
 import Autodidact
+import Remote
 
 extension ServeRequest {
     /// The rules for who can see and teach what on a server that learns, one sentence each; empty if it does not learn.
@@ -19,7 +20,7 @@ extension ServeRequest {
             ? "\(clients) can read and edit the whole memory, and roll back; --owner-token-file keeps that to the owner"
             : "only the owner's token can read or edit the memory, or roll back"
         let endpoint =
-            embeddings?.hasPrefix("openai+") == true && learning.usesMemory
+            embeddings?.hasPrefix(OpenAIAddress.prefix) == true && learning.usesMemory
             ? ["all questions are sent to the endpoint of --embeddings"] : []
         return (learning.usesMemory ? [memory] : []) + [weights, owner] + endpoint
     }

@@ -22,11 +22,11 @@ final class Forgetting {
     func forget(_ subject: Forgettable) throws -> Bool {
         switch subject {
         case .entry(let id):
-            guard let row = try db.row(TopicEditor.entries + "WHERE id = ?", [id]) else { return false }
-            try forget(try editor.entry(in: row).topic)
+            guard let entry = try editor.entry(id) else { return false }
+            try forget(entry.topic)
         case .dispute(let id):
-            guard let row = try db.row("SELECT * FROM topic WHERE digest = ? AND disputed IS NOT NULL", [id]) else { return false }
-            try forget(try editor.topic(in: row))
+            guard let topic = try editor.topic(ofDispute: id) else { return false }
+            try forget(topic)
         case .question(let wording):
             guard let row = try db.row("SELECT * FROM answer WHERE wording = ? LIMIT 1", [wording]) else { return false }
             try db.run("UPDATE answer SET is_unanswered = 0, is_disliked = 0 WHERE wording = ?", [wording])
@@ -148,7 +148,7 @@ final class Forgetting {
         else { return }
         let question = turns.lastIndex { $0.speaker == .user }
         let redacted = turns.indices.map { $0 != question && digests.contains(turns[$0].digest) ? turns[$0].forgotten : turns[$0] }
-        try db.run("UPDATE \(table) SET \(column) = ? WHERE key = ?", [try TopicEditor.json(redacted), key])
+        try db.run("UPDATE \(table) SET \(column) = ? WHERE key = ?", [try editor.json(redacted), key])
         hadLessons = hadLessons || table == "topic"
     }
 
@@ -166,7 +166,7 @@ final class Forgetting {
     private func removeResponses(of answer: RecordedAnswer, at key: DatabaseValue?) throws {
         try touch(topicsOf: key)
         try db.run("DELETE FROM statement WHERE answer = ? AND NOT is_written", [key])
-        try db.run("UPDATE answer SET responses = ? WHERE key = ?", [try TopicEditor.json(answer.withoutResponses.responses), key])
+        try db.run("UPDATE answer SET responses = ? WHERE key = ?", [try editor.json(answer.withoutResponses.responses), key])
     }
 
     /// Removes the condemned responses from the answers that repeated them; a correction of such an answer is its author's own, and stays.

@@ -39,7 +39,7 @@ extension TopicEditor {
         }
         try db.run(
             "UPDATE answer SET responses = ?1, cut = ?2, verified = ?3, is_right = coalesce(?3, is_right) WHERE key = ?4",
-            [try Self.json(answer.responses), (answer.details?.cut ?? []).map(String.init).joined(separator: " "), verdict, key])
+            [try json(answer.responses), (answer.details?.cut ?? []).map(String.init).joined(separator: " "), verdict, key])
         // Feedback that came while the answer was streamed had no response to speak of.
         let early = completes ? try addStatements(ofFeedbackOn: answer, at: key) : []
         return try early + (verdict.map { try addVerdict($0, on: answer, at: key) } ?? [])
@@ -52,7 +52,7 @@ extension TopicEditor {
         if answer.details != nil {
             context = try digest(
                 of: RequestContext(system: inquiry.system, tools: asked.tools, arguments: asked.arguments, format: inquiry.format))
-            turns = try Self.json(asked.turns.map { $0.speaker == .system ? $0.saying("") : $0 })
+            turns = try json(asked.turns.map { $0.speaker == .system ? $0.saying("") : $0 })
         }
         let isUnanswered = answer.details?.isFromMemory != true && topic.standsAlone
         try db.run(
@@ -70,7 +70,7 @@ extension TopicEditor {
 
     /// Stores a context unless it is known, and returns its digest.
     func digest(of context: RequestContext) throws -> String {
-        let content = try Self.json(context), digest = ContentHash.hexadecimal(of: content)
+        let content = try json(context), digest = ContentHash.hexadecimal(of: content)
         if try db.row("SELECT 1 FROM context WHERE digest = ?", [digest]) == nil {
             try db.run("INSERT INTO context VALUES (?, ?, ?)", [digest, Audience.application(withSystem: context.system), content])
         }

@@ -32,7 +32,7 @@ final class TopicEditor {
             """,
             [
                 digest, topic.wording, topic.audience.application, topic.audience.user, Data(topic.question.utf8),
-                try topic.dialogue.map(Self.json), topic.mentions, topic.format.map { Data($0.utf8) }, isJoined,
+                try topic.dialogue.map(json), topic.mentions, topic.format.map { Data($0.utf8) }, isJoined,
             ])
         return db.lastInsertedRowID
     }
@@ -92,6 +92,13 @@ final class TopicEditor {
         for row in try db.rows("SELECT key FROM topic WHERE wording = ? AND user = '' AND key <> ?", [wording, key]) {
             try refresh(try reader(row).value("key"))
         }
+    }
+
+    func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try db.row(Self.entries + "WHERE id = ?", [id]).map(entry(in:)) }
+
+    /// The topic of a dispute; nil if there is no dispute of this id.
+    func topic(ofDispute id: String) throws -> Topic? {
+        try db.row("SELECT * FROM topic WHERE digest = ? AND disputed IS NOT NULL", [id]).map(topic(in:))
     }
 
     /// A topic's entries, the owner's and the newest first; only a store of an earlier format can have several.
@@ -217,11 +224,8 @@ extension TopicEditor {
             dialogue: try reader.decoded("dialogue"), format: try reader.optionalText("format"))
     }
 
-    static func json(_ value: some Encodable) throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return try encoder.encode(value)
-    }
+    /// A value as the blob that `RowReader.decoded` reads.
+    func json(_ value: some Encodable) throws -> Data { Data(try RecordCoding(file: file).text(of: value, record: "a record of use").utf8) }
 }
 
 extension RowReader {

@@ -87,7 +87,7 @@ extension TopicEditor {
 
     /// The owner's entries that answer a draft's question otherwise, for parts of its audience.
     ///
-    /// Those that the owner has only edited follow the draft, since users chose their audience. Those that the owner wrote are exceptions.
+    /// An edited entry takes the draft's answer, since users chose its audience. An entry that the owner wrote is an exception.
     fileprivate func narrowerEntries(than draft: EntryDraft) throws -> (followers: [EntryDraft], exceptions: [MemoryEntry]) {
         let sql = Self.entries + "WHERE wording = ? AND user = '' AND teacher = ?", own = draft.topic
         let narrower = try db.rows(sql, [own.wording, Teacher.owner.rawValue]).map(entry(in:)).filter { entry in

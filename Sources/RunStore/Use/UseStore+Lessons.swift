@@ -124,9 +124,7 @@ extension UseStore {
 
     /// The topic of a dispute; nil if there is no dispute of this id.
     package func topic(ofDispute id: String) throws(StoreError) -> Topic? {
-        try read("read disputes") {
-            try $0.db.row("SELECT * FROM topic WHERE digest = ? AND disputed IS NOT NULL", [id]).map($0.topic(in:))
-        }
+        try read("read disputes") { try $0.topic(ofDispute: id) }
     }
 
     /// The questions that wait for the owner, the most frequent first.

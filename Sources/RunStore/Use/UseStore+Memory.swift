@@ -181,12 +181,12 @@ extension UseStore {
     public func editedEntries() throws(StoreError) -> [MemoryEntry] { try entries("WHERE is_edited ORDER BY id", []) }
 
     /// The entry of this number; nil if there is none.
-    public func entry(_ id: MemoryEntry.ID) throws(StoreError) -> MemoryEntry? { try entries("WHERE id = ?", [id]).first }
+    public func entry(_ id: MemoryEntry.ID) throws(StoreError) -> MemoryEntry? { try read("read the memory") { try $0.entry(id) } }
 
     /// Puts another answer in an entry's place, which no feedback changes from then on; false if there is no such entry.
     public func overwrite(_ id: MemoryEntry.ID, with answer: String, at time: Double) throws(StoreError) -> Bool {
         try edit("overwrite an entry") { editor in
-            guard let entry = try editor.db.row(TopicEditor.entries + "WHERE id = ?", [id]).map(editor.entry(in:)) else { return false }
+            guard let entry = try editor.entry(id) else { return false }
             let key = try editor.key(of: entry.topic), origin = entry.origin == MemoryEntry.written ? entry.origin : MemoryEntry.edited
             try editor.remove(try editor.entries(of: key).map(\.id).filter { $0 != id })
             try editor.write(answer, in: key, topic: entry.topic, origin: origin, at: time)
@@ -225,9 +225,9 @@ extension UseStore {
     package func embeddedEntries(_ ids: [MemoryEntry.ID]) throws(StoreError) -> [(entry: MemoryEntry, vector: [Float]?)] {
         try read("read embeddings") { editor in
             try ids.compactMap { id in
-                guard let row = try editor.db.row(TopicEditor.entries + "WHERE id = ?", [id]) else { return nil }
+                guard let entry = try editor.entry(id) else { return nil }
                 let stored = try editor.db.row("SELECT vector FROM embedding WHERE entry = ?", [id])
-                return (try editor.entry(in: row), try stored.flatMap { NumberBlob.floats(try reader($0).bytes("vector")) })
+                return (entry, try stored.flatMap { NumberBlob.floats(try reader($0).bytes("vector")) })
             }
         }
     }

@@ -38,8 +38,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             response = if let preflight = options.origins.preflight(head) { preflight } else { try await answer(to: request) }
             options.origins.share(&response, with: head)
         }
-        let learned = head.barePath == Self.feedback ? Self.feedback : PageRoute.counted(head)
-        counts.add(path: APIRoute.counted(head) ?? (journal == nil ? nil : learned), status: response.status.code)
+        func learned() -> String? { head.barePath == Self.feedback ? Self.feedback : PageRoute.counted(head) }
+        counts.add(path: APIRoute.counted(head) ?? (journal == nil ? nil : learned()), status: response.status.code)
         return response
     }
 

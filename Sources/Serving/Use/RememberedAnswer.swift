@@ -20,12 +20,13 @@ struct RememberedAnswer: Sendable {
         let text = stop.map { String(whole[..<$0]) } ?? whole
         let (tokens, most) = (try Self.tokens(of: text[...], engine: engine), asked.maximumTokens ?? .max)
         (self.match, isCut) = (match, tokens.count > most || stop != nil)
-        // A part of a call is no text for the user.
-        let part = ToolCall.split(whole).calls.isEmpty ? engine.text(of: Array(tokens.prefix(most))) : ""
+        var (given, reason) = (text, stop == nil ? StopReason.endOfText : .stopString)
+        if tokens.count > most {
+            // A part of a call is no text for the user.
+            (given, reason) = (ToolCall.split(whole).calls.isEmpty ? engine.text(of: Array(tokens.prefix(most))) : "", .length)
+        }
         ticket = .answered(
-            tokens.prefix(most).map { GeneratedToken($0, logprob: nil) },
-            text: tokens.count > most ? part : text,
-            stopReason: tokens.count > most ? .length : stop == nil ? .endOfText : .stopString, weights: engine.weights)
+            tokens.prefix(most).map { GeneratedToken($0, logprob: nil) }, text: given, stopReason: reason, weights: engine.weights)
     }
 
     /// The member `memory` of a response, which says that it came from there.

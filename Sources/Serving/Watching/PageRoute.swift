@@ -23,15 +23,17 @@ enum PageRoute {
     case change(String, BulkChange.Decision)
     case user(String)
 
+    /// The routes without an id or a name in their path.
+    private static let fixed: [Substring: PageRoute] = [
+        "/": .file(WatchPage.html, type: "text/html; charset=utf-8"),
+        "/watch.css": .file(WatchPage.css, type: "text/css; charset=utf-8"), "/v1/learning": .report,
+        "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/memory": .entries, "/v1/memory/try": .preview,
+        "/v1/memory/import": .importFile, "/v1/memory/export": .exportFile, "/v1/questions": .questions, "/v1/disputes": .disputes,
+        "/v1/changes": .changes,
+    ]
+
     init?(_ path: Substring) {
-        let fixed: [Substring: PageRoute] = [
-            "/": .file(WatchPage.html, type: "text/html; charset=utf-8"),
-            "/watch.css": .file(WatchPage.css, type: "text/css; charset=utf-8"), "/v1/learning": .report,
-            "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/memory": .entries, "/v1/memory/try": .preview,
-            "/v1/memory/import": .importFile, "/v1/memory/export": .exportFile, "/v1/questions": .questions, "/v1/disputes": .disputes,
-            "/v1/changes": .changes,
-        ]
-        if let route = fixed[path] ?? WatchPage.scripts[path].map({ .file($0, type: "text/javascript; charset=utf-8") }) {
+        if let route = Self.fixed[path] ?? WatchPage.scripts[path].map({ .file($0, type: "text/javascript; charset=utf-8") }) {
             self = route
             return
         }
