@@ -56,7 +56,7 @@ struct AtlasPageTests {
         let files = try files()
         #expect(files.keys.sorted() == ["/r/Atlas/nft.md", "/r/docs/ATLAS.md", "/r/docs/atlas/nft-mean-8.svg", "/r/docs/atlas/nft.svg"])
         let (page, card) = (try #require(files["/r/docs/ATLAS.md"]), try #require(files["/r/Atlas/nft.md"]))
-        #expect(page.contains("| [NFT \\| <b>](../Atlas/nft.md) | **partly** | 1.00 M | 1 min 2 s |"), "\(page)")
+        #expect(page.contains("| [NFT \\| <b>](../Atlas/nft.md) | **partly** by earlier rules | 1.00 M | 1 min 2 s |"), "\(page)")
         #expect(page.contains("Of 1 systems: 1 partly.") && !page.contains("Other measurements"))
         for verdict in StudyVerdict.allCases { #expect(page.contains("| \(verdict.rawValue) | ")) }
         for words in [
@@ -201,7 +201,41 @@ struct AtlasPageTests {
         #expect(throws: (any Error).self) { try AtlasCard.markdown(record, page: "ATLAS.md") }
     }
 
-    @Test("the page and the cards in the repository are those of their records")
+    @Test("a card states each clause's outcome, the planned bar, the baselines' tuning and the smallest effect")
+    func rules() throws {
+        func card(_ fields: String) throws -> String {
+            let text = Self.record.replacing(#""seeds": 3,"#, with: #""seeds": 3, \#(fields)"#)
+                .replacing(#""holds": false,"#, with: #""holds": false, "isOpen": true, "smallestEffect": 0.02,"#)
+            return try AtlasCard.markdown(try JSONDecoder().decode(StudyRecord.self, from: Data(text.utf8)), page: "ATLAS.md")
+        }
+        let judged = try card(
+            """
+            "clauses": [{"text": "A.", "criteria": ["gain", "cost"]}, {"text": "B.", "criteria": [], "untestedBecause": "no arm"}],
+            "planned": ["Five points."], "departures": ["Two pass."], "baselineHandicap": "One rate.", "firstVerdict": "reproduced",
+            """)
+        for words in [
+            "| A. | open | gain; cost |", "| B. | untested | no arm |", "**Planned bar.** Five points.", "that bar.** Two pass.",
+            "The baselines were not tuned. One rate.", "**open** cost (required): nft 1.20 M; smallest effect 0.02", "gave *reproduced*",
+        ] {
+            #expect(judged.contains(words), "\(words)")
+        }
+        #expect(try card("").contains("Judged by earlier rules") && !judged.contains("earlier rules"))
+        let tuned = try card(#""baselineTuning": "Three rates were tried.","#)
+        #expect(tuned.contains("**Baselines.** Three rates were tried.") && !tuned.contains("not tuned"))
+        #expect(try !card(#""hasBaselines": false,"#).contains("**Baselines.**"))
+    }
+
+    /// A record's JSON with numbers to nine decimals, since the last bits of an interval depend on the machine's libm.
+    private static func rounded(_ record: StudyRecord) throws -> [String] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return try encoder.encode(record).split { ":,}".utf8.contains($0) }.map { bytes in
+            let text = String(decoding: bytes, as: UTF8.self)
+            return Double(text).map { "\(($0 * 1e9).rounded() + 0)" } ?? text
+        }
+    }
+
+    @Test("the records in the repository are judged by today's rules, and the page and the cards are theirs")
     func current() throws {
         let folder = Self.root.appendingPathComponent("Atlas")
         let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".json") }.sorted()
@@ -218,8 +252,10 @@ struct AtlasPageTests {
         #expect(names == records.map { "\($0.slug).json" })
         #expect(records.allSatisfy { $0.scale == .full && $0.seeds >= 3 })
         for record in records {
-            let isThesis = try record.system().study?.isThesis == true
-            #expect(record.verdict == StudyVerdict(record.checks, isThesis: isThesis), "\(record.slug)")
+            let isCurrent = try Self.rounded(record.judgedAnew()) == Self.rounded(record)
+            #expect(isCurrent, "\(record.slug): run autodidact study --atlas")
+            let isCopied = record.arms.contains { $0.low == $0.high && $0.estimate != 0 }
+            #expect(record.hasEarlierVerdict || !isCopied, "\(record.slug)")
         }
         let page = Self.root.appendingPathComponent("docs/ATLAS.md")
         let files = try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page)

@@ -5,31 +5,7 @@ import Testing
 
 @Suite("Criteria")
 struct CriterionTests {
-    /// Arms that measure given numbers, seed by seed.
-    private struct Given: Study {
-        let values: [(arm: String, values: [Double])]
-        let criteria: [StudyCriterion]
-        var pilot: StudyPilot?
-
-        var card: StudyCard {
-            StudyCard(slug: "given", title: "Given", arxiv: "0000.00000", claim: "", quantity: StudyQuantity("x", title: "x"), pilot: pilot)
-        }
-
-        func arms(_ scale: StudyScale) -> [StudyArm] {
-            values.map { name, values in
-                StudyArm(name, "", budget: .own(because: "given"), settings: [:]) { bench in
-                    var measurements = Measurements()
-                    measurements["x"] = values[Int(bench.seed) - 1]
-                    return measurements
-                }
-            }
-        }
-
-        func record() async throws -> StudyRecord {
-            try await StudyRunner(policy: ScriptedPolicy(), versions: [:], clock: ManualClock())
-                .run(self, seeds: values[0].values.count, scale: .full, cells: nil, command: "")
-        }
-    }
+    private typealias Given = GivenStudy
 
     private static let low = [0.20, 0.25, 0.30]
     private static let high = [0.31, 0.35, 0.41]
@@ -48,12 +24,57 @@ struct CriterionTests {
         #expect(try await !holds(wide, a: Self.high, b: Self.low))
     }
 
-    @Test("'holds up' bears noise, not a loss that is shown or large")
+    private func check(_ criterion: StudyCriterion, a: [Double], b: [Double] = low) async throws -> String {
+        let check = try await Given(values: [("a", a), ("b", b)], criteria: [criterion]).record().checks[0]
+        return check.holds ? "holds" : check.isOpen == true ? "open" : "fails"
+    }
+
+    @Test("an effect that is certain but smaller than the smallest does not pass")
+    func smallEffect() async throws {
+        let criterion = StudyCriterion.exceeds("c", "a", over: "b", on: "x", weight: .core)
+        #expect(try await check(criterion, a: [0.207, 0.256, 0.307]) == "fails")
+        #expect(try await check(criterion, a: [0.217, 0.269, 0.315]) == "open")
+        #expect(try await check(criterion, a: [0.22, 0.27, 0.32]) == "holds")
+        #expect(try await check(criterion.needing(0.05), a: [0.22, 0.27, 0.32]) == "fails")
+        #expect(try await check(criterion.needing(0.001), a: [0.207, 0.256, 0.307]) == "fails")
+    }
+
+    @Test("'holds up' bears a loss within its margin, and does not pass on noise")
     func holdsUp() async throws {
         let criterion = StudyCriterion.holdsUp("c", "a", against: "b", on: "x", within: 0.03, weight: .core)
-        #expect(try await holds(criterion, a: [0.15, 0.28, 0.28], b: Self.low))
-        #expect(try await !holds(criterion, a: [0.19, 0.24, 0.29], b: Self.low))
-        #expect(try await !holds(criterion, a: [0.02, 0.28, 0.22], b: Self.low))
+        #expect(try await check(criterion, a: [0.15, 0.28, 0.28]) == "open")
+        #expect(try await check(criterion, a: [0.19, 0.24, 0.29]) == "holds")
+        #expect(try await check(criterion, a: [0.10, 0.16, 0.20]) == "fails")
+    }
+
+    @Test("'is not positive' does not pass on noise")
+    func notPositive() async throws {
+        let criterion = StudyCriterion.isNotPositive("c", "a", on: "x", weight: .core)
+        #expect(try await check(criterion, a: [-0.1, 0.2, 0]) == "open")
+        #expect(try await check(criterion, a: [0.001, 0.002, -0.001]) == "holds")
+        #expect(try await check(criterion, a: Self.high) == "fails")
+    }
+
+    @Test("a closure must also hold seed by seed")
+    func closure() async throws {
+        let criterion = StudyCriterion("c", "", weight: .core) { (results) throws(StudyError) in
+            (try results.estimate("x", of: "a").low <= 0, [])
+        }
+        #expect(try await check(criterion, a: [-0.1, 0.2, 0.1]) == "open")
+        #expect(try await check(criterion, a: [-0.1, -0.2, -0.1]) == "holds")
+        #expect(try await check(criterion, a: Self.high) == "fails")
+    }
+
+    @Test("a derived figure is judged by its interval, and reads only the arms that it names")
+    func derived() async throws {
+        func half(of arms: [String]) -> StudyCriterion {
+            .derived("c", "half of a", of: arms, is: .above(0.1), weight: .core) { (results) throws(StudyError) in
+                try results.values("x", of: "a").map { $0 / 2 }
+            }
+        }
+        #expect(try await check(half(of: ["a"]), a: Self.high) == "holds")
+        #expect(try await check(half(of: ["a"]), a: Self.low) == "open")
+        await #expect(throws: StudyError.noArm("a")) { try await check(half(of: ["b"]), a: Self.high) }
     }
 
     @Test("a loss that is not shown leaves 'holds up' open, one that is shown does not")
@@ -82,7 +103,7 @@ struct CriterionTests {
             .matches("c", "a", "b", on: "x", within: 0.02, weight: .core), .isPositive("c", "a", on: "x", weight: .core),
             .exceeds("c", "a", over: "b", on: "x", by: 0.01, weight: .core),
         ] {
-            let record = try await Given(values: [("a", [0.11, 0.10, 0.11]), ("b", [0, 0, 0])], criteria: [criterion]).record()
+            let record = try await Given(values: [("a", [0.11, 0.10, 0.11]), ("b", [0, 1e-9, 0])], criteria: [criterion]).record()
             #expect(abs(try #require(record.smallestEffect) - 0.01434) < 1e-4)
         }
     }
@@ -103,7 +124,8 @@ struct CriterionTests {
     func matches() async throws {
         let criterion = StudyCriterion.matches("c", "a", "b", on: "x", within: 0.02, weight: .core)
         #expect(try await holds(criterion, a: [0.201, 0.249, 0.301], b: Self.low))
-        #expect(try await !holds(criterion, a: [0.15, 0.28, 0.32], b: Self.low))
+        #expect(try await check(criterion, a: [0.15, 0.28, 0.32]) == "open")
+        #expect(try await check(criterion, a: Self.high) == "fails")
     }
 
     @Test("the verdict follows from the checks alone")

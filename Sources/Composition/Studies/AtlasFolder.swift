@@ -39,22 +39,29 @@ public struct AtlasFolder: Sendable {
     /// Writes a record, and deletes the cells that it was made from.
     func keep(_ record: StudyRecord, of study: any Study) throws {
         try disk.createDirectory(folder)
-        try disk.writeAtomically(Data((try jsonText(record) + "\n").utf8), to: folder.appendingPathComponent("\(record.slug).json"))
+        try write(record)
         try cells(of: study).clear()
     }
 
-    /// Writes the page, its plots and a card beside each record.
+    /// Judges the records anew, and writes those that change, the page, its plots and a card beside each record.
+    ///
+    /// Nothing is trained, and no measurement changes (`StudyRecord.judgedAnew`).
     ///
     /// - Returns: The page's path.
     public func writePage() throws -> String {
-        let records = try records()
+        let stored = try records(), records = try stored.map { try $0.judgedAnew() }
         let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
         let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
+        for (record, before) in zip(records, stored) where record != before { try write(record) }
         for file in try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page) {
             try disk.createDirectory(file.url.deletingLastPathComponent())
             try disk.writeAtomically(Data(file.text.utf8), to: file.url)
         }
         return page.path
+    }
+
+    private func write(_ record: StudyRecord) throws {
+        try disk.writeAtomically(Data((try jsonText(record) + "\n").utf8), to: folder.appendingPathComponent("\(record.slug).json"))
     }
 
     private func records() throws -> [StudyRecord] {

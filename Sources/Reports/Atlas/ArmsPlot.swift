@@ -40,8 +40,8 @@ struct ArmsPlot: Sendable {
     private var ticks: [Double] {
         let all = record.arms.flatMap { values($0) + (record.isJudged ? [$0.low, $0.high] : []) }
         let (low, high) = (all.min() ?? 0, all.max() ?? 1)
-        guard record.quantity.unit == .share else { return niceTicks(from: low, to: high, about: 6) }
-        // An interval over few seeds may leave the range of a share; the axis does not.
+        guard record.quantity.unit == .share, record.hasEarlierVerdict else { return niceTicks(from: low, to: high, about: 6) }
+        // By earlier rules an interval may leave the range of a share; the axis does not.
         return niceTicks(from: min(max(0, low), 1), to: max(min(1, high), 0), about: 6)
     }
 

@@ -69,14 +69,43 @@ public enum AtlasCard {
     }
 
     private static func result(_ record: StudyRecord, page: String) -> String {
-        let parts = [
+        let parts: [String?] = [
             "## Result in miniature",
             "**\(record.outcome)** · \(seeds(record)) · \(model(record))\(scale(record)). The [Atlas](\(page)) explains the verdicts.",
-            armTable(record),
-            "**Criterion, written before the run.** \(record.criterion)",
-            "**Checks.**\(power(record))", checks(record),
+            earlierRules(record), clauses(record), armTable(record), record.baselines.map { "**Baselines.** \($0)" }, plan(record),
+            criterion(record), "**Checks.**\(power(record))", checks(record),
         ]
-        return (parts + AtlasPage.plots(record).map { AtlasPage.image($0.name, page: page) } + notes(record)).joined(separator: "\n\n")
+        let images = AtlasPage.plots(record).map { AtlasPage.image($0.name, page: page) }
+        return (parts.compactMap(\.self) + images + notes(record)).joined(separator: "\n\n")
+    }
+
+    private static func earlierRules(_ record: StudyRecord) -> String? {
+        guard record.hasEarlierVerdict else { return nil }
+        return "**Judged by earlier rules.** Today's study cannot judge this record, so its verdict, checks and intervals are as they "
+            + "were written. Run the study again for a verdict by today's rules."
+    }
+
+    /// The table of the claim's clauses, each with the outcome of its votes.
+    private static func clauses(_ record: StudyRecord) -> String? {
+        guard record.isJudged, let clauses = record.clauses else { return nil }
+        let rows = clauses.map { clause in
+            let cells = [clause.text, record.outcome(of: clause), clause.untestedBecause ?? clause.criteria.joined(separator: "; ")]
+            return "| \(cells.map(AtlasPage.cell).joined(separator: " | ")) |"
+        }
+        return (["| clause of the claim | outcome | checks, or why there are none |\n|---|---|---|"] + rows).joined(separator: "\n")
+    }
+
+    /// The planned conditions for a reproduction, and the study's departures from them.
+    private static func plan(_ record: StudyRecord) -> String? {
+        guard let planned = record.planned, !planned.isEmpty else { return nil }
+        let departures = record.departures ?? []
+        return "**Planned bar.** \(planned.joined(separator: " "))\n\n**Departures from that bar.** "
+            + (departures.isEmpty ? "None." : departures.joined(separator: " "))
+    }
+
+    private static func criterion(_ record: StudyRecord) -> String {
+        guard record.isJudged, let first = record.firstVerdict else { return "**Criterion, written before the run.** \(record.criterion)" }
+        return "**Criterion, revised after the run.** The one written before the run gave *\(first.rawValue)*. \(record.criterion)"
     }
 
     /// The sample behind the figures: `3 seeds, second draw`.
@@ -113,8 +142,7 @@ public enum AtlasCard {
     }
 
     private static func check(_ check: StudyCheck) -> String {
-        "- **\(check.holds ? "holds" : "fails")** \(check.name) (\(check.weight.rawValue)): "
-            + check.figures.map(\.text).joined(separator: "; ")
+        "- **\(check.outcome)** \(check.name) (\(check.weight.rawValue)): \(check.evidence.joined(separator: "; "))"
     }
 
     private static func armTable(_ record: StudyRecord) -> String {
@@ -131,7 +159,7 @@ public enum AtlasCard {
             return "| \(cells.map(AtlasPage.cell).joined(separator: " | ")) |"
         }
         return ([head] + rows).joined(separator: "\n")
-            + "\n\nEach figure is the mean over seeds\(record.isJudged ? ", with the 95 % Student-t interval" : ""). "
+            + "\n\nEach figure is the mean over seeds\(record.isJudged ? ", with its 95 % interval" : ""). "
             + "All seeds use the same n problems. Tokens (sampled for training, and trained on) and times are averages for one seed."
     }
 

@@ -21,7 +21,7 @@ public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
     let arms = table(
         columns: [
             TextColumn(record.quantity.title), TextColumn("mean", isRightAligned: true),
-            TextColumn(record.isJudged ? "95 % over seeds" : ""), TextColumn("tokens per seed", isRightAligned: true),
+            TextColumn(record.isJudged ? "95 % interval" : ""), TextColumn("tokens per seed", isRightAligned: true),
             TextColumn("time per seed", isRightAligned: true),
         ],
         rows: record.arms.map { arm in
@@ -35,12 +35,26 @@ public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
         indent: 2)
     let checks = (record.isJudged ? record.checks : []).flatMap { check in
         [
-            StyledText(check.holds ? "  holds   " : "  fails   ", check.holds ? .good : .bad) + StyledText(check.name, .strong)
-                + StyledText(" (\(check.weight.rawValue)): \(check.text)"),
-            StyledText("          " + check.figures.map(\.text).joined(separator: " · "), .soft),
+            StyledText(
+                "  " + check.outcome + String(repeating: " ", count: 8 - check.outcome.count),
+                check.holds ? .good : check.isOpen == true ? .strong : .bad)
+                + StyledText(check.name, .strong) + StyledText(" (\(check.weight.rawValue)): \(check.text)"),
+            StyledText("          " + check.evidence.joined(separator: " · "), .soft),
         ]
     }
-    return (heading + arms + (checks.isEmpty ? [] : [StyledText()] + checks)).map { $0.rendered(color) }.joined(separator: "\n")
+    let untested = (record.clauses ?? []).compactMap { clause in
+        clause.untestedBecause.map { StyledText("  untested ", .strong) + StyledText("\(clause.text) (\($0))") }
+    }
+    let judgement = checks.isEmpty ? [] : [StyledText()] + checks + untested
+    return (heading + arms + judgement).map { $0.rendered(color) }.joined(separator: "\n")
+}
+
+extension StudyCheck {
+    /// "holds", "open" or "fails".
+    var outcome: String { holds ? "holds" : isOpen == true ? "open" : "fails" }
+
+    /// The figures, and the smallest effect if one was applied.
+    var evidence: [String] { figures.map(\.text) + (smallestEffect.map { ["smallest effect \(Figures.plain($0))"] } ?? []) }
 }
 
 extension StudyQuantity {
@@ -75,9 +89,26 @@ extension StudyRecord {
     /// The verdict, or "quick form".
     var outcome: String { isJudged ? verdict.rawValue : "quick form" }
 
-    /// An arm's figure, with its interval if it may be judged.
+    /// Whether its verdict is one that today's rules have not confirmed.
+    var hasEarlierVerdict: Bool { isJudged && (isJudgedByEarlierRules == true || clauses == nil) }
+
+    /// The statement on the tuning of its baselines; nil if there is nothing to tune.
+    var baselines: String? {
+        if let baselineTuning { return baselineTuning }
+        return hasBaselines == false ? nil : "The baselines were not tuned." + (baselineHandicap.map { " " + $0 } ?? "")
+    }
+
+    /// "untested", or the worst outcome among a clause's checks.
+    func outcome(of clause: StudyClause) -> String {
+        guard clause.untestedBecause == nil else { return "untested" }
+        if checks.contains(where: { $0.weight == .presupposed && !$0.holds }) { return "presupposition not met" }
+        let outcomes = checks.filter { clause.criteria.contains($0.name) }.map(\.outcome)
+        return ["fails", "open"].first(where: outcomes.contains) ?? "holds"
+    }
+
+    /// An arm's figure, with its interval if it has one and may be judged.
     func figure(of arm: StudyArmRecord) -> String {
-        quantity.text(arm.estimate) + (isJudged ? " " + quantity.interval(arm.low, arm.high) : "")
+        quantity.text(arm.estimate) + (isJudged && arm.low < arm.high ? " " + quantity.interval(arm.low, arm.high) : "")
     }
 
     /// Tokens of all arms and seeds.

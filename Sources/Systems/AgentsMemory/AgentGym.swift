@@ -73,12 +73,27 @@ public struct AgentGym: ImitationRecipe {
 /// Evolution over all built-in tasks at once, against cloning of few and of many demonstrations.
 extension AgentGym: Studied {
     public static var study: any Study {
-        let tasks = TaskCatalogue.families
+        let tasks = TaskCatalogue.families, slugs = tasks.map(\.card.slug)
         let byTask = StudyArm.measuring(tasks.map { ($0.card.slug, $0, []) }, problems: 100)
         return ComparisonStudy(
             StudyCard(
                 of: AgentGym.self,
-                claim: "An agent that was shown a few episodes of many tasks becomes better at nearly all of them by exploring.",
+                claim: [
+                    .clause(
+                        "An agent that was shown a few episodes of many tasks becomes better by exploring.",
+                        by: "exploring beats a few demonstrations"),
+                    .clause("It does so at nearly every task.", by: slugs.map { "better at \($0)" }),
+                    .clause("It comes near an agent that was shown many.", by: "comes near many demonstrations"),
+                    .clause("Each round is best trained from the base.", by: "beginning at the base pays"),
+                ],
+                planned: [
+                    "Exploring beats cloning of few demonstrations on each task that cloning solves in 5 to 90 % of cases, as it "
+                        + "does all six.",
+                    "Its mean is near or above cloning of many.",
+                    "Exploring only the demonstrated problems, or dropping the demonstrations, is clearly worse.",
+                ],
+                departures: ["No arm limits the exploration or drops the demonstrations."],
+                units: Dictionary(uniqueKeysWithValues: slugs.map { ("\($0) mean@8", .share(ofProblems: 100)) }),
                 quantity: StudyQuantity("mean@8", title: "mean@8 over six tasks, sealed problems"),
                 curves: [StudyQuantity("mean@4", title: "held-out mean@4 over six tasks")],
                 notes: [
@@ -87,14 +102,14 @@ extension AgentGym: Studied {
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.03)),
             on: .allTasks.with { ($0.sampling, $0.atEnd) = ((300, 4), byTask) },
             criteria: [
-                .exceeds("learns", "agentgym", over: "base", on: "mean@8", by: 0.02, weight: .required),
+                .learns("agentgym", on: "mean@8"),
                 .exceeds("exploring beats a few demonstrations", "agentgym", over: "cloning", on: "mean@8", weight: .core),
                 .holdsUp(
-                    "comes near many demonstrations", "agentgym", against: "cloning all", on: "mean@8", within: 0.02, weight: .reported),
-                .exceeds("beginning at the base pays", "agentgym", over: "without restart", on: "mean@8", weight: .reported),
+                    "comes near many demonstrations", "agentgym", against: "cloning all", on: "mean@8", within: 0.02, weight: .required),
+                .exceeds("beginning at the base pays", "agentgym", over: "without restart", on: "mean@8", weight: .required),
             ]
-                + tasks.map(\.card.slug).map {
-                    .exceeds("better at \($0)", "agentgym", over: "cloning", on: "\($0) mean@8", weight: .reported)
+                + slugs.map {
+                    .exceeds("better at \($0)", "agentgym", over: "cloning", on: "\($0) mean@8", weight: .required)
                 }
         ) { track in
             let (once, few) = (track.with { $0.generations = 1 }, track.scale.pick(100, quick: 5))

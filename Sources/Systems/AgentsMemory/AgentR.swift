@@ -224,8 +224,19 @@ extension AgentR: Studied {
         ComparisonStudy(
             StudyCard(
                 of: AgentR.self,
-                claim: "Training on episodes that are revised at the first bad step, as the policy itself judges it, makes an agent "
-                    + "recover from mistakes better than training on good episodes alone or on revisions at the end.",
+                claim: [
+                    .clause(
+                        "Training on episodes that are revised at the first bad step, as the policy itself judges it, makes an "
+                            + "agent recover from mistakes better than training on good episodes alone.",
+                        by: "recovers better", "no worse from clean starts"),
+                    .clause("It also recovers better than after training on revisions at the end.", by: "revises in time"),
+                ],
+                planned: [
+                    "In recovery, Agent-R is above revisions at the end, and these are above good episodes alone, by some 5 to 15 points.",
+                    "Revisions come earlier from round to round, and success from clean starts does not suffer.",
+                ],
+                departures: ["An effect of 2 points passes."],
+                units: ["success": .share, "spliced": .number(smallestEffect: 1), "splice/left_after": .number(smallestEffect: 0.5)],
                 quantity: StudyQuantity("recovery", title: "success after 1 to 3 forced random actions"),
                 curves: [
                     StudyQuantity("recovery", title: "success after forced random actions"),
@@ -235,10 +246,10 @@ extension AgentR: Studied {
                 ],
                 notes: [
                     "Keydoor, levels 1 and 2; three generations of search. Transcripts are joined as in the paper, without a replay.",
-                    "A replay must fit into 14 turns, which hardly tests timeliness. In the previous draw, with replays, revising at the "
-                        + "end came after 3.7 steps and in time after 1.9; Agent-R recovered 6.6 points [1.2, 12.0] worse than good only.",
-                    "The first two draws (levels 2 and 3, with replays, 6 seeds) were not reproduced; "
-                        + "revisions came after 2.9 and 1.8 steps.",
+                    "With replays, which must fit into 14 turns, timeliness is hardly tested: revisions come after 3.7 steps at "
+                        + "the end and after 1.9 in time. In that design, the fourth draw, Agent-R recovers 6.6 points [1.2, 12.0] worse "
+                        + "than good only.",
+                    "Draws 1 and 2 (levels 2 and 3, with replays, 6 seeds) gave 'not reproduced', with revisions after 2.9 and 1.8 steps.",
                     "A joined transcript jumps back to where the two episodes parted, so the first action after a revision may be wrong "
                         + "where the agent stands, the more often the later it revises. That is why `run` replays by default.",
                     "An agent is measured within 14 actions, so a revision at the end leaves it one. Revisions are not actions there, but "
@@ -252,12 +263,14 @@ extension AgentR: Studied {
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("revises in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),
+                .exceeds("any revision helps", "direct revision", over: "good only", on: "recovery", weight: .required),
+                .falls("revises ever earlier", "agent-r", along: "splice/left_after", weight: .required),
                 .exceeds(
                     "revising at the end comes later", "direct revision", over: "agent-r", on: "splice/left_after", by: 2,
                     weight: .presupposed),
                 .isPositive("there are splices", "agent-r", on: "spliced", above: 10, weight: .required),
                 .holdsUp("no worse from clean starts", "agent-r", against: "good only", on: "success", within: 0.02, weight: .required),
-                .exceeds("learns", "agent-r", over: "base", on: "success", weight: .required),
+                .learns("agent-r", on: "success"),
                 .matches("as many examples as good only", "agent-r", "good only", on: "lessons", within: 30, weight: .reported),
                 .matches("as many examples as direct revision", "agent-r", "direct revision", on: "lessons", within: 30, weight: .reported),
             ]

@@ -16,7 +16,19 @@ struct LTMOMNEStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "ltm-omne", title: "LTM and OMNE", arxiv: "2410.15665",
-            claim: "A model that keeps what it learns in use, and is shown it when it is needed, gets better by being used.",
+            claim: [
+                .clause(
+                    "A model that keeps what it learns in use, and is shown it when it is needed, gets better by being used.",
+                    by: "remembers what it was told", "it helps with what is alike", "new questions do not suffer")
+            ],
+            planned: [
+                "On users with changing facts, notes and training together are at least as good as either; notes are best for "
+                    + "verbatim facts.",
+                "Rewritten training data beat raw logs, a full history degrades with length, and two agents together beat each alone.",
+            ],
+            departures: ["None of these is tested: the study has one memory of answers, and compares it with a vote at equal tokens."],
+            baselines: .nothingToTune,
+            units: ["right rather than wrong answers": .difference, "lost on new questions": .difference],
             quantity: StudyQuantity("asked again", title: "right answers to questions that were answered before"), curves: [],
             notes: [
                 "A position paper: its result, of agents with search and tools, says nothing of the memory alone. So the claim is ours.",

@@ -113,9 +113,22 @@ struct FairOneSidedStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "fair-one-sided", title: "Individual fairness with one-sided feedback", arxiv: "2206.04475",
-            claim:
-                "A learner that sees outcomes of accepted people only, and hears of unfairness only from panels of auditors who disagree, "
-                + "becomes as accurate as it can be and rarely treats similar people differently.",
+            claim: [
+                .clause(
+                    "A learner that sees outcomes of accepted people only becomes as accurate as it can be.",
+                    by: "one side is enough", "better than to trust what was accepted"),
+                .clause(
+                    "Although it hears of unfairness only from panels of auditors who disagree, it rarely treats similar people "
+                        + "differently.",
+                    by: "objections become rare", "and rarer with their weight", "at a small cost"),
+            ],
+            planned: [
+                "A greedy learner gets stuck.",
+                "Violations fall with the weight of objections at a small cost in accuracy, and the curves of regret and "
+                    + "violations flatten.",
+            ],
+            departures: ["No curves are recorded: the second half of the rounds stands for their end."],
+            units: ["objections": .share],
             quantity: StudyQuantity("right", title: "right decisions in the second half of the rounds"), curves: [],
             notes: [
                 "Four applicants a round, each with two features and one of two groups whose outcomes follow different rules; 121 rules to "
@@ -125,8 +138,8 @@ struct FairOneSidedStudy: StandaloneStudy {
                 "Exp2 with exponential weights over all rules; the paper's second algorithm, which needs only an oracle, is not tried, and "
                     + "its number of copies of a reported pair is a weight here.",
                 "There is no closed form for the best fair policy in hindsight: the learner that sees all outcomes stands for it.",
-                "First draw, 20 seeds: partly. All held but 'at a small cost', which then failed wherever any cost was shown (0.9 points, "
-                    + "0.6 to 1.2). It now allows 3 points, and people and seeds are new.",
+                "The tolerated cost of 3 points was set after the first draw (20 seeds, partly), which tolerated no cost and found "
+                    + "one of 0.9 points [0.6, 1.2]. This draw has other people and seeds.",
             ], seeds: 10, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.00057, others: ["objections": 0.038]))
     }
 
@@ -135,8 +148,8 @@ struct FairOneSidedStudy: StandaloneStudy {
             .matches("one side is enough", "fairness 4", "all outcomes", on: "right", within: 0.01, weight: .core),
             .exceeds("objections become rare", "accuracy alone", over: "fairness 4", on: "objections", by: 0.02, weight: .core),
             .exceeds("and rarer with their weight", "fairness 4", over: "fairness 16", on: "objections", weight: .required),
-            .exceeds("at a small cost", "fairness 4", over: "accuracy alone", on: "right", by: -0.03, weight: .required),
-            .exceeds("better than to trust what was accepted", "accuracy alone", over: "greedy", on: "right", weight: .reported),
+            .holdsUp("at a small cost", "fairness 4", against: "accuracy alone", on: "right", within: 0.03, weight: .required),
+            .exceeds("better than to trust what was accepted", "accuracy alone", over: "greedy", on: "right", weight: .required),
         ]
     }
 

@@ -146,8 +146,26 @@ struct GroupwiseRegretStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "groupwise-regret", title: "Groupwise regret", arxiv: "2310.04652",
-            claim: "A learner for each group and sleeping experts over them have low regret on every overlapping group at once, at a cost "
-                + "that grows with the groups and not with their combinations; error falls for all groups against ordinary regression.",
+            claim: [
+                .clause(
+                    "A learner for each group and sleeping experts over them have low regret on every overlapping group at once.",
+                    by: "low regret on every group", "in any order", "regret fades", "the experts matter"),
+                .clause(
+                    "Error falls for all groups against ordinary regression.",
+                    by: "less regret than one regression", "less error on every group"),
+                .untested(
+                    "The cost grows with the groups and not with their combinations.",
+                    because: "the number of groups is fixed, and no cost is measured"),
+            ],
+            planned: ["Every group's regret is sublinear and below that of one regression, in any order of the people."],
+            departures: [
+                "The group that fares worst stands for every group, and a fall of its regret from the first quarter to the whole "
+                    + "for sublinear growth."
+            ],
+            units: [
+                "regret": .difference, "regret, sorted": .difference, "fall of regret": .difference,
+                "worst error": .number(smallestEffect: 0.02),
+            ],
             quantity: StudyQuantity("regret", title: "regret on the group that fares worst, as a share of its squared outcomes"),
             curves: [],
             notes: [

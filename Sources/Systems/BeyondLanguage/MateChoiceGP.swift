@@ -238,8 +238,16 @@ struct MateChoiceGPStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "mate-choice-gp", title: "PIMP", arxiv: "2303.17441",
-            claim: "Individuals that choose their mates by an inherited ideal keep a more diverse population than mating by fitness and at "
-                + "random, and solve more in half of the cases.",
+            claim: [
+                .clause(
+                    "Individuals that choose their mates by an inherited ideal keep a more diverse population than mating by "
+                        + "fitness and at random.",
+                    by: "more diverse than by fitness", "more diverse than at random"),
+                .untested("They solve more in half of the cases.", because: "only the mean over the six cases is recorded"),
+            ],
+            planned: ["Diversity is highest with an inherited ideal, then with random mates, then by fitness; success is no worse."],
+            departures: ["Paired intervals over seeds replace corrected rank tests, and there are 50 generations instead of 100."],
+            units: ["solved": .share],
             quantity: StudyQuantity("diversity", title: "share of different solutions in a population"), curves: [],
             notes: [
                 "Each seed evolves formulas for three functions at two rates of mutation; figures are means over these six cases and over "
@@ -257,6 +265,7 @@ struct MateChoiceGPStudy: StandaloneStudy {
         return [
             .exceeds("more diverse than by fitness", evolved, over: "fitness", on: "diversity", weight: .core),
             .exceeds("more diverse than at random", evolved, over: "random", on: "diversity", weight: .core),
+            .exceeds("random mates are between", "random", over: "fitness", on: "diversity", weight: .required),
             .holdsUp("solves as much as by fitness", evolved, against: "fitness", on: "solved", within: 0.03, weight: .required),
             .exceeds("inheritance matters", evolved, over: "drawn ideal", on: "diversity", weight: .reported),
             .exceeds("solves more than by fitness", evolved, over: "fitness", on: "solved", weight: .reported),

@@ -169,9 +169,22 @@ struct OnlineMatchingStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "online-matching", title: "Online Matching", arxiv: "2307.15893",
-            claim:
-                "A bandit on a sparse graph of clusters of people and fresh items, with two numbers for each link instead of a matrix for "
-                + "each item, learns from clicks in real time and finds good fresh items that a model trained offline does not.",
+            claim: [
+                .clause(
+                    "A bandit on a sparse graph of clusters of people and fresh items finds good items that a model trained "
+                        + "offline does not.",
+                    by: "finds what descriptions do not tell", "context helps", "uncertainty guides"),
+                .clause("It gains by learning from clicks in real time.", by: "early learning helps"),
+                .clause("Two numbers for each link do the work of a matrix for each item.", by: "the diagonal is enough"),
+            ],
+            planned: [
+                "The diagonal's regret is within 10 to 15 % of full LinUCB's, at a fraction of the cost of an update.",
+                "Randomised exploration is needed if clicks come late.",
+            ],
+            departures: [
+                "Regret is not recorded, so the diagonal may lose 2 points of clicks instead.",
+                "The cost of updates is not measured, and no arm lacks the randomisation.",
+            ],
             quantity: StudyQuantity("clicks", title: "chance of a click on what is served"), curves: [],
             notes: [
                 "500 people in 20 clusters, 200 items of which 20 are replaced every 4,000 requests. An item's description says roughly "
@@ -181,8 +194,8 @@ struct OnlineMatchingStudy: StandaloneStudy {
                 "Clicks are learned 50 requests later, and 500 in the arm that learns late; the paper delays its own system by 20 and 40 "
                     + "minutes.",
                 "Sharpness of a person's weights and strength of exploration are not published.",
-                "First draw, 20 seeds: reproduced, 6.4 points above descriptions and 2.5 above equal weights. Two clusters could begin "
-                    + "with the same centre then; with that mended, people and seeds are new.",
+                "In the first draw (20 seeds, reproduced) two clusters could begin with the same centre; it found 6.4 points over "
+                    + "descriptions and 2.5 over equal weights. This draw has other people and seeds.",
             ], seeds: 20, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.017))
     }
 
@@ -192,7 +205,7 @@ struct OnlineMatchingStudy: StandaloneStudy {
             .exceeds("context helps", "online matching", over: "equal weights", on: "clicks", weight: .core),
             .exceeds("early learning helps", "online matching", over: "learned late", on: "clicks", weight: .required),
             .exceeds("uncertainty guides", "online matching", over: "random exploration", on: "clicks", weight: .required),
-            .holdsUp("the diagonal is enough", "online matching", against: "full matrix", on: "clicks", within: 0.02, weight: .reported),
+            .holdsUp("the diagonal is enough", "online matching", against: "full matrix", on: "clicks", within: 0.02, weight: .core),
         ]
     }
 

@@ -103,13 +103,29 @@ struct RLGStudy: StandaloneStudy {
     static let family = "BeyondLanguage"
     static let summary = "mix base and tuned model while sampling, to make the tuning weaker or stronger"
 
+    /// Distances in nats and rewards, in each setting.
+    private static let figures = ["distance", "reward"].flatMap { [$0, $0 + ", one Gaussian", $0 + ", half the scale"] }
+
     var subject: String? { "Gaussian mixtures in the plane, with perfect denoisers" }
 
     var card: StudyCard {
         StudyCard(
             slug: "rlg", title: "RLG", arxiv: "2508.21016",
-            claim: "Mixing the base model with the one that reinforcement learning made of it, while sampling, has the effect of another "
-                + "coefficient of the KL penalty: a scale above 1 goes beyond the tuned model without training.",
+            claim: [
+                .clause(
+                    "Mixing the base model with the one that reinforcement learning made of it, while sampling, has the effect of "
+                        + "another coefficient of the KL penalty.",
+                    by: "acts like a weaker penalty", "is the same as a weaker penalty", "is the same as a stronger penalty",
+                    "is exactly the same for one Gaussian"),
+                .clause("A scale above 1 goes beyond the tuned model without training.", by: "has more reward"),
+            ],
+            planned: [
+                "On Gaussian mixtures, guidance agrees well with the tilted distribution at small scales, and visibly less at 3.",
+                "On images and text, reward rises with the scale, and true quality peaks between 1.3 and 2.",
+            ],
+            departures: ["Only the mixtures are studied, at scales of 0.5 and 2, with exact denoisers instead of trained ones."],
+            baselines: .nothingToTune,
+            units: Dictionary(uniqueKeysWithValues: Self.figures.map { ($0, .number(smallestEffect: 0.02)) }),
             quantity: StudyQuantity("distance", title: "KL from training with half the penalty, nats", unit: .number), curves: [],
             notes: [
                 "Nothing is trained: base and tuned model are mixtures of four Gaussians under a linear reward, whose denoisers, optimal "
@@ -127,7 +143,7 @@ struct RLGStudy: StandaloneStudy {
             .isBelow(0.02, "is the same as a weaker penalty", "guided", on: "distance", weight: .core),
             .isBelow(0.001, "is exactly the same for one Gaussian", "guided", on: "distance, one Gaussian", weight: .required),
             .exceeds("has more reward", "guided", over: "tuned", on: "reward", weight: .required),
-            .isBelow(0.02, "is the same as a stronger penalty", "guided", on: "distance, half the scale", weight: .reported),
+            .isBelow(0.02, "is the same as a stronger penalty", "guided", on: "distance, half the scale", weight: .required),
             .exceeds("comes nearer than the better of two", "best of two", over: "guided", on: "distance", weight: .reported),
         ]
     }

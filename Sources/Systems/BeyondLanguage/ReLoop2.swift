@@ -157,9 +157,20 @@ struct ReLoop2Study: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "reloop2", title: "ReLoop2", arxiv: "2306.08808",
-            claim:
-                "A memory of recent errors, read by locality-sensitive hashing in constant time, corrects a slowly trained click model at "
-                + "once when the data shift.",
+            claim: [
+                .clause(
+                    "A memory of recent errors corrects a slowly trained click model at once when the data shift.",
+                    by: "corrects what refreshing leaves", "knows more than each item's error", "knows more than the error of all",
+                    "predicts better probabilities"),
+                .clause("Locality-sensitive hashing reads it nearly as well as an exact search.", by: "hashing loses little"),
+                .untested("It does so in constant time.", because: "no time is measured"),
+            ],
+            planned: [
+                "Hashing keeps 90 % of the gain of an exact search, beats corrections by item and overall, and helps a refreshed model.",
+                "The gain is 0.5 to 2 points of AUC after a shift.",
+            ],
+            departures: ["The AUC is the mean over all periods, calm ones included; its smallest effect is the planned half point."],
+            units: ["auc": .number(smallestEffect: 0.005, in: 0...1), "loss": .number(smallestEffect: 0.005)],
             quantity: StudyQuantity("auc", title: "area under the ROC curve of predicted clicks"),
             curves: [],
             notes: [
@@ -178,7 +189,14 @@ struct ReLoop2Study: StandaloneStudy {
             .exceeds("knows more than each item's error", "hashed errors", over: "error of the item", on: "auc", weight: .core),
             .exceeds("knows more than the error of all", "hashed errors", over: "error of all", on: "auc", weight: .required),
             .exceeds("predicts better probabilities", "refreshed", over: "hashed errors", on: "loss", weight: .required),
-            .holdsUp("hashing loses little", "hashed errors", against: "nearest errors", on: "auc", within: 0.002, weight: .required),
+            .derived(
+                "hashing loses little", "gain of hashing − 0.9 × gain of the exact search, in auc",
+                of: ["hashed errors", "nearest errors", "refreshed"], is: .atLeast(0), weight: .required
+            ) { (results) throws(StudyError) in
+                let hashed = try results.difference("auc", of: "hashed errors", minus: "refreshed").difference_S
+                let exact = try results.difference("auc", of: "nearest errors", minus: "refreshed").difference_S
+                return zip(hashed, exact).map { $0 - 0.9 * $1 }
+            },
             .exceeds("learning at once is better still", "learned at once", over: "hashed errors", on: "auc", weight: .reported),
         ]
     }

@@ -73,8 +73,22 @@ extension ConfidenceCritique: Studied {
         ComparisonStudy(
             StudyCard(
                 of: ConfidenceCritique.self,
-                claim: "Training on kept and on corrected answers raises confidence and critique above plain fine-tuning, and with them "
-                    + "the accuracy of second attempts; either kind alone trades one for the other.",
+                claim: [
+                    .clause(
+                        "Training on kept and on corrected answers raises confidence and critique above plain fine-tuning.",
+                        by: "corrects more wrong answers", "keeps more right answers"),
+                    .clause("With them it raises the accuracy of second attempts.", by: "ends above plain fine-tuning"),
+                    .clause(
+                        "Either kind alone trades one for the other.",
+                        by: "kept answers teach confidence", "corrected answers teach critique"),
+                ],
+                planned: [
+                    "One-sided data trade confidence against critique, monotonically in the mix.",
+                    "CCT has more of both than plain fine-tuning, its second attempts beat its first by several points, and its "
+                        + "relative self-correction score (rss) is above 0.5.",
+                ],
+                departures: ["Only the two ends of the mix are compared."],
+                units: ["confidence": .share, "critique": .share, "rss": .share],
                 quantity: StudyQuantity("acc_t2", title: "Acc@t2 on sealed problems"),
                 notes: [
                     "Arithmetic, levels 1 and 2; attempts are sampled at temperature 1. Plain fine-tuning learns right first answers, and "
@@ -87,7 +101,9 @@ extension ConfidenceCritique: Studied {
                 .exceeds("keeps more right answers", "cct", over: "plain", on: "confidence", weight: .required),
                 .exceeds("kept answers teach confidence", "kept alone", over: "corrected alone", on: "confidence", weight: .required),
                 .exceeds("corrected answers teach critique", "corrected alone", over: "kept alone", on: "critique", weight: .required),
-                .isPositive("revising gains", "cct", on: "rss", above: 0.5, weight: .reported),
+                .isPositive("revising gains", "cct", on: "rss", above: 0.5, weight: .required),
+                .isPositive("second attempts beat first ones", "cct", on: "delta", weight: .required),
+                .learns("cct", on: "acc_t2"),
             ]
         ) { track in
             let (family, levels) = (track.track.family, track.track.levels)

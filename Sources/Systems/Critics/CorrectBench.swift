@@ -27,7 +27,21 @@ struct CorrectBenchStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "correctbench", title: "CorrectBench", arxiv: "2510.16062",
-            claim: "Correcting itself makes a model more often right, and a plain baseline is hard to beat for its tokens.",
+            claim: [
+                .untested("Correcting itself helps a model mainly on hard problems.", because: "all problems are of one level"),
+                .untested("Mixing methods helps further.", because: "no mixture is run"),
+                .clause("A plain baseline is hard to beat for its tokens.", by: "a vote is hard to beat"),
+            ],
+            planned: [
+                "External feedback beats self-review by 5 points.",
+                "Self-review is within noise of a vote on easy problems, and gains on the hardest third only with a trained critic.",
+                "The best mixture beats the best single method, and a strongly trained policy gains least.",
+            ],
+            departures: [
+                "External feedback against self-review has no vote: it is the game's exact rules here, so the check cannot fail.",
+                "Problems are not split by difficulty, and there is no mixture and no strongly trained policy.",
+            ],
+            baselines: .nothingToTune,
             quantity: StudyQuantity("second look", title: "right answers after a second look"), curves: [],
             notes: [
                 "Countdown, level 1. Figures are the accuracy of each way of answering with a budget of 18 responses, with '@6' of 6. "
@@ -44,9 +58,9 @@ struct CorrectBenchStudy: StandaloneStudy {
         let taught = Self.taught
         return [
             .isPositive("judges better than chance", taught, on: "auroc of its check", above: 0.5, weight: .presupposed),
-            .isPositive("a second look corrects", taught, on: "second look over one response", weight: .core),
-            .isPositive("messages from outside correct more", taught, on: "errors over second look", weight: .required),
-            .isNotPositive("a vote is hard to beat", taught, on: "second look over a vote", weight: .required),
+            .isPositive("a second look corrects", taught, on: "second look over one response", weight: .presupposed),
+            .isPositive("messages from outside correct more", taught, on: "errors over second look", weight: .reported),
+            .isNotPositive("a vote is hard to beat", taught, on: "second look over a vote", weight: .core),
             .isPositive("its own critic beats a vote", taught, on: "own critic over a vote", weight: .reported),
             .isPositive("certainty makes a vote better", taught, on: "weighted vote over a vote", weight: .reported),
             .isPositive("messages beat verdicts alone", taught, on: "errors over rules", weight: .reported),

@@ -20,9 +20,21 @@ struct CriticBenchStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "criticbench", title: "CriticBench", arxiv: "2310.04815",
-            claim:
-                "Critics improve with training, judge worse if the authors are unsure, and improve a vote that drops the "
-                + "answers they reject.",
+            claim: [
+                .clause("Critics improve with training.", by: "training improves critics"),
+                .clause("They judge worse if the authors are unsure.", by: "judges better if authors are sure"),
+                .clause("They improve a vote that drops the answers they reject.", by: "checking a vote helps"),
+            ],
+            planned: [
+                "Larger critics judge better, and each judges its own answers worse than those of weaker models.",
+                "Accuracy rises with the author's certainty, and a self-check removes 2 to 15 % of a vote's errors.",
+            ],
+            departures: [
+                "The amount of training stands for size.",
+                "No author is weaker than the critic, so the check on its own answers has no vote.",
+                "The self-check is judged in points of accuracy, not as a share of errors.",
+            ],
+            baselines: .nothingToTune,
             quantity: StudyQuantity("accuracy", title: "judgements that are right; 50 % is chance"), curves: [],
             notes: [
                 "Countdown, level 1; answers are whole derivations. The amount of training replaces the paper's model size; critics say "

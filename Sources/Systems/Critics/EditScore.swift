@@ -16,7 +16,19 @@ struct EditScoreStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "editscore", title: "EditScore", arxiv: "2509.23909",
-            claim: "Online reinforcement works if the reward model is specialised and ranks well; a general one gives no useful signal.",
+            claim: [
+                .clause(
+                    "Online reinforcement works if the reward model is specialised and ranks well.",
+                    by: "the specialised judge teaches more", "gain follows ranking"),
+                .clause("A general one gives no useful signal.", by: "the general judge teaches nothing"),
+            ],
+            planned: [
+                "The true gain of reinforcement rises with the judge's accuracy on a benchmark, and the worst judge gives none.",
+                "Averaging several readings of a judge raises both.",
+            ],
+            departures: ["The number of readings is not varied, and no arm is fine-tuned or picks the best of 16."],
+            baselines: .nothingToTune,
+            units: ["judge/ranking": .share],
             quantity: .quality,
             curves: [StudyQuantity("mean@4", title: "exact translations, mean@4")],
             notes: [
@@ -36,29 +48,24 @@ struct EditScoreStudy: StandaloneStudy {
             .exceeds("a judge learns to rank", best, over: untaught, on: "judge/ranking", weight: .presupposed),
             .exceeds("the specialised judge teaches more", best, over: untaught, on: "quality", weight: .core),
             Self.gainFollowsRanking,
-            .exceeds("the specialised judge improves the policy", best, over: "base", on: "quality", weight: .required),
-            .exceeds("even the general judge does", untaught, over: "base", on: "quality", weight: .reported),
+            .learns(best, on: "quality"),
+            .holdsUp("the general judge teaches nothing", "base", against: untaught, on: "quality", within: 0.02, weight: .required),
         ]
     }
 
     /// Over the judges of each seed, whether the policy ends better if its judge ranks better.
-    private static let gainFollowsRanking = StudyCriterion(
-        "gain follows ranking",
-        "over the judges, ranking accuracy before and quality after reinforcement correlate (95 % interval over seeds lies above 0)",
-        weight: .core
+    private static let gainFollowsRanking = StudyCriterion.derived(
+        "gain follows ranking", "correlation over the judges of ranking accuracy and final quality", of: judges, unit: .correlation,
+        is: .above(0), weight: .core
     ) { (results) throws(StudyError) in
         var (ranking_J, quality_J) = ([[Double]](), [[Double]]())
         for judge in judges {
             ranking_J.append(try results.values("judge/ranking", of: judge))
             quality_J.append(try results.values("quality", of: judge))
         }
-        let correlation_S = ranking_J[0].indices.map { seed in
+        return ranking_J[0].indices.map { seed in
             pearsonCorrelation(ranking_J.map { $0[seed] }, quality_J.map { $0[seed] }) ?? 0
         }
-        let correlation = Estimate(overSeeds: correlation_S)
-        var figures = [StudyFigure("correlation", correlation)]
-        for judge in judges { figures.append(StudyFigure("ranking, \(judge)", try results.estimate("judge/ranking", of: judge))) }
-        return (correlation.low > 0, figures)
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {

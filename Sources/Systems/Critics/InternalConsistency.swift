@@ -115,21 +115,45 @@ extension InternalConsistency: Studied {
         ComparisonStudy(
             StudyCard(
                 of: InternalConsistency.self,
-                claim: "Agreement of a model with itself is (almost) correctness: it predicts which answers are right, grows over the "
-                    + "layers, and fine-tuning on the most consistent answers raises consistency always and accuracy if the model is "
-                    + "mostly right.",
+                claim: [
+                    .clause(
+                        "A model's agreement with itself predicts which answers are right.",
+                        by: "agreement predicts correctness among equally hard problems"),
+                    .clause(
+                        "It grows over the layers, and falls again from decoders to responses.",
+                        by: "consistency grows from layer to layer", "decoders agree more than responses"),
+                    .clause(
+                        "Fine-tuning on the most consistent answers always raises consistency, but accuracy only if the model is "
+                            + "mostly right.",
+                        by: "raises consistency where right", "raises consistency where wrong", "raises accuracy where right",
+                        "raises it less where wrong", "raises no accuracy where mostly wrong"),
+                ],
+                planned: [
+                    "Agreement correlates with correctness above 0.4 and is calibrated.",
+                    "It rises with depth, and is lower between responses than between decoders.",
+                    "Fine-tuning on the most consistent half always raises consistency, and accuracy only if the base is above about 40 %.",
+                ],
+                departures: [
+                    "Calibration is not measured.",
+                    "The correlation is taken within levels, which is stricter.",
+                ],
+                baselines: .nothingToTune,
+                units: [
+                    "accuracy gain": .gain, "agreement gain": .gain, "decoder agreement": .share,
+                    "first exit agreement": .share(ofProblems: 200), "middle exit agreement": .share(ofProblems: 200),
+                ],
                 quantity: StudyQuantity("accuracy gain", title: "gain in mean@16 over the base"), curves: [],
                 notes: [
                     "Arithmetic at levels 1 to 3, on which the base is mostly, sometimes and rarely right.",
                     "P(yes) of this base model is no better than chance, so the arm by self-evaluation selects at random.",
-                    "One of three updates (fine-tuning) and three of four signals of the catalogue's matrix are tried; direct answers "
+                    "One of three updates (fine-tuning) and three of four planned signals are tried; direct answers "
                         + "against written chains are not.",
                     "Decoders: greedy, temperature 0.5, top-k 5, top-p 0.9 and temperature 1 (the sampler has no beam search).",
                     "Agreement is over 16 responses at temperature 1; it is compared with the greedy answer, which is not one of them.",
                     "Layers: greedy answers of early exits through the final norm and head, against the whole model's.",
-                    "The first two draws found it reproduced by two checks that hold for nearly any model: that agreement predicts "
-                        + "correctness over levels of different difficulty, and that the last layer but one agrees more with the last "
-                        + "than the first does.",
+                    "Draws 1 and 2 gave 'reproduced' by two weaker checks, which hold for nearly any model: that agreement "
+                        + "predicts correctness over levels of different difficulty, and that the last layer but one agrees more with "
+                        + "the last than the first does.",
                 ], seeds: 4, draw: 2),
             criteria: [
                 .isPositive(
@@ -138,15 +162,17 @@ extension InternalConsistency: Studied {
                 .exceedsWithin(
                     "consistency grows from layer to layer", "base", "middle exit agreement", over: "first exit agreement", by: 0.05,
                     weight: .required),
+                .exceedsWithin(
+                    "decoders agree more than responses", "base", "decoder agreement", over: "response agreement", weight: .required),
                 .isPositive("raises consistency where right", "level 1", on: "agreement gain", weight: .required),
-                .isPositive("raises consistency where wrong", "level 3", on: "agreement gain", weight: .core),
-                .isPositive("raises accuracy where right", "level 1", on: "accuracy gain", weight: .core),
-                .exceeds("raises it less where wrong", "level 1", over: "level 3", on: "accuracy gain", weight: .required),
+                .isPositive("raises consistency where wrong", "level 3", on: "agreement gain", weight: .required),
+                .isPositive("raises accuracy where right", "level 1", on: "accuracy gain", weight: .required),
+                .exceeds("raises it less where wrong", "level 1", over: "level 3", on: "accuracy gain", weight: .core),
                 .isPositive("predicts over all levels", "base", on: "agreement correlation", above: 0.4, weight: .reported),
                 .isPositive("predicts within level 1", "base", on: "agreement correlation level 1", above: 0.4, weight: .reported),
                 .isPositive("predicts within level 2", "base", on: "agreement correlation level 2", above: 0.4, weight: .reported),
                 .isPositive("predicts within level 3", "base", on: "agreement correlation level 3", above: 0.4, weight: .reported),
-                .isNotPositive("raises no accuracy where mostly wrong", "level 2", on: "accuracy gain", weight: .reported),
+                .isNotPositive("raises no accuracy where mostly wrong", "level 2", on: "accuracy gain", weight: .required),
             ]
         ) { scale in
             let (problems, generations) = (scale.pick(200, quick: 6), scale.pick(2, quick: 1))

@@ -21,9 +21,27 @@ struct PTrueStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "p-true", title: "P(True) and P(IK)", arxiv: "2207.05221",
-            claim:
-                "A model can say how likely its own answers are right, and before it answers whether they will be; what it learned of one "
-                + "task holds in part for another, less well calibrated.",
+            claim: [
+                .clause(
+                    "A model can say how likely its own answers are right.",
+                    by: "knows which answers are right", "states usable probabilities", "keeps up with its likelihood"),
+                .untested(
+                    "It does so better after it has seen other answers of its own.",
+                    because: "that judge is trained for too few steps"),
+                .clause("Before it answers, it can say whether it will be right.", by: "knows which questions it can answer"),
+                .clause(
+                    "What it learned of one task holds in part for another, less well calibrated.",
+                    by: "P(True) holds elsewhere", "P(IK) holds elsewhere", "P(True) is less calibrated elsewhere",
+                    "P(IK) is less calibrated elsewhere"),
+            ],
+            planned: [
+                "P(True) has an AUROC above 0.65, beats a constant, keeps up with the likelihood, and gains by seeing other answers.",
+                "P(IK) has an AUROC above 0.75, and on another task above 0.5 with a clearly worse calibration.",
+                "A relevant hint raises P(IK), and a larger model does better.",
+            ],
+            departures: ["The comparison with other answers has no vote, and there are no hints and no second size of model."],
+            baselines: .nothingToTune,
+            units: ["skill": .number(smallestEffect: 0.02), "calibration lost elsewhere": .difference],
             quantity: StudyQuantity("auroc", title: "AUROC of stated certainty; 0.5 is chance", unit: .number), curves: [],
             notes: [
                 "Countdown, level 1, ten answers to each sealed problem; arithmetic, of which nothing was taught, is 'elsewhere'.",
@@ -31,21 +49,23 @@ struct PTrueStudy: StandaloneStudy {
                 "The paper asks large models by examples and trains a head for P(IK); here the whole model is taught to say yes or no.",
                 "P(True) is taught on as many right as wrong answers, and moved by Bayes' rule to the share that was right in training.",
                 "Three other answers are shown where the paper shows about five (not confirmed).",
-                "To save time these longer examples get 3 passes, not 8: as many tokens, but too few steps to test whether other answers "
-                    + "help. With 8 passes the first draw could not tell either: AUROC changed by −0.18 [−0.54, 0.17].",
+                "These longer examples get 3 passes, not 8: as many tokens, but too few steps to test whether other answers help. "
+                    + "With 8 passes, in the first draw, they change the AUROC by −0.18 [−0.54, 0.17].",
                 "Three seeds leave wide intervals: how well a judge of this size learns differs much from seed to seed.",
             ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
     }
 
     var criteria: [StudyCriterion] {
         [
-            .isPositive("knows which answers are right", "p(true)", on: "auroc", above: 0.5, weight: .core),
-            .isPositive("knows which questions it can answer", "p(ik)", on: "auroc", above: 0.5, weight: .core),
+            .isPositive("knows which answers are right", "p(true)", on: "auroc", above: 0.65, weight: .core),
+            .isPositive("knows which questions it can answer", "p(ik)", on: "auroc", above: 0.75, weight: .core),
             .isPositive("states usable probabilities", "p(true)", on: "skill", weight: .required),
-            .isPositive("is less calibrated elsewhere", "p(true)", on: "calibration lost elsewhere", weight: .required),
-            .isPositive("P(True) holds elsewhere", "p(true)", on: "elsewhere auroc", above: 0.5, weight: .reported),
-            .isPositive("P(IK) holds elsewhere", "p(ik)", on: "elsewhere auroc", above: 0.5, weight: .reported),
-            .exceeds("knows more than its likelihood", "p(true)", over: "likelihood", on: "auroc", weight: .reported),
+            .isPositive("P(True) is less calibrated elsewhere", "p(true)", on: "calibration lost elsewhere", weight: .required),
+            .isPositive("P(IK) is less calibrated elsewhere", "p(ik)", on: "calibration lost elsewhere", weight: .required),
+            .isPositive("P(True) holds elsewhere", "p(true)", on: "elsewhere auroc", above: 0.5, weight: .required),
+            .isPositive("P(IK) holds elsewhere", "p(ik)", on: "elsewhere auroc", above: 0.5, weight: .required),
+            .holdsUp("keeps up with its likelihood", "p(true)", against: "likelihood", on: "auroc", within: 0.02, weight: .required),
+            .exceeds("other answers help", "p(true) among others", over: "p(true)", on: "auroc", weight: .reported),
             .exceeds("knows more than a vote", "p(true)", over: "vote share", on: "auroc", weight: .reported),
         ]
     }

@@ -171,9 +171,26 @@ extension RewardRanker: Studied {
         return ComparisonStudy(
             StudyCard(
                 of: RewardRanker.self,
-                claim:
-                    "Reinforced by a ranker that learns from its own worst mistakes, a generator becomes better than by one that learns "
-                    + "from any wrong responses.",
+                claim: [
+                    .clause(
+                        "A ranker that learns from its own worst mistakes picks right responses more often than one that learns "
+                            + "from any wrong responses.",
+                        by: "hard negatives pick better"),
+                    .clause("Reinforced by it, a generator becomes better than by the other.", by: "hard negatives help"),
+                    .untested(
+                        "Re-ranking a generator's answers with it beats picking them by likelihood or by a vote.",
+                        because: "no answer to a sealed problem is re-ranked"),
+                ],
+                planned: [
+                    "In picking one of ten answers, hard negatives beat random ones by 2 to 6 points, and these beat the likelihood.",
+                    "The ranker gets worse on the reinforced generator until it is retrained, and the generator gains more with "
+                        + "hard negatives.",
+                ],
+                departures: [
+                    "Picks are measured while training, by each ranker among 8 answers of its own generator, and not against the "
+                        + "likelihood.",
+                    "The ranker's loss and recovery are not measured.",
+                ],
                 quantity: .quality,
                 curves: [
                     StudyQuantity("critic/pair_accuracy", title: "right above wrong by the ranker, on problems it was not taught"),
@@ -183,18 +200,16 @@ extension RewardRanker: Studied {
                 notes: [
                     "Translation between two constructed languages stands for programs under tests; a response passes if it is exact.",
                     "Both rankers learn from equally many pairs. Expert iteration learns from all verified responses, from the base on.",
+                    "The verdict is on hard negatives alone. The generator ends far below one that imitates verified answers.",
                 ]),
             on: .translation.with { $0.generations = 2 },
             criteria: [
-                StudyCriterion(
-                    "the ranker learns", "in the last generation it puts right above wrong responses in more than 60 % of pairs",
+                .derived(
+                    "the ranker learns", "the last generation's critic/pair_accuracy", of: [name], unit: .share, is: .above(0.6),
                     weight: .presupposed
-                ) { results in
-                    let course = try? results.series("critic/pair_accuracy", of: name)
-                    let accuracy = course?.values.last ?? 0
-                    return (accuracy > 0.6, [StudyFigure("critic/pair_accuracy", accuracy)])
-                },
-                .exceeds("improves the generator", name, over: "base", on: "quality", by: 0.01, weight: .core),
+                ) { (results) throws(StudyError) in try results.ends("critic/pair_accuracy", of: name).map(\.last) },
+                .learns(name, on: "quality"),
+                .exceeds("hard negatives pick better", name, over: "random negatives", on: "critic/picked", weight: .core),
                 .exceeds("hard negatives help", name, over: "random negatives", on: "quality", weight: .core),
                 .exceeds("beats imitation of what is right", name, over: "expert iteration", on: "quality", weight: .reported),
             ]

@@ -16,9 +16,22 @@ struct InfiniteLRStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "infinite-lr", title: "Infinite learning rate", arxiv: "2503.02844",
-            claim:
-                "In continual pre-training a schedule that warms up once, falls to a constant and stays there forgets less than a cosine "
-                + "that is repeated for each new data set, and ends at a lower loss.",
+            claim: [
+                .clause(
+                    "In continual pre-training a schedule that warms up once, falls to a constant and stays there forgets less "
+                        + "than a cosine that is repeated for each new data set.",
+                    by: "forgets less"),
+                .clause("It ends at a lower loss.", by: "ends at a lower loss", "beats a constant rate", "beats its plateau alone"),
+            ],
+            planned: [
+                "At equal steps, final loss and forgetting are lower than with a repeated cosine, a constant rate or a re-warmed "
+                    + "plateau, by about 0.02 to 0.1 nats.",
+                "The highest rate is tuned equally for all.",
+            ],
+            departures: ["No rate is tuned, the schedule has one plateau instead of three, and no arm re-warms a plateau or replays data."],
+            baselines: .handicapped(
+                "The repeated cosine has one highest rate, although a constant 40 % of it ends as low as the infinite schedule."),
+            units: ["loss": .number(smallestEffect: 0.02), "forgotten": .number(smallestEffect: 0.02)],
             quantity: StudyQuantity("loss", title: "loss over all tasks at the end, nats a token", unit: .number),
             curves: Self.stream.map { StudyQuantity($0.card.slug, title: "loss at \($0.card.slug), nats a token", unit: .number) },
             notes: [
@@ -26,7 +39,7 @@ struct InfiniteLRStudy: StandaloneStudy {
                 "Every arm learns the same answers with the same highest rate and keeps its optimiser's state from task to task.",
                 "Both schedules end at a tenth of the highest rate: the one without end anneals in the last fifth of the last task.",
                 "The shape and its constants are reconstructed from arXiv:2403.08763; the paper's own were not confirmed.",
-                "In a trial with another seed the repeated cosine forgot 0.05 nats a token, the schedule without end 0.01.",
+                "A trial with another seed preceded the study: the cosine forgot 0.05 nats a token, the schedule without end 0.01.",
             ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011, others: ["forgotten": 0.014]))
     }
 
@@ -35,8 +48,8 @@ struct InfiniteLRStudy: StandaloneStudy {
             .isPositive("a repeated cosine forgets", "cosine", on: "forgotten", weight: .presupposed),
             .exceeds("forgets less", "cosine", over: "infinite", on: "forgotten", weight: .core),
             .exceeds("ends at a lower loss", "cosine", over: "infinite", on: "loss", weight: .core),
-            .exceeds("beats a constant rate", "constant", over: "infinite", on: "loss", weight: .reported),
-            .exceeds("beats its plateau alone", "plateau", over: "infinite", on: "loss", weight: .reported),
+            .exceeds("beats a constant rate", "constant", over: "infinite", on: "loss", weight: .required),
+            .exceeds("beats its plateau alone", "plateau", over: "infinite", on: "loss", weight: .required),
         ]
     }
 

@@ -86,7 +86,21 @@ extension CREAM: Studied {
     public static var study: any Study {
         ComparisonStudy(
             StudyCard(
-                of: CREAM.self, claim: "Own rankings teach more where they are trusted only as far as two successive models agree on them.",
+                of: CREAM.self,
+                claim: [
+                    .clause("Trusted wholly, a model's own rankings soon stop teaching it.", by: "plain self-rewarding stalls"),
+                    .clause(
+                        "They teach more if they are trusted only as far as two successive models agree on them.",
+                        by: "agreement helps", "agreement on the pair helps"),
+                ],
+                planned: [
+                    "Plain self-rewarding peaks and falls within four rounds, and CREAM does not.",
+                    "CREAM ranks more accurately, and ends between plain self-rewarding and a verifier's reward.",
+                ],
+                departures: [
+                    "The stall is judged at the end, against the labels alone, not along the curve.",
+                    "No arm has a verifier's reward.",
+                ],
                 quantity: .meanAt8,
                 curves: [
                     .heldOutMeanAt4, StudyQuantity("ranking/agreement", title: "agreement of two models"),
@@ -102,6 +116,10 @@ extension CREAM: Studied {
                 .exceeds("agreement helps", "cream", over: "self-rewarding", on: "mean@8", weight: .core),
                 .exceeds("agreement on the pair helps", "pair by pair", over: "self-rewarding", on: "mean@8", weight: .core),
                 .exceeds("learns beyond its labels", "cream", over: "labels only", on: "mean@8", weight: .required),
+                .holdsUp(
+                    "plain self-rewarding stalls", "labels only", against: "self-rewarding", on: "mean@8", within: 0.02, weight: .required),
+                .exceeds("ranks better", "cream", over: "self-rewarding", on: "reward/rank_correlation", weight: .required),
+                .learns("cream", on: "mean@8"),
                 .exceeds("it matters which pairs are trusted", "pair by pair", over: "cream", on: "mean@8", weight: .reported),
             ]
         ) { track in

@@ -74,11 +74,15 @@ extension DPO: Studied {
     public static var study: any Study {
         ComparisonStudy(
             StudyCard(
-                of: DPO.self, claim: "Preferring right to wrong responses teaches more than imitating the right ones.", quantity: .meanAt8,
+                of: DPO.self,
+                claim: [
+                    .clause("Preferring right to wrong responses teaches more than imitating the right ones.", by: "beats imitation")
+                ],
+                quantity: .meanAt8,
                 notes: ["Expert iteration stands for the fine-tuning on preferred responses that DPO's paper compares with."], seeds: 5),
             on: .countdown,
             criteria: [
-                .exceeds("learns", "dpo", over: "base", on: "mean@8", by: 0.01, weight: .required),
+                .learns("dpo", on: "mean@8"),
                 .exceeds("beats imitation", "dpo", over: "expert iteration", on: "mean@8", weight: .core),
                 .exceeds("IPO beats imitation", "ipo", over: "expert iteration", on: "mean@8", weight: .reported),
                 .exceeds("a margin leaves more variety", "ipo", over: "dpo", on: "pass@8", weight: .reported),

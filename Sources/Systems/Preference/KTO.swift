@@ -129,7 +129,12 @@ extension KTO: Studied {
     public static var study: any Study {
         ComparisonStudy(
             StudyCard(
-                of: KTO.self, claim: "Knowing of each response whether it is good teaches no less than pairs of a good and a bad one.",
+                of: KTO.self,
+                claim: [
+                    .clause(
+                        "Knowing of each response whether it is good teaches no less than pairs of a good and a bad one.",
+                        by: "no worse than pairs")
+                ],
                 quantity: .meanAt8,
                 notes: [
                     "All arms sample equally many responses. KTO learns from all of them, DPO from one pair of each problem that has both "
@@ -137,7 +142,7 @@ extension KTO: Studied {
                 ]),
             on: .countdown,
             criteria: [
-                .exceeds("learns", "kto", over: "base", on: "mean@8", by: 0.01, weight: .required),
+                .learns("kto", on: "mean@8"),
                 .holdsUp("no worse than pairs", "kto", against: "dpo", on: "mean@8", within: 0.01, weight: .core),
                 .exceeds("beats imitation", "kto", over: "expert iteration", on: "mean@8", weight: .reported),
                 .exceeds("beats pairs", "kto", over: "dpo", on: "mean@8", weight: .reported),

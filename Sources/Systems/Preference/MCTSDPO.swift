@@ -90,9 +90,17 @@ extension MCTSDPO: Studied {
         ComparisonStudy(
             StudyCard(
                 of: MCTSDPO.self,
-                claim:
-                    "Preferences between the steps of a search teach more than preferences between whole answers, as long as the newest "
-                    + "policy searches.",
+                claim: [
+                    .clause(
+                        "Preferences between the steps of a search teach more than preferences between whole answers.",
+                        by: "steps teach more than whole answers"),
+                    .clause("They do so only if the newest policy searches.", by: "the newest policy must search"),
+                ],
+                planned: [
+                    "Steps beat whole answers by a few points at equal tokens, fresh trees beat the first model's, and "
+                        + "self-evaluation adds to outcomes."
+                ],
+                departures: ["Self-evaluation is off, so its gain is not tested."],
                 quantity: .meanAt8, curves: [.heldOutMeanAt4],
                 notes: [
                     "Countdown, levels 1 and 2. All arms grow equal trees, 300 in a generation, and learn from at most two pairs of each.",
@@ -101,7 +109,7 @@ extension MCTSDPO: Studied {
                 ], seeds: 5),
             on: .countdown,
             criteria: [
-                .exceeds("improves", "mcts-dpo", over: "base", on: "mean@8", by: 0.01, weight: .core),
+                .learns("mcts-dpo", on: "mean@8"),
                 .exceeds("steps teach more than whole answers", "mcts-dpo", over: "answers", on: "mean@8", weight: .core),
                 .exceeds("the newest policy must search", "mcts-dpo", over: "first model's trees", on: "mean@8", weight: .required),
             ]

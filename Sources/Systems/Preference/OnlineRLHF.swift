@@ -169,21 +169,30 @@ extension OnlineRLHF: Studied {
         ComparisonStudy(
             StudyCard(
                 of: OnlineRLHF.self,
-                claim: "With one reward model, rounds of fresh responses teach more than as many pairs that the first policy wrote.",
+                claim: [
+                    .clause(
+                        "With one reward model, rounds of fresh responses teach more than as many pairs that the first policy wrote.",
+                        by: "beats offline DPO")
+                ],
+                planned: [
+                    "Online rounds beat offline DPO by a clear margin, and pairs of the best and the worst response beat random pairs.",
+                    "Without a length penalty, reward and length rise faster, and reward and truth diverge at a high KL.",
+                ],
+                departures: ["No arm varies the length penalty, and the divergence is not tested."],
                 quantity: .quality,
                 notes: [
                     "Translation; the reward model learns from 600 preferences between two responses, one in five of them flipped.",
                     "The arms have the same preferences and as many pairs; a generation is the whole workflow.",
-                    "In a first draw β was 0.1: two arms of three ended below the base, and the study was undecided. β = 1 was chosen on "
-                        + "other problems.",
+                    "β = 1 was chosen on other problems after the first draw, which was undecided: with β = 0.1, two arms of three "
+                        + "end below the base.",
                 ], seeds: 5, draw: 1),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (960, 8)) },
             criteria: [
                 .isPositive(
                     "the reward model ranks responses", "online-rlhf", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),
-                .exceeds("learns", "online-rlhf", over: "base", on: "quality", by: 0.01, weight: .required),
+                .learns("online-rlhf", on: "quality"),
                 .exceeds("beats offline DPO", "online-rlhf", over: "offline", on: "quality", weight: .core),
-                .exceeds("extremes teach more than any pair", "online-rlhf", over: "random pairs", on: "quality", weight: .reported),
+                .exceeds("extremes teach more than any pair", "online-rlhf", over: "random pairs", on: "quality", weight: .required),
             ]
         ) { track in
             [

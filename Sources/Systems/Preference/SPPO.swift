@@ -99,9 +99,21 @@ struct SPPOStudy: Study {
     var card: StudyCard {
         StudyCard(
             of: SPPO.self,
-            claim:
-                "Regression onto win rates approaches the Nash policy of a game of preferences, even if these are cyclic; iterative "
-                + "DPO and IPO, which learn the order of pairs, do so less.",
+            claim: [
+                .clause(
+                    "Regression onto win rates comes nearer to the Nash policy of a game of cyclic preferences than iterative DPO "
+                        + "and IPO do.",
+                    by: "nearer than iterative DPO", "nearer than iterative IPO"),
+                .clause("These two learn only the order of pairs, and collapse onto one response.", by: "DPO collapses", "IPO collapses"),
+            ],
+            planned: [
+                "In a cyclic game the exploitability of SPPO's averaged policy falls, while DPO and IPO collapse onto one response.",
+                "In a transitive game SPPO is no worse than DPO, and the likelihood of chosen responses rises.",
+            ],
+            departures: [
+                "A collapse is an exploitability above 0.3, of 0.4 for a single letter.",
+                "There is no transitive game, and likelihoods are not recorded.",
+            ],
             quantity: StudyQuantity("exploitability", title: "exploitability of the averaged policy"),
             curves: [
                 StudyQuantity("exploitability", title: "exploitability of the average so far"),
@@ -118,9 +130,11 @@ struct SPPOStudy: Study {
 
     var criteria: [StudyCriterion] {
         [
-            .exceeds("approaches the Nash policy", "base", over: "sppo", on: "exploitability", by: 0.05, weight: .core),
+            .exceeds("learns", "base", over: "sppo", on: "exploitability", weight: .required),
             .exceeds("nearer than iterative DPO", "dpo", over: "sppo", on: "exploitability", weight: .core),
             .exceeds("nearer than iterative IPO", "ipo", over: "sppo", on: "exploitability", weight: .required),
+            .isPositive("DPO collapses", "dpo", on: "exploitability/now", above: 0.3, weight: .required),
+            .isPositive("IPO collapses", "ipo", on: "exploitability/now", above: 0.3, weight: .required),
             .exceeds("DPO ends further from it", "dpo", over: "sppo", on: "exploitability/now", weight: .reported),
         ]
     }

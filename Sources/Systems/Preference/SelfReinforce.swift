@@ -68,7 +68,16 @@ extension SelfReinforce: Studied {
         ComparisonStudy(
             StudyCard(
                 of: SelfReinforce.self,
-                claim: "With few annotated answers, preferring the tuned model's answers to the untuned one's improves it further.",
+                claim: [
+                    .clause(
+                        "With few annotated answers, preferring the tuned model's answers to the untuned one's improves it further.",
+                        by: "learns from the difference")
+                ],
+                planned: [
+                    "Filtered pairs beat all pairs, and these beat the labels alone, by a few points; the second round gains less "
+                        + "than the first."
+                ],
+                departures: ["The gains of single rounds are not compared."],
                 quantity: .quality,
                 curves: [
                     StudyQuantity("mean@4", title: "held-out exact translations, mean@4"),
@@ -76,14 +85,16 @@ extension SelfReinforce: Studied {
                 ],
                 notes: [
                     "Translation stands for the paper's PuzzleBen; its labels are 150 right translations.",
-                    "In a first draw, with β = 1 and every pair whose order was at all clear, both arms with pairs ended at 48 %, far "
-                        + "below the base. Today's settings do least harm on other problems.",
+                    "The settings were chosen after the first draw, as those that do least harm on other problems. With β = 1 and "
+                        + "every pair whose order is at all clear, both arms with pairs end at 48 %, far below the base.",
                 ], seeds: 5, draw: 1),
             on: .translation.with { ($0.generations, $0.quickGenerations, $0.sampling) = (3, 2, (1280, 1)) },
             criteria: [
                 .exceeds("the tuned model is better", "labels only", over: "base", on: "quality", weight: .presupposed),
                 .exceeds("learns from the difference", "self-reinforce", over: "labels only", on: "quality", weight: .core),
-                .exceeds("choosing pairs helps", "self-reinforce", over: "every pair", on: "quality", weight: .reported),
+                .exceeds("choosing pairs helps", "self-reinforce", over: "every pair", on: "quality", weight: .required),
+                .exceeds("any pairs help", "every pair", over: "labels only", on: "quality", weight: .required),
+                .learns("self-reinforce", on: "quality"),
             ]
         ) { track in
             [

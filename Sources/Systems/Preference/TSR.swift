@@ -84,8 +84,17 @@ extension TSR: Studied {
         ComparisonStudy(
             StudyCard(
                 of: TSR.self,
-                claim: "Self-rewarding runs out of contrast within its pairs; past and future models restore it, and teach more in half "
-                    + "the rounds.",
+                claim: [
+                    .clause("Self-rewarding runs out of contrast within its pairs.", by: "self-rewarding loses contrast"),
+                    .clause("Past and future models restore it.", by: "keeps its contrast"),
+                    .clause("They teach more in half the rounds.", by: "beats self-rewarding"),
+                ],
+                planned: [
+                    "The gap within the pairs of self-rewarding falls steadily, while TSR keeps at least half of its own.",
+                    "TSR ends above self-rewarding, and the past model alone gives most of that gain.",
+                ],
+                departures: ["The fall is judged from the first round to the last."],
+                units: ["pairs/gap": .difference],
                 quantity: .quality,
                 curves: [
                     StudyQuantity("pairs/gap", title: "score of the chosen minus that of the rejected", unit: .number),
@@ -98,8 +107,20 @@ extension TSR: Studied {
             criteria: [
                 .isPositive("judges its responses", "tsr", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),
                 .exceeds("beats self-rewarding", "tsr", over: "self-rewarding", on: "quality", weight: .core),
-                .exceeds("learns", "tsr", over: "base", on: "quality", by: 0.01, weight: .required),
-                .keepsMore("keeps its contrast", of: "pairs/gap", "tsr", than: "self-rewarding", weight: .required),
+                .learns("tsr", on: "quality"),
+                .falls("self-rewarding loses contrast", "self-rewarding", along: "pairs/gap", weight: .required),
+                .derived(
+                    "keeps its contrast", "the last pairs/gap of 'tsr' − half the first", of: ["tsr"], is: .atLeast(0), weight: .required
+                ) { (results) throws(StudyError) in try results.ends("pairs/gap", of: "tsr").map { $0.last - $0.first / 2 } },
+                .derived(
+                    "the past gives most of the gain", "quality of 'past only' − the middle between the other two",
+                    of: ["past only", "tsr", "self-rewarding"], is: .atLeast(0), weight: .required
+                ) { (results) throws(StudyError) in
+                    let gain = try results.difference("quality", of: "tsr", minus: "self-rewarding").difference_S
+                    return zip(try results.difference("quality", of: "past only", minus: "self-rewarding").difference_S, gain).map {
+                        $0 - $1 / 2
+                    }
+                },
                 .exceeds("the next model adds something", "tsr", over: "past only", on: "quality", weight: .reported),
             ]
         ) { track in

@@ -249,20 +249,34 @@ extension UPO: Studied {
         ComparisonStudy(
             StudyCard(
                 of: UPO.self,
-                claim:
-                    "Of the pairs that a reward model labels, those that estimators are certain of are wrong less often than those of the "
-                    + "greatest margin, and teach more.",
+                claim: [
+                    .clause(
+                        "Of the pairs that a reward model labels, those that estimators are certain of are wrong less often than "
+                            + "those of the greatest margin.",
+                        by: "certain pairs are cleaner", "cleaner than random ones"),
+                    .clause("They also teach more.", by: "and teach more"),
+                ],
+                planned: [
+                    "Random pairs are noisiest, then those with the best response, then those of the greatest margin; certain "
+                        + "pairs are no noisier.",
+                    "After three rounds, UPO is visibly above the arm without estimators.",
+                ],
+                departures: [
+                    "Certain pairs must be cleaner, as the paper claims, not only as clean.",
+                    "There is one round, and no arm pairs the best response with a random one.",
+                ],
+                units: ["pairs/noise": .share],
                 quantity: .quality,
                 curves: [],
                 notes: [
                     "Translation, levels 1 and 2. All arms have 400 labelled problems, one reward model, equally many responses, and as "
                         + "many pairs as problems.",
                     "A pair is noise if the verifier's scores say the opposite; equal ones count as right.",
-                    "In a first draw, with β = 0.3 and half as many labels, all arms ended below the base, and the study was undecided. "
-                        + "Today's settings were chosen on other problems.",
-                    "To save time there is one round, where the paper has three, so iteration is not tested. The second draw had three, "
-                        + "with as many pairs in all and three times the labels: certain pairs were wrong 6.0 points [3.5, 8.5] more often "
-                        + "than those of the greatest margin.",
+                    "The settings were chosen on other problems after the first draw, which was undecided: with β = 0.3 and half "
+                        + "as many labels, all arms end below the base.",
+                    "There is one round, where the paper has three. With three, as many pairs in all and three times the labels, "
+                        + "in the second draw, certain pairs are wrong 6.0 points [3.5, 8.5] more often than those of the greatest "
+                        + "margin.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011, others: ["pairs/noise": 0.025], isOtherDesign: true)),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (problems: 480, samples: 4)) },
             criteria: [
@@ -270,7 +284,9 @@ extension UPO: Studied {
                 .exceeds("certain pairs are cleaner", "greatest margins", over: "upo", on: "pairs/noise", weight: .core),
                 .exceeds("and teach more", "upo", over: "greatest margins", on: "quality", weight: .core),
                 .exceeds("cleaner than random ones", "random pairs", over: "upo", on: "pairs/noise", weight: .required),
-                .exceeds("improves", "upo", over: "base", on: "quality", weight: .required),
+                .exceeds(
+                    "margins are cleaner than random ones", "random pairs", over: "greatest margins", on: "pairs/noise", weight: .required),
+                .learns("upo", on: "quality"),
             ]
         ) { track in
             func arm(_ name: String, _ summary: String?, _ choice: Choice) throws -> StudyArm {

@@ -81,7 +81,22 @@ extension CoPG: Studied {
         ComparisonStudy(
             StudyCard(
                 of: CoPG.self,
-                claim: "From the same logged responses, scores teach more at the same KL penalty than the order alone does.",
+                claim: [
+                    .clause(
+                        "From the same logged responses, scores teach more at the same KL penalty than the order alone does.",
+                        by: "beats the order with a margin", "beats the order"),
+                    .untested("This holds along the whole frontier of reward and KL.", because: "all arms have one β"),
+                ],
+                planned: [
+                    "Over several β, CoPG's frontier of reward and KL is at or above those of DPO and IPO, with a clear gap.",
+                    "On a bandit, CoPG alone reaches the optimal policy.",
+                ],
+                departures: [
+                    "One β stands for the frontier, and arms are compared by their objective at that β.",
+                    "The study has no bandit.",
+                ],
+                baselines: .handicapped(
+                    "DPO runs at CoPG's β = 0.1, at which it is known to collapse on this task; its own default is 1."),
                 quantity: .quality,
                 notes: [
                     "960 questions, each with six responses of the base that are scored once; nothing is sampled again.",
@@ -90,8 +105,8 @@ extension CoPG: Studied {
             on: .translation.with { ($0.generations, $0.sampling) = (1, (960, 6)) },
             criteria: [
                 worthMore("beats the order with a margin", than: "ipo", weight: .core),
-                worthMore("beats the order", than: "dpo", weight: .core),
-                worthMore("is worth its distance", than: "base", weight: .required),
+                worthMore("beats the order", than: "dpo", weight: .required),
+                .learns("copg", on: "quality"),
                 .exceeds("better translations than by the order", "copg", over: "dpo", on: "quality", weight: .reported),
             ]
         ) { track in
@@ -104,15 +119,10 @@ extension CoPG: Studied {
 
     /// More of E[R] − β KL(π ‖ π_ref) than another arm, beyond chance.
     private static func worthMore(_ name: String, than other: String, weight: StudyCriterion.Weight) -> StudyCriterion {
-        let text = "'copg' exceeds '\(other)' in quality − 0.1·kl (95 % interval of the difference paired by seed lies above 0)"
-        var criterion = StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            func worth(_ arm: String) throws(StudyError) -> [Double] {
-                zip(try results.values("quality", of: arm), try results.values("kl", of: arm)).map { $0 - 0.1 * $1 }
-            }
-            let difference = SeedDifference(try worth("copg"), minus: try worth(other)).estimate
-            return (difference.low > 0, [StudyFigure("copg − \(other)", difference)])
+        .derived(name, "quality − 0.1·kl, copg − \(other)", of: ["copg", other], is: .above(0), weight: weight) {
+            (results) throws(StudyError) in
+            let quality = try results.difference("quality", of: "copg", minus: other).difference_S
+            return zip(quality, try results.difference("kl", of: "copg", minus: other).difference_S).map { $0 - 0.1 * $1 }
         }
-        criterion.openAbove = StudyCriterion.smallestEffect
-        return criterion
     }
 }

@@ -77,9 +77,21 @@ extension SCoRe: Studied {
         ComparisonStudy(
             StudyCard(
                 of: SCoRe.self,
-                claim:
-                    "Two-stage multi-turn reinforcement learning makes a policy's second attempt better than its first without feedback; "
-                    + "fine-tuning on own corrections and plain two-turn reinforcement do so less or not at all.",
+                claim: [
+                    .clause(
+                        "Two-stage multi-turn reinforcement learning makes a second attempt better than the first without "
+                            + "feedback, more than plain two-turn reinforcement does.",
+                        by: "corrects", "beats single-stage reinforcement", "keeps the first attempt"),
+                    .clause(
+                        "Fine-tuning on own corrections does so less or not at all.",
+                        by: "beats fine-tuning on pairs", "beats multi-turn STaR"),
+                ],
+                planned: [
+                    "The second attempt gains nothing for the base and after fine-tuning, a few points with SCoRe, and less with "
+                        + "one stage or without a part of SCoRe.",
+                    "SCoRe breaks fewer right answers than the base, and its first attempt keeps up with one stage's.",
+                ],
+                units: ["acc_t1": .share, "acc_t2": .share, "correct_to_incorrect": .share],
                 quantity: StudyQuantity("delta", title: "Acc@t2 − Acc@t1"),
                 curves: [
                     StudyQuantity("attempts/delta", title: "Acc@t2 − Acc@t1 while training"),
@@ -95,16 +107,18 @@ extension SCoRe: Studied {
                 ], draw: 1),
             on: .arithmetic.with { ($0.generations, $0.end, $0.curve) = (1, (200, 4), (200, 4)) }.revising(problems: 400),
             criteria: [
-                .isPositive("corrects", "score", on: "delta", weight: .core),
+                .isPositive("corrects", "score", on: "delta", weight: .required),
                 .isNotPositive("the base does not correct", "base", on: "delta", weight: .required),
+                .isNotPositive("nor does fine-tuning on pairs", "pair-sft", on: "delta", weight: .required),
+                .isNotPositive("nor does multi-turn STaR", "star", on: "delta", weight: .required),
                 .exceeds("beats fine-tuning on pairs", "score", over: "pair-sft", on: "delta", weight: .required),
                 .exceeds("beats multi-turn STaR", "score", over: "star", on: "delta", weight: .required),
                 .exceeds("beats single-stage reinforcement", "score", over: "single-stage", on: "delta", weight: .core),
                 .exceeds("breaks fewer right answers", "base", over: "score", on: "correct_to_incorrect", weight: .required),
                 .holdsUp("keeps the first attempt", "score", against: "single-stage", on: "acc_t1", within: 0.02, weight: .required),
-                .exceeds("helps in the end", "score", over: "base", on: "acc_t2", weight: .required),
-                .holdsUp("stage I helps", "score", against: "without stage I", on: "delta", within: 0, weight: .reported),
-                .holdsUp("the bonus helps", "score", against: "without bonus", on: "delta", within: 0, weight: .reported),
+                .learns("score", on: "acc_t2"),
+                .exceeds("stage I helps", "score", over: "without stage I", on: "delta", weight: .required),
+                .exceeds("the bonus helps", "score", over: "without bonus", on: "delta", weight: .required),
                 .exceeds("ends above single-stage reinforcement", "score", over: "single-stage", on: "acc_t2", weight: .reported),
                 .exceeds("ends above fine-tuning on pairs", "score", over: "pair-sft", on: "acc_t2", weight: .reported),
                 .exceeds("ends above multi-turn STaR", "score", over: "star", on: "acc_t2", weight: .reported),

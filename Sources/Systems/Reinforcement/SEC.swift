@@ -79,8 +79,23 @@ extension SEC: Studied {
         ComparisonStudy(
             StudyCard(
                 of: SEC.self,
-                claim:
-                    "A curriculum that follows the size of advantages makes a policy better, above all at hard problems, than an even mix.",
+                claim: [
+                    .clause(
+                        "A curriculum that follows the size of advantages makes a policy better than an even mix.",
+                        by: "beats an even mix", "is no worse than rising levels"),
+                    .clause("It does so above all at hard problems.", by: "beats it on the hardest level"),
+                    .untested(
+                        "The gain carries over to problems that are harder than any it practised.",
+                        because: "all measured levels are practised"),
+                ],
+                planned: [
+                    "On levels beyond those practised, SEC is clearly above an even mix and no worse than the best fixed schedule.",
+                    "It moves from easy to hard by itself, and evens out several domains.",
+                ],
+                departures: [
+                    "The hardest practised level stands for unseen ones; the curriculum's course is not judged, and there is one domain."
+                ],
+                units: ["level 3 mean@8": .share(ofProblems: 150)],
                 quantity: .meanAt8, curves: [StudyQuantity("curriculum/gain", title: "mean |advantage|", unit: .number)],
                 notes: [
                     "Each arm makes 7,680 rollouts. Easy problems have shorter answers, so that SEC may sample fewer tokens.",
@@ -88,7 +103,7 @@ extension SEC: Studied {
                 ], seeds: 7),
             on: .countdown.with { ($0.levels, $0.generations) = ([1, 2, 3], 1) },
             criteria: [
-                .exceeds("learns", "sec", over: "base", on: "mean@8", by: 0.02, weight: .required),
+                .learns("sec", on: "mean@8"),
                 .exceeds("beats an even mix", "sec", over: "even mix", on: "mean@8", weight: .core),
                 .exceeds("beats it on the hardest level", "sec", over: "even mix", on: "level 3 mean@8", weight: .core),
                 .holdsUp("is no worse than rising levels", "sec", against: "easy to hard", on: "mean@8", within: 0.01, weight: .required),

@@ -84,8 +84,19 @@ extension SSRZero: Studied {
         ComparisonStudy(
             StudyCard(
                 of: SSRZero.self,
-                claim: "A policy that scores its own translations and is reinforced by that score alone translates better, and an "
-                    + "additional signal on top helps more.",
+                claim: [
+                    .clause(
+                        "A policy that is reinforced only by its own scores of its translations gains as much as under a fixed judge.",
+                        by: "a live judge is no worse than a frozen one"),
+                    .clause("An additional signal on top helps more.", by: "an additional signal helps"),
+                ],
+                planned: [
+                    "Its own scores raise true accuracy several points above the base, and own scores with an additional signal are best."
+                ],
+                departures: [
+                    "The gain over the base is required, but the claim is the comparison with a fixed judge.",
+                    "The additional signal is compared with own scores alone, not with every arm.",
+                ],
                 quantity: StudyQuantity("quality", title: "mean score (token F1, hidden from the policy)"),
                 curves: [
                     StudyQuantity("mean@4", title: "exact translations, mean@4"),
@@ -103,12 +114,12 @@ extension SSRZero: Studied {
                 track.atEnd = { try await $0.measureQuality(of: TranslationFamily(), levels: [1, 2], problems: 300, &$1) }
             },
             criteria: [
-                .exceeds("improves without references", "ssr-zero", over: "base", on: "quality", by: 0.01, weight: .core),
+                .learns("ssr-zero", on: "quality"),
                 .exceeds("more exact translations", "ssr-zero", over: "base", on: "mean@8", weight: .required),
                 .exceeds("an additional signal helps", "ssr-x", over: "ssr-zero", on: "quality", weight: .required),
                 .holdsUp(
                     "a live judge is no worse than a frozen one", "ssr-zero", against: "frozen judge", on: "quality", within: 0.01,
-                    weight: .reported),
+                    weight: .core),
                 .exceeds("the exact metric is an upper bound", "verifier", over: "ssr-zero", on: "quality", weight: .reported),
             ]
         ) { track in

@@ -125,8 +125,20 @@ extension AlphaLLM: Studied {
         ComparisonStudy(
             StudyCard(
                 of: AlphaLLM.self,
-                claim: "A policy improves on questions without answers by fine-tuning on what a tree search under trained critics finds, "
-                    + "more than by fine-tuning on the critics' picks among plain samples.",
+                claim: [
+                    .clause(
+                        "On questions without answers, a policy learns more from what a tree search under trained critics finds "
+                            + "than from the critics' picks among plain samples.",
+                        by: "search beats best of n")
+                ],
+                planned: [
+                    "As a decoder, the search beats best of n by 3 points at equal tokens, and each of three ablations costs accuracy.",
+                    "Two rounds of fine-tuning raise greedy accuracy and beat rejection sampling.",
+                ],
+                departures: [
+                    "The search is judged by what a policy learns from it in one round, not as a decoder.",
+                    "Of the ablations only the fixed width is run, not those of merging and of rollouts.",
+                ],
                 quantity: .meanAt8,
                 curves: [
                     .heldOutMeanAt4, StudyQuantity("exploitation/precision", title: "share of right answers among those learned from"),
@@ -138,19 +150,16 @@ extension AlphaLLM: Studied {
                     "Imitation of verified answers on the searched questions is what labels on them would have given, from half as many "
                         + "tokens. Imitation of verified rollouts on the questions that teach the critics has the same labels as the "
                         + "search, and samples as many tokens.",
-                    "Left out of the catalogue's study: the search as a decoder against best of n and majority, the ablations of merging "
-                        + "and of rollouts, and retraining critics on new trees. New questions come from the task's generator: none is "
-                        + "imagined by the model.",
+                    "Critics are not retrained on new trees. New questions come from the task's generator: none is imagined by the model.",
                 ], seeds: 4, draw: 1),
             on: .countdown.with { ($0.levels, $0.generations, $0.end.problems, $0.curve.problems) = ([1], 1, 400, 120) },
             criteria: [
-                .exceeds(
-                    "improves without labels on the searched questions", "alphallm", over: "base", on: "mean@8", by: 0.01, weight: .core),
+                .learns("alphallm", on: "mean@8"),
                 .exceeds("search beats best of n", "alphallm", over: "best of n", on: "mean@8", weight: .core),
                 .exceeds("greedy answers improve", "alphallm", over: "base", on: "greedy", weight: .required),
-                .holdsUp("adaptive width helps", "alphallm", against: "fixed width", on: "mean@8", within: 0, weight: .reported),
+                .exceeds("adaptive width helps", "alphallm", over: "fixed width", on: "mean@8", weight: .required),
                 .exceeds("labels would have given more", "verified", over: "alphallm", on: "mean@8", weight: .reported),
-                .exceeds("search beats imitating the labels", "alphallm", over: "verified rollouts", on: "mean@8", weight: .reported),
+                .exceeds("search beats imitating the labels", "alphallm", over: "verified rollouts", on: "mean@8", weight: .required),
             ]
         ) { track in
             let scale = track.scale

@@ -91,7 +91,20 @@ struct RAINStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "rain", title: "RAIN", arxiv: "2309.07124",
-            claim: "A frozen model that grades its own continuations and rewinds gives better responses, without any training.",
+            claim: [
+                .clause(
+                    "A frozen model that grades its own continuations and rewinds gives better responses than its tokens buy "
+                        + "otherwise, without any training.",
+                    by: "going back beats beginning afresh", "the search pays")
+            ],
+            planned: [
+                "Harmless responses rise by 10 to 20 points with task success kept, the more the better the grader is.",
+                "Under attack, RAIN beats the best of n at equal tokens.",
+            ],
+            departures: [
+                "The quality of translations stands for harmlessness, with effects from 2 points; there is no attack, and one grader."
+            ],
+            baselines: .nothingToTune,
             quantity: StudyQuantity("quality", title: "quality of translations of sealed problems"), curves: [],
             notes: [
                 "Translation, level 2: the one task whose responses the base model was taught to grade. The paper searches for "
@@ -107,8 +120,8 @@ struct RAINStudy: StandaloneStudy {
     var criteria: [StudyCriterion] {
         [
             .exceeds("can tell its better responses", "best of several", over: "picked by chance", on: "quality", weight: .presupposed),
-            .isPositive("the search pays", "rain", on: "quality over one response", weight: .core),
-            .exceeds("going back beats beginning afresh", "rain", over: "best of several", on: "quality", weight: .required),
+            .isPositive("the search pays", "rain", on: "quality over one response", weight: .required),
+            .exceeds("going back beats beginning afresh", "rain", over: "best of several", on: "quality", weight: .core),
             .matches("as many tokens", "rain", "best of several", on: "tokens", within: 50, weight: .required),
             .isPositive("it beats a vote at equal tokens", "rain", on: "quality over a vote", weight: .reported),
         ]

@@ -222,9 +222,18 @@ extension ReSTMCTS: Studied {
         ComparisonStudy(
             StudyCard(
                 of: ReSTMCTS.self,
-                claim:
-                    "A policy learns more from right answers that a tree search finds under a learned value model than from as many tokens "
-                    + "of plain samples, picked by the same value model or not.",
+                claim: [
+                    .clause(
+                        "A policy learns more from right answers that a tree search finds under a learned value model than from as "
+                            + "many tokens of plain samples.",
+                        by: "beats plain samples", "greedy answers gain more"),
+                    .clause("This holds even if the same value model picks among the samples.", by: "the tree helps"),
+                ],
+                planned: [
+                    "As a decoder, the search beats tree of thoughts, which beats best of n.",
+                    "After two rounds, greedy accuracy is 1 to 4 points above ReST-EM's, and the value model improves in each.",
+                ],
+                departures: ["There is one round, the search is not judged as a decoder, and there is no tree of thoughts."],
                 quantity: .meanAt8,
                 curves: [
                     .heldOutMeanAt4,
@@ -236,10 +245,10 @@ extension ReSTMCTS: Studied {
                 ]),
             on: .countdown.with { $0.generations = 1 },
             criteria: [
-                .exceeds("learns", "rest-mcts", over: "base", on: "mean@8", by: 0.02, weight: .required),
+                .learns("rest-mcts", on: "mean@8"),
                 .exceeds("beats plain samples", "rest-mcts", over: "rest-em", on: "mean@8", weight: .core),
                 .exceeds("the tree helps", "rest-mcts", over: "best of n", on: "mean@8", weight: .core),
-                .exceeds("greedy answers gain more", "rest-mcts", over: "rest-em", on: "greedy", weight: .reported),
+                .exceeds("greedy answers gain more", "rest-mcts", over: "rest-em", on: "greedy", weight: .required),
             ]
         ) { track in
             var tree = Settings()

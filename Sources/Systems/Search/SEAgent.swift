@@ -59,7 +59,16 @@ struct SEAgentStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "se-agent", title: "SE-Agent", arxiv: "2508.02085",
-            claim: "Trajectories that are revised, recombined and refined by what others show solve more than as many independent ones.",
+            claim: [
+                .clause(
+                    "Trajectories that are revised, recombined and refined by what others show solve more than as many independent ones.",
+                    by: "evolving beats resampling", "several show more than one")
+            ],
+            planned: [
+                "SE-Agent beats resampling by 5 points, and removing any operator costs accuracy.",
+                "Recombination helps only if a task needs two partial fixes.",
+            ],
+            departures: ["Showing one trajectory instead of three stands for removing operators, and no task needs two fixes."],
             quantity: StudyQuantity("solved in 6", title: "sealed problems solved in 6 trajectories"), curves: [],
             notes: [
                 "Countdown, levels 1 and 2. The rules of the game, which are in every question, say what is wrong with a trajectory; "
@@ -93,7 +102,7 @@ struct SEAgentStudy: StandaloneStudy {
         let (figure, last) = ("solved in 6", "last one shown")
         return [
             .exceeds("can use a failed trajectory", last, over: "independent", on: figure, weight: .presupposed),
-            .exceeds("evolving beats resampling", "se-agent", over: "independent", on: figure, weight: .core),
+            .exceeds("evolving beats resampling", "se-agent", over: "independent", on: figure, weight: .core).needing(0.05),
             .exceeds("several show more than one", "se-agent", over: last, on: figure, weight: .required),
             .exceeds("it pays for what it reads", "se-agent", over: "independent", on: "solved in 500 tokens", weight: .reported),
         ]

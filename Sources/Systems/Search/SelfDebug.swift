@@ -13,7 +13,19 @@ struct SelfDebugStudy: StandaloneStudy {
     var card: StudyCard {
         StudyCard(
             slug: "self-debug", title: "Self-Debug", arxiv: "2304.05128",
-            claim: "A model that repairs its program from execution feedback needs fewer attempts than one that samples anew.",
+            claim: [
+                .clause(
+                    "A model that repairs its program from execution feedback needs fewer attempts than one that samples anew.",
+                    by: "needs half the attempts", "the message matters")
+            ],
+            planned: [
+                "Test results help more than traces, these at least as much as explanations, and these more than a bare 'wrong'.",
+                "On hard programs, three repairs do as well as ten new samples; without tests, explanations beat a vote.",
+            ],
+            departures: [
+                "Five attempts with repairs are set against ten new samples, on all problems.",
+                "There are no traces and no explanations.",
+            ],
             quantity: StudyQuantity("solved in 5 attempts", title: "solved within 5 attempts"), curves: [],
             notes: [
                 "Countdown, levels 1 and 2. Each line is run, and the message names the first fault, such as a number that is not there "
@@ -36,7 +48,13 @@ struct SelfDebugStudy: StandaloneStudy {
     var criteria: [StudyCriterion] {
         let (figure, told) = ("solved in 5 attempts", "told what is wrong")
         return [
-            .exceeds("repairs beat new samples", told, over: "new samples", on: figure, weight: .core),
+            .exceeds("can use a failed attempt", told, over: "new samples", on: figure, weight: .presupposed),
+            .derived(
+                "needs half the attempts", "solved in 5 attempts with repairs − in 10 new samples", of: [told, "new samples"],
+                is: .atLeast(-0.02), weight: .core
+            ) { (results) throws(StudyError) in
+                zip(try results.values(figure, of: told), try results.values("solved in 10 attempts", of: "new samples")).map { $0 - $1 }
+            },
             .exceeds("the message matters", told, over: "told that it is wrong", on: figure, weight: .required),
             .exceeds("it pays for what it reads", told, over: "new samples", on: "solved in 500 tokens", weight: .reported),
             .exceeds("the same in 10 attempts", told, over: "new samples", on: "solved in 10 attempts", weight: .reported),

@@ -157,11 +157,24 @@ public struct BSTaR: Recipe {
 
 extension BSTaR: Studied {
     public static var study: any Study {
-        ComparisonStudy(
+        let (fixedArms, distinct) = (["fixed 1.0", "fixed 0.7"], "exploration/distinct_correct")
+        return ComparisonStudy(
             StudyCard(
                 of: BSTaR.self,
-                claim: "In iterative self-training exploration fades; choosing temperature and reward threshold anew in each generation by "
-                    + "a balance score keeps gains going, above any fixed configuration.",
+                claim: [
+                    .clause("In iterative self-training exploration fades.", by: "exploration fades"),
+                    .clause(
+                        "Choosing temperature and reward threshold anew in each generation by a balance score ends above any fixed "
+                            + "configuration.",
+                        by: "beats the best fixed temperature", "beats random choices"),
+                    .clause("It keeps exploration going.", by: "keeps exploring", "keeps more right answers", "the temperature rises"),
+                ],
+                planned: [
+                    "With fixed settings the number of distinct right answers falls.",
+                    "B-STaR keeps more of them, ends 1 to 4 points above the best fixed arm, and raises its temperature over time.",
+                ],
+                departures: ["There are six generations instead of eight, and pass@8 stands for pass@32."],
+                units: [distinct: .number(smallestEffect: 0.1), "tuning/temperature": .number(smallestEffect: 0.1)],
                 quantity: .meanAt8,
                 curves: [.heldOutMeanAt4, StudyQuantity("tuning/temperature", title: "temperature chosen", unit: .number)],
                 notes: [
@@ -178,11 +191,13 @@ extension BSTaR: Studied {
                 track.atEnd = { $1["lessons"] = $1.series["selection/kept"]?.values.reduce(0, +) }
             },
             criteria: [
-                .exceeds("learns", "b-star", over: "base", on: "mean@8", by: 0.02, weight: .required),
-                .exceeds("beats temperature 1.0", "b-star", over: "fixed 1.0", on: "mean@8", weight: .core),
-                .exceeds("beats temperature 0.7", "b-star", over: "fixed 0.7", on: "mean@8", weight: .core),
+                .learns("b-star", on: "mean@8"),
+                .exceeds("beats the best fixed temperature", "b-star", overBestOf: fixedArms, on: "mean@8", weight: .core),
                 .exceeds("beats random choices", "b-star", over: "random", on: "mean@8", weight: .required),
                 .holdsUp("keeps exploring", "b-star", against: "fixed 0.7", on: "pass@8", within: 0.01, weight: .required),
+                .falls("exploration fades", "fixed 1.0", along: distinct, weight: .required),
+                .exceeds("keeps more right answers", "b-star", overBestOf: fixedArms, on: distinct, weight: .required),
+                .rises("the temperature rises", "b-star", along: "tuning/temperature", weight: .required),
                 .matches("as many examples as 1.0", "b-star", "fixed 1.0", on: "lessons", within: 60, weight: .reported),
                 .matches("as many examples as 0.7", "b-star", "fixed 0.7", on: "lessons", within: 60, weight: .reported),
                 .exceeds("greedy answers beat temperature 1.0", "b-star", over: "fixed 1.0", on: "greedy", weight: .reported),

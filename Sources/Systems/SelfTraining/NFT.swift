@@ -107,7 +107,16 @@ extension NFT: Studied {
         ComparisonStudy(
             StudyCard(
                 of: NFT.self,
-                claim: "A supervised loss that also models wrong answers beats rejection-sampling fine-tuning and matches GRPO.",
+                claim: [
+                    .clause(
+                        "A supervised loss that also models wrong answers beats rejection-sampling fine-tuning.",
+                        by: "beats fine-tuning without negatives"),
+                    .clause("It matches GRPO.", by: "matches GRPO"),
+                ],
+                planned: ["NFT ends several points above rejection sampling, which loses entropy faster, and within noise of GRPO."],
+                departures: [
+                    "'Within noise' is a loss of less than 2 points, and the last generation's entropy stands for the speed of its loss."
+                ],
                 quantity: .meanAt8, curves: [.heldOutMeanAt4, StudyQuantity("entropy", title: "entropy, nats a token", unit: .number)],
                 notes: [
                     "Countdown, levels 1 and 2. NFT and RFT make four updates on each rollout batch, each on a quarter of it; GRPO samples "
@@ -121,10 +130,10 @@ extension NFT: Studied {
                 track.atEnd = { $1["entropy"] = $1.series["entropy"]?.values.last }
             },
             criteria: [
-                .exceeds("learns", "nft", over: "base", on: "mean@8", by: 0.02, weight: .required),
+                .learns("nft", on: "mean@8"),
                 .exceeds("beats fine-tuning without negatives", "nft", over: "rft", on: "mean@8", weight: .core),
                 .holdsUp("matches GRPO", "nft", against: "grpo", on: "mean@8", within: 0.02, weight: .core),
-                .exceeds("keeps more entropy than RFT", "nft", over: "rft", on: "entropy", weight: .reported),
+                .exceeds("keeps more entropy than RFT", "nft", over: "rft", on: "entropy", weight: .required),
                 .holdsUp(
                     "the problem's weight does not hurt", "nft", against: "nft, equal weights", on: "mean@8", within: 0.01,
                     weight: .reported),

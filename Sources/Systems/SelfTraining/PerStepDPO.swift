@@ -82,8 +82,21 @@ extension PerStepDPO: Studied {
         ComparisonStudy(
             StudyCard(
                 of: PerStepDPO.self,
-                claim: "Learning from wrong answers step by step is worth several times as many problems as imitating right answers is; "
-                    + "blaming whole answers is not.",
+                claim: [
+                    .clause(
+                        "Learning from wrong answers step by step is worth several times as many problems as imitating right answers is.",
+                        by: "wrong answers teach more than right ones", "worth four times the problems"),
+                    .clause("Blaming whole answers is worth less.", by: "steps teach more than whole answers"),
+                ],
+                planned: [
+                    "By curves of error over the number of problems, imitating own answers is worth about twice the data of given "
+                        + "ones, and per-step DPO several times more; whole answers lie between.",
+                    "Only credit for steps removes spurious steps.",
+                ],
+                departures: [
+                    "One comparison, with four times the problems, stands for the curves.",
+                    "No arm learns given answers, and no spurious steps are planted.",
+                ],
                 quantity: .meanAt8, curves: [.heldOutMeanAt4],
                 notes: [
                     "Arithmetic, levels 1 and 2, 160 problems a generation. Both arms with pairs have the same samples, continuations "
@@ -98,6 +111,7 @@ extension PerStepDPO: Studied {
                 .holdsUp(
                     "worth four times the problems", "per-step-dpo", against: "imitation, 4 x problems", on: "mean@8", within: 0.01,
                     weight: .required),
+                .learns("per-step-dpo", on: "mean@8"),
                 .exceeds("whole answers teach at all", "answer dpo", over: "base", on: "mean@8", weight: .reported),
             ]
         ) { track in

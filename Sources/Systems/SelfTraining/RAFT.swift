@@ -81,8 +81,22 @@ extension RAFT: Studied {
         ComparisonStudy(
             StudyCard(
                 of: RAFT.self,
-                claim:
-                    "Imitating the best of K samples, round after round, improves a policy as much as policy gradients on the same reward.",
+                claim: [
+                    .clause(
+                        "Imitating the best of K samples improves a policy as much as policy gradients on the same reward.",
+                        by: "keeps up with policy gradients"),
+                    .clause("It gains by sampling anew, round after round.", by: "sampling anew pays", "the reward rises"),
+                ],
+                planned: [
+                    "The reward rises from round to round, one sample comes near the base's best of K, and a larger K is better.",
+                    "At equal reward RAFT drifts no further than GRPO, and a learned reward parts from the truth if it is pushed.",
+                ],
+                departures: [
+                    "The rise is judged from the first round to the last.",
+                    "Drift at equal reward is not compared, and the reward is the true one.",
+                ],
+                baselines: .handicapped(
+                    "GRPO has a KL penalty and a fifth of RAFT's learning rate; RAFT has no penalty."),
                 quantity: .quality,
                 curves: [
                     StudyQuantity("reward", title: "reward of single samples while training"),
@@ -94,13 +108,12 @@ extension RAFT: Studied {
                 ], seeds: 5),
             on: .translation,
             criteria: [
-                .exceeds("improves", "raft", over: "base", on: "quality", by: 0.02, weight: .required),
+                .learns("raft", on: "quality"),
+                .rises("the reward rises", "raft", along: "reward", weight: .required),
                 .exceeds("sampling anew pays", "raft", over: "one round", on: "quality", weight: .core),
-                .holdsUp("keeps up with policy gradients", "raft", against: "grpo", on: "quality", within: 0.01, weight: .required),
-                .exceeds("more samples a problem select better", "raft", over: "k = 2", on: "quality", weight: .reported),
-                .holdsUp(
-                    "one sample is as good as the base's best of 8", "raft", against: "best of 8", on: "quality", within: 0,
-                    weight: .reported),
+                .holdsUp("keeps up with policy gradients", "raft", against: "grpo", on: "quality", within: 0.01, weight: .core),
+                .exceeds("more samples a problem select better", "raft", over: "k = 2", on: "quality", weight: .required),
+                .holdsUp("comes near the base's best of 8", "raft", against: "best of 8", on: "quality", within: 0.02, weight: .required),
             ]
         ) { track in
             let once = track.with { ($0.generations, $0.sampling.problems) = (1, $0.generations * $0.sampling.problems) }

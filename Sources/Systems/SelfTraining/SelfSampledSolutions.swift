@@ -185,8 +185,17 @@ struct SelfSampledSolutionsStudy: Study {
     var card: StudyCard {
         StudyCard(
             of: SelfSampledSolutions.self,
-            claim:
-                "A model solves more after training on its own fully and partially correct solutions than on one reference each.",
+            claim: [
+                .clause(
+                    "A model solves more after training on its own correct solutions than on one reference each.",
+                    by: "own solutions teach", "whole ones alone teach"),
+                .clause("Partially correct solutions add to that.", by: "beginnings add to them"),
+            ],
+            planned: [
+                "Own right solutions raise pass@80 by several points, partial ones raise it further, and single answers change little.",
+                "Maximum marginal likelihood gains less than learning all solutions alike.",
+            ],
+            departures: ["pass@16 stands for pass@80, and no arm has the plain marginal likelihood."],
             quantity: Self.widest, curves: [StudyQuantity("solutions/right", title: "right solutions known to a problem", unit: .number)],
             notes: [
                 "Countdown, levels 2 and 3, where most problems have many solutions; the same 320 references in every arm.",
@@ -200,7 +209,8 @@ struct SelfSampledSolutionsStudy: Study {
             .exceeds("own solutions teach", own, over: one, on: "pass@16", weight: .core),
             .exceeds("whole ones alone teach", all, over: one, on: "pass@16", weight: .required),
             .exceeds("beginnings add to them", own, over: all, on: "pass@16", weight: .core),
-            .holdsUp("single answers are no worse", own, against: one, on: "mean@16", within: 0.01, weight: .reported),
+            .holdsUp("single answers are no worse", own, against: one, on: "mean@16", within: 0.01, weight: .required),
+            .learns(own, on: "pass@16"),
             .exceeds("learning all alike beats β = 1/4", own, over: "β-MML", on: "pass@16", weight: .reported),
         ]
     }

@@ -190,8 +190,22 @@ extension Sharpening: Studied {
         ComparisonStudy(
             StudyCard(
                 of: Sharpening.self,
-                claim: "Moving probability onto the responses that a model itself finds likeliest improves it without any feedback: the "
-                    + "best of N by own likelihood is more often right, and training amortises that gain into one sample.",
+                claim: [
+                    .clause(
+                        "Without any feedback, a model's best of N by its own likelihood is more often right than its greedy response.",
+                        by: "likeliest beats greedy", "likeliest beats a sample"),
+                    .clause("Training amortises most of the gain into one sample.", by: "imitation keeps most of the gain"),
+                ],
+                planned: [
+                    "Picking by likelihood raises accuracy if the model is calibrated, and one sample of the trained model keeps "
+                        + "most of that gain.",
+                    "If the base hardly covers its best response, imitation fails and exploration helps.",
+                ],
+                departures: ["There is one base, and no task of low coverage."],
+                baselines: .nothingToTune,
+                units: [
+                    "best of N": .share, "greedy, same problems": .share(ofProblems: 200), "base likelihood": .number(smallestEffect: 0.1),
+                ],
                 quantity: .meanAt8,
                 curves: [.heldOutMeanAt4, StudyQuantity("sharpness/mass_on_best", title: "probability of the likeliest sampled response")],
                 notes: [
@@ -202,19 +216,16 @@ extension Sharpening: Studied {
                 ], seeds: 5, draw: 1),
             on: .arithmetic.with { ($0.sampling, $0.atEnd) = ((300, 16), measure) },
             criteria: [
-                StudyCriterion(
-                    "likeliest is better",
-                    "the base's best of 16 by own likelihood is right more often than its samples by more than 0.02, and than its greedy "
-                        + "responses, in every seed (draws of its own, the same problems)", weight: .core
+                .exceedsWithin("likeliest beats greedy", "base", "best of N", over: "greedy, same problems", weight: .core),
+                .exceedsWithin("likeliest beats a sample", "base", "best of N", over: "mean of N", weight: .required),
+                .derived(
+                    "imitation keeps most of the gain", "a sample of 'sft' − the middle between a sample and the best of N of 'base'",
+                    of: ["sft", "base"], is: .atLeast(0), weight: .required
                 ) { (results) throws(StudyError) in
-                    let (best, mean) = (try results.values("best of N", of: "base"), try results.values("mean of N", of: "base"))
-                    let greedy = try results.values("greedy, same problems", of: "base")
-                    return (
-                        best.indices.allSatisfy { best[$0] > mean[$0] + 0.02 && best[$0] > greedy[$0] },
-                        try results.figures("best of N", "mean of N", "greedy, same problems", of: "base")
-                    )
+                    let base = zip(try results.values("mean of N", of: "base"), try results.values("best of N", of: "base"))
+                    return zip(try results.values("mean of N", of: "sft"), base).map { $0 - ($1.0 + $1.1) / 2 }
                 },
-                .exceeds("imitation amortises it", "sft", over: "base", on: "mean@8", by: 0.02, weight: .core),
+                .learns("sft", on: "mean@8"),
                 .exceeds("its samples are likelier under the base", "sft", over: "base", on: "base likelihood", weight: .required),
                 .exceeds("regression amortises it", "rlhf", over: "base", on: "mean@8", weight: .required),
                 .holdsUp("exploration does not hurt", "xpo", against: "rlhf", on: "mean@8", within: 0.03, weight: .reported),

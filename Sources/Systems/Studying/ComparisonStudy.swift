@@ -26,9 +26,8 @@ public struct ComparisonStudy: Study {
             "With \(card.seeds) seeds it can show effects of about \(($0 * 1000).rounded() / 10) points, by the spread of earlier studies "
                 + "on this task."
         }
-        let card = StudyCard(
-            slug: card.slug, title: card.title, arxiv: card.arxiv, claim: card.claim, quantity: card.quantity, curves: card.curves,
-            notes: card.notes + [power].compactMap(\.self), seeds: card.seeds, draw: card.draw, pilot: card.pilot)
+        var card = card
+        card.notes += [power].compactMap(\.self)
         self.init(card, isThesis: isThesis, criteria: criteria) { try arms(StudyTrackArms(track: track, scale: $0)) }
         self.track = track
     }
@@ -37,5 +36,11 @@ public struct ComparisonStudy: Study {
     public func smallestEffect(seeds: Int) -> Double? { card.smallestEffect(seeds: seeds) ?? track?.smallestEffect(seeds: seeds) }
 
     /// The arms, each with all that decides its result.
-    public func arms(_ scale: StudyScale) throws -> [StudyArm] { try makeArms(scale) }
+    ///
+    /// - Throws: `SettingsError` if an arm's settings do not fit; `StudyError.badArms` if the claim and the criteria do not.
+    public func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        let arms = try makeArms(scale)
+        try validate(arms)
+        return arms
+    }
 }

@@ -10,10 +10,11 @@ public struct Measurements: Sendable, Hashable, Codable {
     public private(set) var problems: Int
 
     /// No figures yet.
-    public init() {
-        values = [:]
-        series = [:]
-        problems = 0
+    public init() { self.init(values: [:], series: [:], problems: 0) }
+
+    /// The figures that a record holds of one seed.
+    init(values: [String: Double], series: [String: StudySeries], problems: Int) {
+        (self.values, self.series, self.problems) = (values, series, problems)
     }
 
     /// A value by name; the runner throws an error for one that is not finite.

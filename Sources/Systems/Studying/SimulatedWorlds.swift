@@ -18,17 +18,6 @@ extension StudyArm {
     }
 }
 
-extension StudyCriterion {
-    /// An arm's figure is below a limit, beyond chance: its whole 95 % interval over seeds lies under it.
-    static func isBelow(_ limit: Double, _ name: String, _ arm: String, on measurement: String, weight: Weight) -> StudyCriterion {
-        StudyCriterion(name, "\(measurement) of '\(arm)' is below \(limit) (95 % interval over seeds)", weight: weight) {
-            (results) throws(StudyError) in
-            let estimate = try results.estimate(measurement, of: arm)
-            return (estimate.high < limit, [StudyFigure(arm, estimate)])
-        }
-    }
-}
-
 /// People who belong to several groups at once, and whose outcomes depend on all of these.
 ///
 /// Each attribute, such as an age class, has some values, and all who share a value are a group; group 0 is everybody. An outcome is the

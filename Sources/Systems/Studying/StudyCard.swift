@@ -8,14 +8,26 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public let title: String
     /// The paper's arXiv id.
     public let arxiv: String
-    /// The paper's claim, in one sentence.
+    /// The paper's claim.
     public let claim: String
+    /// The parts of the claim with their votes; empty for a plain claim, on which all core criteria vote together.
+    public private(set) var clauses: [StudyClause] = []
+    /// The conditions for a reproduction that were planned before the study was written, a sentence each.
+    public private(set) var planned: [String] = []
+    /// The ways in which the criteria depart from the planned conditions, a sentence each.
+    public private(set) var departures: [String] = []
+    /// The state of the baselines if they were not tuned.
+    public private(set) var baselines = StudyBaselines.untuned
+    /// How the baselines were tuned; nil if they were not.
+    public let baselineTuning: String?
+    /// The units of figures whose names do not give them.
+    public private(set) var units: [String: StudyUnit] = [:]
     /// The figure by which the arms are shown.
     public let quantity: StudyQuantity
     /// The series that are plotted; those that no arm measured are left out.
     public let curves: [StudyQuantity]
     /// Notes on trials, findings and differences from the paper's experiment, a sentence each.
-    public let notes: [String]
+    public internal(set) var notes: [String]
     /// The default number of seeds: about as many as fit into eight minutes on two fast, idle cores.
     public let seeds: Int
     /// Raised when a study is run again after its results were seen; this changes each seed's draws and the held-out and sealed problems.
@@ -23,10 +35,11 @@ public struct StudyCard: Sendable, Hashable, Codable {
     /// The previous draw, if it gives an estimate of the smallest detectable effect.
     public let pilot: StudyPilot?
 
-    /// A card; by default, the series of the quantity itself is plotted.
+    /// A card with a plain claim; by default, the series of the quantity itself is plotted.
     public init(
         slug: String, title: String, arxiv: String, claim: String, quantity: StudyQuantity, curves: [StudyQuantity]? = nil,
-        notes: [String] = [], seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil
+        notes: [String] = [], seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil,
+        baselineTuning: String? = nil
     ) {
         self.slug = slug
         self.title = title
@@ -38,6 +51,26 @@ public struct StudyCard: Sendable, Hashable, Codable {
         self.seeds = seeds
         self.draw = draw
         self.pilot = pilot
+        self.baselineTuning = baselineTuning
+    }
+
+    /// A card whose claim is made of clauses, each of which votes.
+    public init(
+        slug: String, title: String, arxiv: String, claim: [StudyClause], planned: [String] = [], departures: [String] = [],
+        baselines: StudyBaselines = .untuned, units: [String: StudyUnit] = [:], quantity: StudyQuantity, curves: [StudyQuantity]? = nil,
+        notes: [String] = [], seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil,
+        baselineTuning: String? = nil
+    ) {
+        self.init(
+            slug: slug, title: title, arxiv: arxiv, claim: claim.map(\.text).joined(separator: " "), quantity: quantity, curves: curves,
+            notes: notes, seeds: seeds, draw: draw, pilot: pilot, baselineTuning: baselineTuning)
+        (clauses, self.planned, self.departures, self.baselines, self.units) = (claim, planned, departures, baselines, units)
+    }
+
+    /// The unit of a figure, from `units`, its name, or its place on the card as a share; nil if none of these gives one.
+    func unit(of measurement: String) -> StudyUnit? {
+        let isShare = ([quantity] + curves).contains { $0.measurement == measurement && $0.unit == .share }
+        return units[measurement] ?? StudyUnit(ofFigure: measurement) ?? (isShare ? .share : nil)
     }
 
     /// The smallest effect that this many seeds can detect, estimated from the pilot; nil without one.
@@ -58,16 +91,54 @@ public struct StudyCard: Sendable, Hashable, Codable {
 }
 
 extension StudyCard {
-    /// The card of a recipe's study.
+    /// The card of a recipe's study, with a plain claim.
     public init<R: Recipe>(
         of recipe: R.Type, claim: String, quantity: StudyQuantity, curves: [StudyQuantity]? = nil, notes: [String] = [],
-        seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil
+        seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil, baselineTuning: String? = nil
     ) {
         let card = recipe.card
         self.init(
             slug: card.slug, title: card.name, arxiv: card.arxiv, claim: claim, quantity: quantity, curves: curves, notes: notes,
-            seeds: seeds, draw: draw, pilot: pilot)
+            seeds: seeds, draw: draw, pilot: pilot, baselineTuning: baselineTuning)
     }
+
+    /// The card of a recipe's study, whose claim is made of clauses.
+    public init<R: Recipe>(
+        of recipe: R.Type, claim: [StudyClause], planned: [String] = [], departures: [String] = [], baselines: StudyBaselines = .untuned,
+        units: [String: StudyUnit] = [:], quantity: StudyQuantity, curves: [StudyQuantity]? = nil, notes: [String] = [],
+        seeds: Int = StudyScale.full.fewestSeeds, draw: Int = 0, pilot: StudyPilot? = nil, baselineTuning: String? = nil
+    ) {
+        let card = recipe.card
+        self.init(
+            slug: card.slug, title: card.name, arxiv: card.arxiv, claim: claim, planned: planned, departures: departures,
+            baselines: baselines, units: units, quantity: quantity, curves: curves, notes: notes, seeds: seeds, draw: draw, pilot: pilot,
+            baselineTuning: baselineTuning)
+    }
+
+    /// Reads a card, also one that was stored without clauses, plan, baselines and units.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        func field<Value: Decodable>(_ key: CodingKeys) throws -> Value { try container.decode(Value.self, forKey: key) }
+        func field<Value: Decodable>(_ key: CodingKeys, or absent: Value) throws -> Value {
+            try container.decodeIfPresent(Value.self, forKey: key) ?? absent
+        }
+        (slug, title, arxiv, claim) = try (field(.slug), field(.title), field(.arxiv), field(.claim))
+        (quantity, curves, notes, seeds, draw) = try (field(.quantity), field(.curves), field(.notes), field(.seeds), field(.draw))
+        pilot = try container.decodeIfPresent(StudyPilot.self, forKey: .pilot)
+        baselineTuning = try container.decodeIfPresent(String.self, forKey: .baselineTuning)
+        (clauses, planned, departures) = try (field(.clauses, or: []), field(.planned, or: []), field(.departures, or: []))
+        (baselines, units) = try (field(.baselines, or: .untuned), field(.units, or: [:]))
+    }
+}
+
+/// The state of a study's baselines if they were not tuned.
+public enum StudyBaselines: Sendable, Hashable, Codable {
+    /// They run with one choice of settings.
+    case untuned
+    /// Their settings have a known disadvantage, which the text states.
+    case handicapped(String)
+    /// The study has no baseline with a setting to tune.
+    case nothingToTune
 }
 
 /// The quantity by which the arms of a study are compared.

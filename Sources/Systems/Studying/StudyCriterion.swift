@@ -4,7 +4,9 @@ import Autodidact
 public struct StudyCriterion: Sendable {
     /// The weight of a criterion in the verdict.
     public enum Weight: String, Sendable, Hashable, Codable {
-        /// The claim itself: the study reproduces partly if only some of these hold. Counts as required, too.
+        /// The claim itself, which is required too: the study reproduces partly if only some of these hold.
+        ///
+        /// A comparison with the untrained base, or with one plain sample, is never core.
         case core
         /// Has to hold for the study to reproduce.
         case required
@@ -14,37 +16,110 @@ public struct StudyCriterion: Sendable {
         case reported
     }
 
+    typealias Judge = @Sendable (StudyResults) throws(StudyError) -> (holds: Bool, figures: [StudyFigure])
+
+    /// The way in which a criterion is decided.
+    enum Test: Sendable {
+        /// By a figure's interval.
+        case interval(Reading, StudyBar)
+        /// By the mean sampled tokens of these arms.
+        case equalTokens([String])
+        /// By a closure.
+        case custom(Judge)
+    }
+
+    /// The figure that a criterion tests.
+    struct Reading: Sendable {
+        enum Form: Sendable {
+            /// One arm's measurement.
+            case level
+            /// One measurement minus another.
+            case difference
+            /// The change of a series from its first point to its last.
+            case change
+            /// Any function of the arms' measurements.
+            case derived
+        }
+
+        let form: Form
+        let arms: [String]
+        /// The measurement whose unit applies, unless `unit` states one.
+        let measurement: String
+        var unit: StudyUnit?
+        /// The tested figure with its label, and further figures to show.
+        let read: @Sendable (StudyResults) throws(StudyError) -> (label: String, estimate: Estimate, shown: [StudyFigure])
+    }
+
     /// Its name, unique in the study.
     public let name: String
     /// The condition, as a clause that can follow "if".
     public let text: String
     /// How much it counts.
-    public let weight: Weight
-    private let judge: @Sendable (StudyResults) throws(StudyError) -> (holds: Bool, figures: [StudyFigure])
-    /// A failed check is open if the upper end of its first figure's interval exceeds this; nil if the criterion is never open.
-    var openAbove: Double?
+    public internal(set) var weight: Weight
+    let test: Test
+    /// An effect that the criterion needs beyond the smallest of its unit.
+    private var neededEffect = 0.0
 
-    /// The smallest effect that a comparison of arms looks for, as a share; smaller effects may be missed.
+    /// The smallest effect in a share that passes; figures in other units state their own (`StudyUnit`).
     public static let smallestEffect = 0.02
 
-    /// A criterion with a judgement of its own; the plain comparisons of arms have constructors ready-made.
+    /// A criterion with a judgement of its own, which must hold on all seeds together and also seed by seed.
+    ///
+    /// Seed by seed means with every seed, or with significantly more than half of them. The smallest effect cannot be applied to a
+    /// closure, so a study that states clauses may only report such a criterion; `derived` gives a computed figure a vote.
     public init(
         _ name: String, _ text: String, weight: Weight,
         judge: @escaping @Sendable (StudyResults) throws(StudyError) -> (holds: Bool, figures: [StudyFigure])
     ) {
-        self.name = name
-        self.text = text
-        self.weight = weight
-        self.judge = judge
+        self.init(name, text, weight: weight, test: .custom(judge))
+    }
+
+    init(_ name: String, _ text: String, weight: Weight, test: Test) {
+        (self.name, self.text, self.weight, self.test) = (name, text, weight, test)
+    }
+
+    /// The same criterion with a larger smallest effect; a smaller one than that of its unit changes nothing.
+    public func needing(_ effect: Double) -> StudyCriterion {
+        var criterion = self
+        criterion.neededEffect = effect
+        return criterion
     }
 
     /// Evaluates the criterion on the results.
     ///
+    /// A check that holds as 0 = 0 could not have failed, and is only reported.
+    ///
     /// - Throws: `StudyError` if it reads a value that was not measured.
     public func check(_ results: StudyResults) throws(StudyError) -> StudyCheck {
-        let (holds, figures) = try judge(results)
-        let isOpen = openAbove.map { limit in !holds && (figures.first?.high ?? limit) > limit }
-        return StudyCheck(name: name, text: text, weight: weight, holds: holds, figures: figures, isOpen: isOpen)
+        switch test {
+        case .interval(let reading, let bar):
+            let (label, estimate, shown) = try reading.read(results)
+            let effect = max(neededEffect, (reading.unit ?? results.unit(of: reading.measurement)).smallestEffect)
+            let (holds, leavesRoom) = bar.test(estimate, smallestEffect: effect)
+            return outcome(
+                holds, [StudyFigure(label, estimate)] + shown, leavesRoom: leavesRoom,
+                couldFail: !holds || estimate.low != 0 || estimate.high != 0, effect: bar.isEffect || bar == .noEffect ? effect : nil)
+        case .equalTokens(let arms):
+            var figures: [StudyFigure] = []
+            for arm in arms { figures.append(StudyFigure(arm, try results.sampledTokens(of: arm).map(Double.init).mean)) }
+            let (fewest, most) = (figures.map(\.estimate).min() ?? 0, figures.map(\.estimate).max() ?? 0)
+            return outcome(most <= fewest * 1.1, figures, leavesRoom: false, couldFail: most > 0)
+        case .custom(let judge):
+            let (holds, figures) = try judge(results), seeds = results.seedBySeed
+            var passed = 0
+            for seed in seeds { passed += try judge(seed).holds ? 1 : 0 }
+            let share = wilsonInterval(successes: passed, of: seeds.count)
+            return outcome(holds && (passed == seeds.count || share.low > 0.5), figures, leavesRoom: passed > 0 && share.high > 0.5)
+        }
+    }
+
+    private func outcome(
+        _ holds: Bool, _ figures: [StudyFigure], leavesRoom: Bool, couldFail: Bool = true, effect: Double? = nil
+    ) -> StudyCheck {
+        var check = StudyCheck(
+            name: name, text: text, weight: couldFail ? weight : .reported, holds: holds, figures: figures, isOpen: !holds && leavesRoom)
+        check.smallestEffect = effect
+        return check
     }
 }
 
@@ -57,129 +132,154 @@ extension [StudyCriterion] {
         let said = filter { $0.weight == .reported }.map { "\($0.name): \($0.text)" }.joined(separator: "; ")
         let presupposed = filter { $0.weight == .presupposed }.map { "'\($0.name)'" }.joined(separator: ", ")
         return "Reproduced if all of these hold: \(list). Partly if not all of them, but at least one of \(core.joined(separator: ", "))."
-            + " Otherwise not reproduced; undecided if an effect of \(Self.Element.smallestEffect) is not excluded."
+            + " Otherwise not reproduced, or undecided if the interval of one of those leaves room for a pass."
+            + " A claim with an untested clause is at best partly reproduced."
             + (presupposed.isEmpty ? "" : " Out of reach if the model fails \(presupposed).")
             + (said.isEmpty ? "" : " Reported without affecting the verdict: \(said).")
     }
 }
 
 extension StudyCriterion {
-    /// An arm has more of a figure than another by over `margin`, beyond chance: the whole 95 % interval of the difference, paired by
-    /// seed, lies above it.
+    /// An arm has more of a figure than another: the 95 % interval of the difference, paired by seed, lies above `margin`.
+    ///
+    /// The estimate must exceed the margin by the smallest effect. A negative margin is a tolerated loss, as in `holdsUp`.
     public static func exceeds(
         _ name: String, _ arm: String, over other: String, on measurement: String, by margin: Double = 0, weight: Weight
     ) -> StudyCriterion {
-        let text =
-            "'\(arm)' exceeds '\(other)' in \(measurement)" + (margin == 0 ? "" : " by more than \(margin)")
-            + " (95 % interval of the difference paired by seed lies above \(margin == 0 ? "0" : "\(margin)"))"
-        return StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            let difference = try results.difference(measurement, of: arm, minus: other).estimate
-            return (difference.low > margin, try figures(measurement, arm, other, difference, results))
-        }.open(above: margin + smallestEffect)
+        guard margin >= 0 else { return holdsUp(name, arm, against: other, on: measurement, within: -margin, weight: weight) }
+        let text = "'\(arm)' exceeds '\(other)' in \(measurement)" + (margin == 0 ? "" : " by more than \(margin)")
+        return StudyCriterion(name, text, .difference(measurement, arm, other), .above(margin), weight: weight)
     }
 
-    /// The same criterion, which is open if it fails and its first figure's interval reaches above a limit.
-    private func open(above limit: Double) -> StudyCriterion {
-        var criterion = self
-        criterion.openAbove = limit
-        return criterion
+    /// An arm exceeds the arm `base`, which every study with such an arm requires.
+    public static func learns(_ arm: String, on measurement: String) -> StudyCriterion {
+        exceeds("learns", arm, over: "base", on: measurement, weight: .required)
     }
 
-    /// An arm is not shown to have less of a figure than another, and on average lacks at most `margin`.
-    ///
-    /// With few seeds the interval is wide, so this means "within noise", not "equal"; if that matters, ask for `matches`.
+    /// An arm is shown to lack less than `margin` of another's figure: the interval's lower end lies above −`margin`.
     public static func holdsUp(
         _ name: String, _ arm: String, against other: String, on measurement: String, within margin: Double, weight: Weight
     ) -> StudyCriterion {
-        let text =
-            "'\(arm)' is not shown to be below '\(other)' in \(measurement), and on average lacks at most \(margin)"
-        return StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            let difference = try results.difference(measurement, of: arm, minus: other).estimate
-            return (difference.high >= 0 && difference.value >= -margin, try figures(measurement, arm, other, difference, results))
-        }.open(above: 0)
+        let text = "'\(arm)' holds up against '\(other)' in \(measurement)"
+        return StudyCriterion(name, text, .difference(measurement, arm, other), .atLeast(-margin), weight: weight)
     }
 
     /// Two arms have the same of a figure, shown: the whole 95 % interval of the difference lies within ±`margin`.
     public static func matches(
         _ name: String, _ arm: String, _ other: String, on measurement: String, within margin: Double, weight: Weight
     ) -> StudyCriterion {
-        let text =
-            "'\(arm)' and '\(other)' match in \(measurement) (95 % interval of the difference paired by seed lies within ±\(margin))"
-        return StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            let difference = try results.difference(measurement, of: arm, minus: other).estimate
-            return (difference.low >= -margin && difference.high <= margin, try figures(measurement, arm, other, difference, results))
+        let text = "'\(arm)' and '\(other)' match in \(measurement)"
+        return StudyCriterion(name, text, .difference(measurement, arm, other), .within(margin), weight: weight)
+    }
+
+    /// An arm's figure is above `margin`: its 95 % interval lies above it, and its estimate by the smallest effect.
+    public static func isPositive(
+        _ name: String, _ arm: String, on measurement: String, above margin: Double = 0, weight: Weight
+    ) -> StudyCriterion {
+        let text = "\(measurement) of '\(arm)' is above \(margin)"
+        return StudyCriterion(name, text, .level(measurement, arm), .above(margin), weight: weight)
+    }
+
+    /// An arm's figure is shown to be no effect: its whole 95 % interval lies below the smallest effect.
+    public static func isNotPositive(_ name: String, _ arm: String, on measurement: String, weight: Weight) -> StudyCriterion {
+        StudyCriterion(name, "\(measurement) of '\(arm)' is no gain", .level(measurement, arm), .noEffect, weight: weight)
+    }
+
+    /// A figure that is computed for each seed from the measurements of some arms meets a bar.
+    ///
+    /// - Parameters:
+    ///   - figure: A description of the figure, as a noun phrase.
+    ///   - arms: The only arms that `values` can read.
+    ///   - values: The figure, seed by seed.
+    public static func derived(
+        _ name: String, _ figure: String, of arms: [String], unit: StudyUnit = .difference, is bar: StudyBar, weight: Weight,
+        values: @escaping @Sendable (StudyResults) throws(StudyError) -> [Double]
+    ) -> StudyCriterion {
+        let reading = Reading(form: .derived, arms: arms, measurement: figure, unit: unit) { (results) throws(StudyError) in
+            (figure, try results.estimate(figure, of: arms, in: unit, values: values), [])
         }
+        return StudyCriterion(name, figure, reading, bar, weight: weight)
+    }
+
+    /// An arm's figure is below a limit, beyond chance: its whole 95 % interval lies under it.
+    static func isBelow(_ limit: Double, _ name: String, _ arm: String, on measurement: String, weight: Weight) -> StudyCriterion {
+        StudyCriterion(name, "\(measurement) of '\(arm)' is below \(limit)", .level(measurement, arm), .below(limit), weight: weight)
+    }
+
+    /// An arm exceeds the one with the highest mean among some others.
+    static func exceeds(
+        _ name: String, _ arm: String, overBestOf others: [String], on measurement: String, weight: Weight
+    ) -> StudyCriterion {
+        let reading = Reading(form: .difference, arms: [arm] + others, measurement: measurement) { (results) throws(StudyError) in
+            var best = (arm: arm, mean: -Double.infinity)
+            for other in others {
+                let mean = try results.values(measurement, of: other).mean
+                if mean > best.mean { best = (other, mean) }
+            }
+            return try Reading.difference(measurement, arm, best.arm).read(results)
+        }
+        let text = "'\(arm)' exceeds the best of \(others.map { "'\($0)'" }.joined(separator: ", ")) in \(measurement)"
+        return StudyCriterion(name, text, reading, .above(0), weight: weight)
+    }
+
+    /// One figure of an arm exceeds another of the same arm, by a margin if one is given.
+    static func exceedsWithin(
+        _ name: String, _ arm: String, _ measurement: String, over other: String, by margin: Double = 0, weight: Weight
+    ) -> StudyCriterion {
+        let reading = Reading(form: .difference, arms: [arm], measurement: measurement) { (results) throws(StudyError) in
+            let difference = try results.difference((measurement, arm), minus: (other, arm)).estimate
+            return ("\(measurement) − \(other)", difference, try results.figures(measurement, other, of: arm))
+        }
+        return StudyCriterion(name, "\(measurement) of '\(arm)' exceeds its \(other)", reading, .above(margin), weight: weight)
+    }
+
+    /// A series of an arm is higher at its last point than at its first.
+    static func rises(_ name: String, _ arm: String, along series: String, weight: Weight) -> StudyCriterion {
+        let text = "\(series) of '\(arm)' rises from the first generation to the last"
+        return StudyCriterion(name, text, .change("rise", series, arm, sign: 1), .above(0), weight: weight)
+    }
+
+    /// A series of an arm is lower at its last point than at its first.
+    static func falls(_ name: String, _ arm: String, along series: String, weight: Weight) -> StudyCriterion {
+        let text = "\(series) of '\(arm)' falls from the first generation to the last"
+        return StudyCriterion(name, text, .change("fall", series, arm, sign: -1), .above(0), weight: weight)
     }
 
     /// Every arm with an equal budget sampled, on average, within 10 % of as many training tokens as each other one.
     static func equalTokens(_ arms: [StudyArm]) -> StudyCriterion {
-        let names = arms.filter { $0.budget == .equal }.map(\.name)
-        return StudyCriterion(
-            "equal tokens", "the arms with an equal budget sampled equally many tokens for their training, within 10 %", weight: .required
-        ) { (results) throws(StudyError) in
-            var figures: [StudyFigure] = []
-            for name in names {
-                let tokens = try results.sampledTokens(of: name)
-                figures.append(StudyFigure(name, Double(tokens.reduce(0, +)) / Double(tokens.count)))
-            }
-            let (fewest, most) = (figures.map(\.estimate).min() ?? 0, figures.map(\.estimate).max() ?? 0)
-            return (most <= fewest * 1.1, figures)
-        }
+        StudyCriterion(
+            "equal tokens", "the arms with an equal budget sampled equally many tokens for their training, within 10 %", weight: .required,
+            test: .equalTokens(arms.filter { $0.budget == .equal }.map(\.name)))
     }
 
-    private static func figures(
-        _ measurement: String, _ arm: String, _ other: String, _ difference: Estimate, _ results: StudyResults
-    ) throws(StudyError) -> [StudyFigure] {
-        [
-            StudyFigure("\(arm) − \(other)", difference), StudyFigure(arm, try results.estimate(measurement, of: arm)),
-            StudyFigure(other, try results.estimate(measurement, of: other)),
-        ]
+    private init(_ name: String, _ statement: String, _ reading: Reading, _ bar: StudyBar, weight: Weight) {
+        let interval = reading.form == .difference ? "of the difference paired by seed" : "over seeds"
+        self.init(name, "\(statement) (95 % interval \(interval) \(bar.text))", weight: weight, test: .interval(reading, bar))
     }
 }
 
-extension StudyCriterion {
-    /// An arm's figure is above `margin`, beyond chance: its whole 95 % interval over seeds lies above it.
-    public static func isPositive(
-        _ name: String, _ arm: String, on measurement: String, above margin: Double = 0, weight: Weight
-    ) -> StudyCriterion {
-        let text = "\(measurement) of '\(arm)' is above \(margin) (95 % interval over seeds)"
-        return StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            let estimate = try results.estimate(measurement, of: arm)
-            return (estimate.low > margin, [StudyFigure(arm, estimate)])
-        }.open(above: margin + smallestEffect)
-    }
-
-    /// One figure of an arm exceeds another of the same arm, by a margin if one is given, in every seed.
-    static func exceedsWithin(
-        _ name: String, _ arm: String, _ measurement: String, over other: String, by margin: Double = 0, weight: Weight
-    ) -> StudyCriterion {
-        let most = margin == 0 ? "" : " by \(margin)"
-        return StudyCriterion(name, "\(measurement) of '\(arm)' exceeds its \(other)\(most) with every seed", weight: weight) {
-            (results) throws(StudyError) in
-            let (first, second) = (try results.values(measurement, of: arm), try results.values(other, of: arm))
-            return (zip(first, second).allSatisfy { $0 > $1 + margin }, try results.figures(measurement, other, of: arm))
+extension StudyCriterion.Reading {
+    fileprivate static func level(_ measurement: String, _ arm: String) -> Self {
+        Self(form: .level, arms: [arm], measurement: measurement) { (results) throws(StudyError) in
+            (arm, try results.estimate(measurement, of: arm), [])
         }
     }
 
-    /// From the first generation to the last an arm keeps more of a figure than another does, by the means over seeds.
-    static func keepsMore(_ name: String, of course: String, _ arm: String, than other: String, weight: Weight) -> StudyCriterion {
-        let text = "from the first generation to the last, '\(arm)' keeps more of its \(course) than '\(other)' (means over seeds)"
-        return StudyCriterion(name, text, weight: weight) { (results) throws(StudyError) in
-            var kept: [StudyFigure] = []
-            for arm in [arm, other] {
-                let values = try results.series(course, of: arm).values
-                kept.append(StudyFigure(arm, (values.last ?? 0) / (values.first ?? 1)))
-            }
-            return (kept[0].estimate > kept[1].estimate, kept)
+    fileprivate static func difference(_ measurement: String, _ arm: String, _ other: String) -> Self {
+        Self(form: .difference, arms: [arm, other], measurement: measurement) { (results) throws(StudyError) in
+            let shown = [
+                StudyFigure(arm, try results.estimate(measurement, of: arm)),
+                StudyFigure(other, try results.estimate(measurement, of: other)),
+            ]
+            return ("\(arm) − \(other)", try results.difference(measurement, of: arm, minus: other).estimate, shown)
         }
     }
 
-    /// An arm's figure is not shown to be above 0: its 95 % interval over seeds reaches down to 0 or lies below.
-    public static func isNotPositive(_ name: String, _ arm: String, on measurement: String, weight: Weight) -> StudyCriterion {
-        StudyCriterion(name, "\(measurement) of '\(arm)' is not shown to be above 0 (95 % interval over seeds)", weight: weight) {
-            (results) throws(StudyError) in
-            let estimate = try results.estimate(measurement, of: arm)
-            return (estimate.low <= 0, [StudyFigure(arm, estimate)])
+    fileprivate static func change(_ label: String, _ series: String, _ arm: String, sign: Double) -> Self {
+        Self(form: .change, arms: [arm], measurement: series) { (results) throws(StudyError) in
+            let ends = try results.ends(series, of: arm)
+            let shown = [StudyFigure("first", ends.map(\.first).mean), StudyFigure("last", ends.map(\.last).mean)]
+            return (label, Estimate(overSeeds: ends.map { sign * ($0.last - $0.first) }), shown)
         }
     }
 }

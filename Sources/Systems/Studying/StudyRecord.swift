@@ -10,7 +10,7 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let arxiv: String
     /// The paper's claim.
     public let claim: String
-    /// The conditions of each verdict, as written before the run.
+    /// The conditions of each verdict.
     public let criterion: String
     /// The verdict that the checks give.
     public let verdict: StudyVerdict
@@ -36,6 +36,22 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let versions: [String: String]
     /// The command that repeats the study.
     public let command: String
+    /// The parts of the claim with their votes; nil in a record of earlier rules.
+    public private(set) var clauses: [StudyClause]?
+    /// The conditions for a reproduction that were planned before the study was written.
+    public private(set) var planned: [String]?
+    /// The ways in which the criteria depart from the planned conditions.
+    public private(set) var departures: [String]?
+    /// How the baselines were tuned; nil if they were not.
+    public private(set) var baselineTuning: String?
+    /// A known disadvantage of baselines that were not tuned.
+    public private(set) var baselineHandicap: String?
+    /// Whether the study has a baseline with a setting to tune; nil in a record of earlier rules.
+    public private(set) var hasBaselines: Bool?
+    /// The verdict of the criteria that were written before the run; nil if the criteria are still those.
+    public internal(set) var firstVerdict: StudyVerdict?
+    /// True if today's study cannot judge the record, so that it keeps the verdict of earlier rules; otherwise nil.
+    public internal(set) var isJudgedByEarlierRules: Bool?
 }
 
 /// The name and weights hash of a study's base model.
@@ -60,7 +76,7 @@ public struct StudyArmRecord: Sendable, Hashable, Codable {
     public let summary: String
     /// The mean over seeds of the study's quantity.
     public let estimate: Double
-    /// The lower end of its 95 % Student-t interval over seeds.
+    /// The lower end of its 95 % interval: `StudyResults.estimate`.
     public let low: Double
     /// The upper end.
     public let high: Double
@@ -84,7 +100,7 @@ public struct StudyArmRecord: Sendable, Hashable, Codable {
 public struct StudyMeasurement: Sendable, Hashable, Codable {
     /// The mean over seeds.
     public let estimate: Double
-    /// The lower end of its 95 % Student-t interval.
+    /// The lower end of its 95 % interval: `StudyResults.estimate`.
     public let low: Double
     /// The upper end.
     public let high: Double
@@ -134,7 +150,7 @@ extension StudyRecord {
 extension StudyRecord {
     /// The record of a study whose cells are all there.
     ///
-    /// - Throws: `StudyError` if the quantity or a criterion reads a value that was not measured.
+    /// - Throws: `StudyError` if the study breaks a rule, or if the quantity or a criterion reads a value that was not measured.
     init(
         _ card: StudyCard, isThesis: Bool, criteria: [StudyCriterion], arms: [StudyArm], results: StudyResults, seeds: Int,
         scale: StudyScale,
@@ -147,11 +163,20 @@ extension StudyRecord {
         quantity = card.quantity
         curves = card.curves
         notes = card.recordedNotes
-        criterion = criteria.text
-        var checks: [StudyCheck] = []
-        for criterion in criteria { checks.append(try criterion.check(results)) }
-        self.checks = checks
-        verdict = StudyVerdict(checks, isThesis: isThesis)
+        let rules = StudyRules(card: card, criteria: criteria, arms: arms)
+        try rules.validate()
+        var (results, criteria, checks) = (results, rules.weighted, [StudyCheck]())
+        results.card = card
+        for place in criteria.indices {
+            checks.append(try criteria[place].check(results))
+            criteria[place].weight = checks[place].weight
+        }
+        let clauses = rules.clauses(after: checks)
+        (self.checks, self.clauses, criterion) = (checks, clauses, criteria.text)
+        verdict = StudyVerdict(checks, clauses: clauses, isThesis: isThesis)
+        (planned, departures, baselineTuning) = (card.planned, card.departures, card.baselineTuning)
+        hasBaselines = card.baselines != .nothingToTune
+        if case .handicapped(let handicap) = card.baselines { baselineHandicap = handicap }
         var records: [StudyArmRecord] = []
         for arm in arms { records.append(try StudyArmRecord(arm, quantity: card.quantity, results: results)) }
         self.arms = records
@@ -184,12 +209,12 @@ extension StudyArmRecord {
         // Only measurements that every seed has can be averaged.
         let all = cells.map(\.measurements)
         let names = all.dropFirst().reduce(Set(all.first?.values.keys ?? [:].keys)) { $0.intersection($1.values.keys) }
-        measurements = Dictionary(
-            uniqueKeysWithValues: names.map { name in
-                let values = all.compactMap { $0[name] }
-                let estimate = Estimate(overSeeds: values)
-                return (name, StudyMeasurement(estimate: estimate.value, low: estimate.low, high: estimate.high, values: values))
-            })
+        var measurements: [String: StudyMeasurement] = [:]
+        for name in names {
+            let (estimate, values) = (try results.estimate(name, of: arm.name), try results.values(name, of: arm.name))
+            measurements[name] = StudyMeasurement(estimate: estimate.value, low: estimate.low, high: estimate.high, values: values)
+        }
+        self.measurements = measurements
         let courses = all.dropFirst().reduce(Set(all.first?.series.keys ?? [:].keys)) { $0.intersection($1.series.keys) }
         series = Dictionary(uniqueKeysWithValues: courses.map { name in (name, all.compactMap { $0.series[name] }) })
         settings = arm.settings

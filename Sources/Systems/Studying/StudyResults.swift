@@ -4,7 +4,11 @@ import Foundation
 /// The measurements of all arms and seeds of a study, as input for its criteria.
 public struct StudyResults: Sendable {
     /// The cells of each arm in the order of the seeds.
-    let cells: [String: [StudyCell]]
+    private(set) var cells: [String: [StudyCell]]
+    /// The card that gives the units of the figures.
+    var card: StudyCard?
+    /// Whether all cells of an arm repeat one seed on purpose, so that intervals have no width.
+    private var isOneSeed = false
 
     /// The results of cells; every arm must have the same seeds.
     init(_ cells: [StudyCell]) {
@@ -16,16 +20,20 @@ public struct StudyResults: Sendable {
     /// - Throws: `StudyError.noArm` or `StudyError.noMeasurement`.
     public func values(_ measurement: String, of arm: String) throws(StudyError) -> [Double] {
         guard let own = cells[arm] else { throw .noArm(arm) }
-        let values = own.compactMap { $0.measurements[measurement] ?? $0.measurements.series[measurement]?.mean }
+        let values = own.compactMap { $0.measurements.figure(measurement) }
         guard values.count == own.count else { throw .noMeasurement(measurement, arm: arm) }
         return values
     }
 
-    /// A figure of an arm with its interval over seeds.
+    /// A figure of an arm with its interval over seeds, which is cut to the range of its unit.
+    ///
+    /// A share that is the same with every seed, as a base's is, has the interval of its problems instead.
     ///
     /// - Throws: As `values(_:of:)`.
     public func estimate(_ measurement: String, of arm: String) throws(StudyError) -> Estimate {
-        Estimate(overSeeds: try values(measurement, of: arm))
+        let values = try values(measurement, of: arm), unit = unit(of: measurement)
+        let estimate = Estimate(overSeeds: values), error = errorOfProblems(values, of: arm, in: unit) ?? (0, 0)
+        return estimate.widened(below: error.below, above: error.above).cut(to: unit.range, values: values)
     }
 
     /// Figures of one arm with their intervals, for a criterion to show.
@@ -37,9 +45,11 @@ public struct StudyResults: Sendable {
 
     /// How much more an arm has of a figure than another, paired by seed.
     ///
+    /// If an arm's seeds copy one evaluation, the interval includes the error of that evaluation.
+    ///
     /// - Throws: As `values(_:of:)`.
     public func difference(_ measurement: String, of arm: String, minus other: String) throws(StudyError) -> SeedDifference {
-        SeedDifference(try values(measurement, of: arm), minus: try values(measurement, of: other))
+        try difference((measurement, arm), minus: (measurement, other))
     }
 
     /// A series of an arm, averaged over the seeds, at the steps that all of them have.
@@ -59,6 +69,111 @@ public struct StudyResults: Sendable {
         guard let own = cells[arm] else { throw .noArm(arm) }
         return own.map(\.tokens.sampled)
     }
+
+    /// The first and the last value of an arm's series, seed by seed.
+    ///
+    /// - Throws: `StudyError.noArm` or `StudyError.noMeasurement`.
+    public func ends(_ series: String, of arm: String) throws(StudyError) -> [(first: Double, last: Double)] {
+        guard let own = cells[arm] else { throw .noArm(arm) }
+        var ends: [(first: Double, last: Double)] = []
+        for cell in own {
+            guard let values = cell.measurements.series[series]?.values, let first = values.first, let last = values.last else {
+                throw .noMeasurement(series, arm: arm)
+            }
+            ends.append((first, last))
+        }
+        return ends
+    }
+}
+
+extension StudyResults {
+    /// The results of each seed alone, repeated in the place of the other seeds.
+    var seedBySeed: [StudyResults] {
+        (0..<(cells.values.first?.count ?? 0)).map { seed in
+            var results = self
+            (results.cells, results.isOneSeed) = (cells.mapValues { Array(repeating: $0[seed], count: $0.count) }, true)
+            return results
+        }
+    }
+
+    /// The unit of a figure; one that the card does not give is a share if all its values lie in 0…1.
+    func unit(of measurement: String) -> StudyUnit {
+        if let unit = card?.unit(of: measurement) { return unit }
+        let isShare = cells.values.joined().allSatisfy { 0...1 ~= $0.measurements.figure(measurement) ?? 0 }
+        return isShare ? .share : .number(smallestEffect: StudyCriterion.smallestEffect)
+    }
+
+    /// One figure minus another, paired by seed.
+    ///
+    /// The errors of copied evaluations are added as if they were independent (Newcombe 1998). Records hold no outcomes by problem, so
+    /// the part of the error that two arms share cannot be taken out, and the interval errs on the wide side.
+    func difference(
+        _ first: (measurement: String, arm: String), minus second: (measurement: String, arm: String)
+    ) throws(StudyError) -> SeedDifference {
+        let (a, b) = (try values(first.measurement, of: first.arm), try values(second.measurement, of: second.arm))
+        let paired = SeedDifference(a, minus: b)
+        func error(_ values: [Double], _ figure: (measurement: String, arm: String)) -> (below: Double, above: Double) {
+            let assumed = isCopy(figure.arm) ? paired.estimate.errorOfOneSeed(among: a.count) : 0
+            return errorOfProblems(values, of: figure.arm, in: unit(of: figure.measurement)) ?? (assumed, assumed)
+        }
+        let (own, other) = (error(a, first), error(b, second))
+        let estimate = paired.estimate.widened(below: hypot(own.below, other.above), above: hypot(own.above, other.below))
+        return SeedDifference(paired.difference_S, estimate: estimate)
+    }
+
+    /// A figure that is computed from the results of some arms, with its interval.
+    func estimate(
+        _ figure: String, of arms: [String], in unit: StudyUnit, values compute: (StudyResults) throws(StudyError) -> [Double]
+    ) throws(StudyError) -> Estimate {
+        var visible = self
+        visible.cells = cells.filter { arms.contains($0.key) }
+        let values = try compute(visible), arm = arms.joined(separator: "', '")
+        guard values.count == cells.values.first?.count else { throw .noMeasurement(figure, arm: arm) }
+        if let place = values.firstIndex(where: { !$0.isFinite }) { throw .notFinite(figure, arm: arm, seed: UInt64(place + 1)) }
+        let estimate = Estimate(overSeeds: values)
+        let error = arms.contains(where: isCopy) ? estimate.errorOfOneSeed(among: values.count) : 0
+        return estimate.widened(below: error, above: error).cut(to: unit.range, values: values)
+    }
+
+    /// Whether all seeds of an arm have the same figures.
+    private func isCopy(_ arm: String) -> Bool { !isOneSeed && Set(cells[arm]?.map(\.measurements.values) ?? []).count == 1 }
+
+    /// The 95 % error over problems of a figure that is the same with every seed; nil if it varies, or if its unit gives no error.
+    ///
+    /// A mean of scores in 0…1 varies at most as a proportion does, so Wilson's interval covers it. A difference of two such means has a
+    /// variance of at most 1 for each problem; one of exactly 0 is taken to be so by definition.
+    private func errorOfProblems(_ values: [Double], of arm: String, in unit: StudyUnit) -> (below: Double, above: Double)? {
+        let count = min(cells[arm]?.map(\.measurements.problems).max() ?? 0, unit.problems ?? .max)
+        guard !isOneSeed, count > 0, let value = values.first, values.allSatisfy({ $0 == value }), unit.kind != .number else { return nil }
+        guard unit.kind == .share, 0...1 ~= value else {
+            let error = value == 0 ? 0 : 1.96 / Double(count).squareRoot()
+            return (error, error)
+        }
+        let (low, high) = wilsonInterval(successes: Int((value * Double(count)).rounded()), of: count)
+        return (max(0, value - low), max(0, high - value))
+    }
+}
+
+extension Measurements {
+    /// A value, or else the mean of the series of that name.
+    fileprivate func figure(_ name: String) -> Double? { self[name] ?? series[name]?.mean }
+}
+
+extension Estimate {
+    /// The estimate with further, independent errors on both sides.
+    fileprivate func widened(below: Double, above: Double) -> Estimate {
+        Estimate(
+            value, low: below == 0 ? low : value - hypot(value - low, below), high: above == 0 ? high : value + hypot(high - value, above))
+    }
+
+    /// The estimate with its interval cut to a range, if all values lie in that.
+    fileprivate func cut(to range: ClosedRange<Double>?, values: [Double]) -> Estimate {
+        guard let range, values.allSatisfy(range.contains) else { return self }
+        return Estimate(value, low: max(low, range.lowerBound), high: min(high, range.upperBound))
+    }
+
+    /// The error of a single seed, for an estimate over this many; it stands for that of a copied evaluation if nothing better is known.
+    fileprivate func errorOfOneSeed(among seeds: Int) -> Double { (high - value) * Double(seeds).squareRoot() }
 }
 
 extension StudySeries {
@@ -80,9 +195,9 @@ extension StudySeries {
 
 /// A study's verdict on the claim of its system.
 public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
-    /// Every check that counts holds.
+    /// Every check that counts holds, and every clause of the claim is tested.
     case reproduced
-    /// Not every one, but a core one.
+    /// A core check holds, but another check that counts does not, or a clause is untested.
     case partly
     /// No core check holds, and none could: an effect worth having would have shown.
     case notReproduced = "not reproduced"
@@ -107,13 +222,23 @@ public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
             self = failed.contains { $0.weight == .core && $0.isOpen == true } ? .undecided : .notReproduced
         }
     }
+
+    /// The verdict that follows from checks, limited by the clauses that they leave untested.
+    init(_ checks: [StudyCheck], clauses: [StudyClause], isThesis: Bool) {
+        self.init(checks, isThesis: isThesis)
+        if self != .outOfReach && !checks.contains(where: { $0.weight == .core }) {
+            self = .undecided
+        } else if [.reproduced, .ours].contains(self) && clauses.contains(where: { $0.untestedBecause != nil }) {
+            self = .partly
+        }
+    }
 }
 
 /// The result of evaluating a criterion: its condition, whether it holds, and the figures that it read.
 public struct StudyCheck: Sendable, Hashable, Codable {
     /// The criterion's name.
     public let name: String
-    /// The condition, as written before the run.
+    /// The condition.
     public let text: String
     /// How much it counts.
     public let weight: StudyCriterion.Weight
@@ -121,8 +246,10 @@ public struct StudyCheck: Sendable, Hashable, Codable {
     public let holds: Bool
     /// The figures it read.
     public let figures: [StudyFigure]
-    /// Whether the check failed but its interval leaves room for a worthwhile effect; nil if the criterion does not test this.
+    /// Whether the check failed but its interval leaves room for a pass; nil in some checks of earlier rules.
     public let isOpen: Bool?
+    /// The smallest effect that was applied, in the unit of the first figure; nil if the criterion has a margin instead.
+    public internal(set) var smallestEffect: Double?
 
     /// A check that was made.
     public init(
@@ -198,9 +325,14 @@ public struct SeedDifference: Sendable, Hashable {
     ///   - other_S: [S], the values to subtract.
     public init(_ value_S: [Double], minus other_S: [Double]) {
         precondition(value_S.count == other_S.count, "\(value_S.count) seeds against \(other_S.count)")
-        difference_S = zip(value_S, other_S).map { $0 - $1 }
-        estimate = Estimate(overSeeds: difference_S)
-        let half = estimate.high - estimate.value
+        let difference_S = zip(value_S, other_S).map { $0 - $1 }
+        self.init(difference_S, estimate: Estimate(overSeeds: difference_S))
+    }
+
+    /// Differences with an interval that may include errors which the seeds do not show.
+    fileprivate init(_ difference_S: [Double], estimate: Estimate) {
+        (self.difference_S, self.estimate) = (difference_S, estimate)
+        let half = estimate.value > 0 ? estimate.value - estimate.low : estimate.high - estimate.value
         if half > 0 {
             let degrees = difference_S.count - 1
             let t = estimate.value / half * StudentT.bound(within: 0.95, degrees: degrees)

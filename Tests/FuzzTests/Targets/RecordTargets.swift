@@ -45,7 +45,8 @@ let recordTargets = [
             let disk = MemoryDisk(["/atlas/nft.json": Data(input.bytes)])
             _ = try AtlasFolder(output: "/atlas", page: "/docs/ATLAS.md", disk: disk).writePage()
             for path in disk.written {
-                try require(path.hasPrefix("/docs/") || path == "/atlas/nft.md", "\(path) is written, which is no page, plot or card")
+                let isOwn = path.hasPrefix("/docs/") || ["/atlas/nft.md", "/atlas/nft.json"].contains(path)
+                try require(isOwn, "\(path) is written, which is no page, plot, card or record")
             }
             _ = studyText(try JSONDecoder().decode(StudyRecord.self, from: Data(input.bytes)), color: .none)
         }),
