@@ -106,6 +106,13 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     package func sample(
         _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool
     ) async throws -> [[Completion]] {
+        try await sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, with: sampler)
+    }
+
+    /// The same with any sampler of this model.
+    func sample(
+        _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool, with sampler: Sampler
+    ) async throws -> [[Completion]] {
         for request in requests where request.prompt.isEmpty || request.prompt.count >= contextLength {
             throw EmbeddedPolicyError.promptLength(request.prompt.count, context: contextLength)
         }
@@ -140,8 +147,13 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     ///
     /// - Throws: `EmbeddedPolicyError`, `CancellationError`.
     public func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] {
+        try await logprobs(of: sequences, guidance: 1)
+    }
+
+    /// The same under the mix of base and adapter with this weight (`GuidedPolicy`).
+    func logprobs(of sequences: [ScoredSequence], guidance weight: Float) async throws -> [Logprobs<FullVocabulary>] {
         let scoring = try sequences.map { try scoringSequence($0.context, $0.targets) }
-        return try await Cancellation.heeding { trainer.logprobs(scoring) }.map { Logprobs($0) }
+        return try await Cancellation.heeding { trainer.logprobs(scoring, guidance: weight) }.map { Logprobs($0) }
     }
 
     /// Adds the gradient of an objective over the whole batch.

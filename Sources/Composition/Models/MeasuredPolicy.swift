@@ -49,6 +49,20 @@ package struct MeasuredPolicy: Sendable {
             self.init(policy: endpoint, weightsHash: "", budget: budget.tokens > 0 ? budget : nil)
         }
     }
+
+    /// The mix of a local model's adapter with its base; its hash covers the weight.
+    ///
+    /// - Throws: `BadInput` if the model has no adapter, or the weight is out of range.
+    package func guided(weight: Float) throws(BadInput) -> MeasuredPolicy {
+        do throws(GuidanceError) {
+            guard let tuned = policy as? EmbeddedPolicy else { throw .noAdapter(model: policy.name) }
+            let hash = weight == 1 ? weightsHash : ContentHash.hexadecimal(of: "\(weightsHash) at guidance \(weight)")
+            return MeasuredPolicy(policy: try GuidedPolicy(tuned, weight: weight), weightsHash: hash)
+        } catch {
+            throw BadInput(error.description)
+        }
+    }
+
     /// The model at an endpoint that is measured; nil for others.
     package var endpoint: OpenAIPolicy? { policy as? OpenAIPolicy }
 

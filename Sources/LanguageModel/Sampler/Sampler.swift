@@ -20,6 +20,8 @@ public final class Sampler: Sendable {
     let isTogether: Bool
     /// The keys and values of earlier prompts and continuations.
     package let prefixes: PrefixCache
+    /// The mix with the model without its adapter; nil if nothing is mixed.
+    private let base: GuidedBase?
     private let pools: [BufferPool]
 
     /// The number of shards if a product's bits depend on its batch.
@@ -31,7 +33,13 @@ public final class Sampler: Sendable {
     }
 
     /// A sampler whose cores work together or apart, regardless of the model's size, and whose prefix cache may have another bound.
-    package init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool, prefixCacheBytes: Int? = nil) {
+    ///
+    /// - Parameter weight: That of the adapter against the model without it (`AdapterGuidance`).
+    package init(
+        _ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool, prefixCacheBytes: Int? = nil,
+        guidance weight: Float = 1
+    ) {
+        let adapter = weight == 0 ? nil : adapter
         precondition(
             adapter.map { $0.architecture == transformer.architecture } ?? true, "the adapter belongs to a model of other sizes")
         self.transformer = transformer
@@ -41,6 +49,14 @@ public final class Sampler: Sendable {
         pools = (0..<max(Self.shards, cores.count)).map { _ in BufferPool() }
         let bounds = [false, true].map { prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count, forEpisodes: $0) }
         prefixes = PrefixCache(transformer, adapter: adapter, bytes: bounds[0], forEpisodes: bounds[1])
+        base = AdapterGuidance(weight: weight).map {
+            GuidedBase(guidance: $0, prefixes: PrefixCache(transformer, adapter: nil, bytes: bounds[0], forEpisodes: bounds[1]))
+        }
+    }
+
+    /// A sampler of the mix of this model without and with its adapter (`AdapterGuidance`), on the same weights.
+    package func guided(weight: Float) -> Sampler {
+        weight == 1 ? self : Sampler(transformer, adapter: adapter, cores: cores, isTogether: isTogether, guidance: weight)
     }
 
     /// The most bytes that the prefix cache takes for a model of so many weights: one for each, but 64 to 512 MiB.
@@ -51,7 +67,10 @@ public final class Sampler: Sendable {
     }
 
     /// Frees the prefix cache, for instance before training; after a change of weights the next call does so by itself.
-    public func clearPrefixCache() { prefixes.removeAll() }
+    public func clearPrefixCache() {
+        prefixes.removeAll()
+        base?.prefixes.removeAll()
+    }
 
     /// Continues each request's prompt once for each of its keys, by at most `maximumTokens`, until a stop token is drawn or
     /// `stopTest`, given all tokens of a continuation so far, says that it is over.
@@ -85,11 +104,12 @@ public final class Sampler: Sendable {
             transformer: transformer, adapter: adapter, requests: requests, rule: rule, maximumTokens: maximumTokens,
             capacity: min(transformer.architecture.contextLength, longest + maximumTokens), stopTokens: stopTokens, stopTest: stopTest,
             nextTokens: Self.nextTokens(of: allowed), lastIsGreedy: lastIsGreedy,
-            prefixes: prefixes, work: WorkBoard.current?.underWay)
+            prefixes: prefixes, base: base, work: WorkBoard.current?.underWay)
         prefixes.beginRound(awaiting: requests.map(\.prompt))
+        base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
-            let most = transformer.rowsTogether(capacity: job.capacity, cores: cores)
+            let most = transformer.rowsTogether(capacity: job.cachedPositions, cores: cores)
             // As many in the last batch as in the first, if they end together.
             let batches = max(1, (entries.count + most - 1) / most), rows = (entries.count + batches - 1) / batches
             let queue = ContinuationQueue(entries[...])
@@ -103,7 +123,7 @@ public final class Sampler: Sendable {
         cores.forEach(queues.count) { index in
             // Shards that share a queue share its rows.
             let rows = min(
-                transformer.rowsTogether(capacity: job.capacity),
+                transformer.rowsTogether(capacity: job.cachedPositions),
                 MatrixProduct.usesKernels ? (entries.count + queues.count - 1) / queues.count : Int.max)
             var shard = SamplingShard(job, queue: queues[index], rows: rows, pool: pools[index])
             shard.run { entry, sequence in

@@ -8,6 +8,8 @@ struct SamplingShard {
     private let queue: ContinuationQueue
     private let pool: BufferPool
     private var passes: CachedPasses
+    /// The passes without the adapter, over the same slots; nil if nothing is mixed.
+    private var basePasses: CachedPasses?
     private let workers: WorkerGroup?
     private var freeSlots: [Int]
     private var active: [Row] = []
@@ -60,6 +62,9 @@ struct SamplingShard {
         let slots = max(1, min(queue.count, rows))
         passes = CachedPasses(
             job.transformer, adapter: job.adapter, slots: slots, capacity: job.capacity, prefixes: job.prefixes, pool: pool)
+        basePasses = job.base.map {
+            CachedPasses(job.transformer, adapter: nil, slots: slots, capacity: job.capacity, prefixes: $0.prefixes, pool: pool)
+        }
         freeSlots = Array((0..<slots).reversed())
     }
 
@@ -78,11 +83,13 @@ struct SamplingShard {
             } else {
                 decode()
             }
-            active.removeAll { [job, passes, workers] row in
+            active.removeAll { [job, passes, basePasses, workers] row in
                 guard row.isFinished else { return false }
                 job.count(endAfter: row.sequence.tokens.count)
                 finish(row.entry, row.sequence)
-                passes.keep(job.requests[row.entry.request].prompt, sampled: row.sequence.tokens, slot: row.slot, workers: workers)
+                let prompt = job.requests[row.entry.request].prompt
+                passes.keep(prompt, sampled: row.sequence.tokens, slot: row.slot, workers: workers)
+                basePasses?.keep(prompt, sampled: row.sequence.tokens, slot: row.slot, workers: workers)
                 freeSlots.append(row.slot)
                 return true
             }
@@ -102,10 +109,18 @@ struct SamplingShard {
             places.append(prompts.count - 1)
             rows.append(Row(entry: entry, slot: slot))
         }
-        let prefills = passes.prefill(prompts, workers: workers)
+        var sources = passes.prefill(prompts, workers: workers).map { (logits: $0.logits, row: $0.row) }
+        let basePrefills = basePasses?.prefill(prompts, workers: workers)
         guard !Cancellation.isCancelled else { return }
+        if let basePrefills, let guidance = job.base?.guidance {
+            // The two prefix caches differ, so a prompt may be in another pass and row of each.
+            let tape = Tape(pool: pool, workers: workers)
+            sources = zip(basePrefills, sources).map { base, own in
+                (guidance.logits(base: tape.rows([base.row], of: base.logits), adapted: tape.rows([own.row], of: own.logits), on: tape), 0)
+            }
+        }
         active += rows
-        draw(active.indices.suffix(rows.count), from: places.map { (prefills[$0].logits, prefills[$0].row) })
+        draw(active.indices.suffix(rows.count), from: places.map { sources[$0] })
     }
 
     /// Continues every active row by one token; samples that are equal so far pass through the model as one.
@@ -125,8 +140,12 @@ struct SamplingShard {
             positions.append(Int32(job.requests[history.request].prompt.count + last))
             slots.append(row.slot)
         }
-        let logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
+        var logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
+        let baseLogits = basePasses?.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
         guard !Cancellation.isCancelled else { return }
+        if let baseLogits, let guidance = job.base?.guidance {
+            logits = guidance.logits(base: baseLogits, adapted: logits, on: Tape(pool: pool, workers: workers))
+        }
         draw(active.indices, from: active.compactMap(\.passRow).map { (logits, $0) })
     }
 
@@ -145,6 +164,13 @@ struct SamplingShard {
     }
 }
 
+/// The part of a guided sampler for the model without its adapter.
+struct GuidedBase: Sendable {
+    let guidance: AdapterGuidance
+    /// Its own prefix cache, since an adapter changes keys and values.
+    let prefixes: PrefixCache
+}
+
 /// The data that all shards of one sampling call share.
 struct SamplingJob: Sendable {
     let transformer: Transformer
@@ -160,8 +186,12 @@ struct SamplingJob: Sendable {
     let nextTokens: [[Int32]: [Int32]]
     let lastIsGreedy: Bool
     let prefixes: PrefixCache
+    let base: GuidedBase?
     /// Counts each continuation as a unit, by its tokens; nil if progress is not reported.
     let work: LongWork?
+
+    /// The most positions that a sequence takes in all KV caches together.
+    var cachedPositions: Int { base == nil ? capacity : 2 * capacity }
 
     /// One token's share of the progress of a continuation of maximum length.
     private var partsOfToken: Int { LongWork.partsOfUnit / max(1, maximumTokens) }

@@ -58,21 +58,27 @@ struct PrefixTree {
     ///
     /// - Parameter record: Gets the targets of each pass with their logprobs, and how many sequences the pass completes.
     func score(
-        by transformer: Transformer, adapter: LowRankAdapter?, pool: BufferPool, workers: WorkerGroup? = nil,
-        record: ([Target], [Float], _ sequences: Int) -> Void
+        by transformer: Transformer, adapter: LowRankAdapter?, guidance: AdapterGuidance? = nil, pool: BufferPool,
+        workers: WorkerGroup? = nil, record: ([Target], [Float], _ sequences: Int) -> Void
     ) {
         let longest = branches.map { $0.start + $0.tokens.count }.max() ?? 0
-        let cache = KVCache(transformer.cacheLayout, slots: 1, capacity: longest, pool: pool)
+        func emptyCache() -> KVCache { KVCache(transformer.cacheLayout, slots: 1, capacity: longest, pool: pool) }
+        let (cache, base) = (emptyCache(), guidance.map { (guidance: $0, cache: emptyCache()) })
         for group in Trainer.groups(Array(branches.indices), tokens: Trainer.tokensTogether, count: { branches[$0].tokens.count })
         where !Cancellation.isCancelled {
             let own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }, tape = Tape(pool: pool, workers: workers)
-            let logprobs = own.isEmpty ? [] : Self.logprobs(of: own, after: cache, by: transformer, adapter: adapter, on: tape)
+            let logprobs = own.isEmpty ? [] : Self.logprobs(of: own, after: cache, by: transformer, adapter: adapter, base: base, on: tape)
             record(own.flatMap(\.targets), logprobs, group.count)
         }
     }
 
+    /// The rows whose mixed logits are held at once.
+    private static let mixedRows = 64
+
+    /// - Parameter base: The guidance, with the keys and values of the model without its adapter; nil if nothing is mixed.
     private static func logprobs(
-        of branches: [Branch], after cache: KVCache, by transformer: Transformer, adapter: LowRankAdapter?, on tape: Tape
+        of branches: [Branch], after cache: KVCache, by transformer: Transformer, adapter: LowRankAdapter?,
+        base: (guidance: AdapterGuidance, cache: KVCache)?, on tape: Tape
     ) -> [Float] {
         var (pass, rows) = (PackedBranches(), [Int]())
         for (index, branch) in branches.enumerated() {
@@ -82,9 +88,20 @@ struct PrefixTree {
         let wanted = Set(rows).sorted()
         var places = [Int](repeating: 0, count: pass.tokens.count)
         for (place, row) in wanted.enumerated() { places[row] = place }
+        rows = rows.map { places[$0] }
         let hidden = transformer.hiddenStates(tape, of: pass, cache: cache, adapter: adapter, rows: wanted)
         let tokens = branches.flatMap { $0.targets.map(\.token) }
-        return tape.selectedLogprobs(hidden, head: transformer.head, update: adapter?.head, rows: rows.map { places[$0] }, targets: tokens)
-            .values
+        guard let base else {
+            return tape.selectedLogprobs(hidden, head: transformer.head, update: adapter?.head, rows: rows, targets: tokens).values
+        }
+        let baseHidden = transformer.hiddenStates(tape, of: pass, cache: base.cache, adapter: nil, rows: wanted)
+        return stride(from: 0, to: rows.count, by: mixedRows).flatMap { first -> [Float] in
+            let own = Array(rows[first...].prefix(mixedRows))
+            if Cancellation.isCancelled { return own.map { _ in 0 } }
+            let logits = base.guidance.logits(
+                base: transformer.logits(tape, tape.rows(own, of: baseHidden)),
+                adapted: transformer.logits(tape, tape.rows(own, of: hidden), adapter: adapter), on: tape)
+            return tape.mapRows(own.count) { logits.logprob(row: $0, of: tokens[first + $0]) }
+        }
     }
 }

@@ -233,6 +233,15 @@ extension Trainer {
     /// A common beginning passes through the model once (`PrefixTree`), wherever a row's bits do not depend on its batch.
     public func logprobs(_ sequences: [ScoringSequence]) -> [[Float]] { logprobs(sequences, as: WorkBoard.current?.underWay) }
 
+    /// The same under the mix of the model without and with its adapter (`AdapterGuidance`).
+    package func logprobs(_ sequences: [ScoringSequence], guidance weight: Float) -> [[Float]] {
+        if weight == 1 { return logprobs(sequences) }
+        let results = Mutex(sequences.map { [Float](repeating: 0, count: $0.targets.count) })
+        prepare(forBackward: false)
+        scoreTogether(sequences, guidance: weight, as: WorkBoard.current?.underWay, into: results)
+        return results.withLock { $0 }
+    }
+
     /// The same, each sequence counted as a unit of some work.
     func logprobs(_ sequences: [ScoringSequence], as work: LongWork?) -> [[Float]] {
         let results = Mutex(sequences.map { [Float](repeating: 0, count: $0.targets.count) })
@@ -260,12 +269,16 @@ extension Trainer {
         }
     }
 
-    private func scoreTogether(_ sequences: [ScoringSequence], as work: LongWork?, into results: borrowing Mutex<[[Float]]>) {
+    private func scoreTogether(
+        _ sequences: [ScoringSequence], guidance weight: Float = 1, as work: LongWork?, into results: borrowing Mutex<[[Float]]>
+    ) {
+        let (adapter, guidance) = (weight == 0 ? nil : adapter, AdapterGuidance(weight: weight))
         let trees = PrefixTree.shards(of: sequences, limit: Self.shards)
         work?.advance(by: sequences.count(where: \.targets.isEmpty))
         WorkerGroup.forEach(trees.count, on: cores) { shard, workers in
             pools.lending { pool in
-                trees[shard].score(by: transformer, adapter: adapter, pool: pool, workers: workers) { targets, logprobs, completed in
+                trees[shard].score(by: transformer, adapter: adapter, guidance: guidance, pool: pool, workers: workers) {
+                    targets, logprobs, completed in
                     results.withLock { for (target, logprob) in zip(targets, logprobs) { $0[target.member][target.offset] = logprob } }
                     work?.advance(by: completed)
                 }
