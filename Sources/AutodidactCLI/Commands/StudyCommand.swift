@@ -13,6 +13,9 @@ struct StudyCommand: AsyncParsableCommand {
         discussion: """
             Without a name the studies are listed with their criteria. Finished parts are kept in DIR/.cells until a study is done, so an \
             interrupted one resumes. The exit code is 0 whatever the verdict.
+
+            With --task, one of \(AnalysisRequest.names.joined(separator: ", ")) analyses the model as it is, on the held-out problems \
+            of that task. Nothing is trained, and the Atlas is not changed.
             """)
 
     @Argument(help: "Studies, named as their recipes.") var names: [String] = []
@@ -25,7 +28,8 @@ struct StudyCommand: AsyncParsableCommand {
 
     @Flag(help: "Run a smoke test of a few seconds; nothing is written unless --output names a folder.") var quick = false
 
-    @Option(help: ArgumentHelp("Folder of the records. (default: \(AtlasFolder.defaultName))", valueName: "dir")) var output: String?
+    @Option(help: ArgumentHelp("Folder of the records. (default: \(AtlasFolder.defaultName); with --task none)", valueName: "dir"))
+    var output: String?
 
     @Option(
         help: ArgumentHelp(
@@ -34,15 +38,24 @@ struct StudyCommand: AsyncParsableCommand {
 
     @Flag(help: "Write the page and the cards from the existing records; with names, after their studies.") var atlas = false
 
-    @Option(help: "The model that every arm begins with: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION].")
+    @Option(
+        help: """
+            The model that every arm begins with: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION]. With --task the \
+            model that is analysed, also openai+http://HOST:PORT/v1#MODEL.
+            """)
     var model = RunRequest.defaultModel
 
+    @OptionGroup(title: "Analysis of a model") var analysis: AnalysisOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var display: OutputOptions
     @OptionGroup(title: "Monitoring") var log: LogOptions
 
     func validate() throws {
+        if analysis.task != nil { return try validateAnalysis() }
+        if let option = analysis.firstGiven {
+            throw ValidationError("\(option) would have no effect: it is for the analysis of a model; name a task with --task")
+        }
         if all && !names.isEmpty { throw ValidationError("--all with names; give one or the other") }
         if names.isEmpty && !all, let option = firstWithoutEffect {
             throw ValidationError("\(option) is for a study, and none is named; name one or more of 'autodidact recipes', or give --all")
@@ -50,11 +63,39 @@ struct StudyCommand: AsyncParsableCommand {
         do { try request.validate() } catch { throw ValidationError(error.description) }
     }
 
+    private func validateAnalysis() throws {
+        let unused = [
+            ("--all", all), ("--seeds", seeds != nil), ("--quick", quick), ("--page", page != nil), ("--atlas", atlas),
+            ("--log-file", log.file != nil),
+        ]
+        if let option = unused.first(where: \.1)?.0 {
+            throw ValidationError("\(option) would have no effect: it is for studies in miniature, and --task asks for an analysis")
+        }
+        // A study that is no analysis gets its own advice, also beside others.
+        do {
+            for name in names { try analysis.request(name, model: model, output: output).validate() }
+        } catch {
+            throw ValidationError("\(error)")
+        }
+        guard names.count == 1 else {
+            throw ValidationError("--task is for one analysis at a time; name one of \(AnalysisRequest.names.joined(separator: ", "))")
+        }
+    }
+
+    private func analyse() async throws {
+        let console = display.console
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: analysis.elsewhere.remote, own: analysis.own)
+        try await analysis.request(names[0], model: model, output: output).run(environment: environment) {
+            try console.show($0, text: $0.text(color: console.color))
+        }
+    }
+
     private var request: StudyRequest {
         StudyRequest(all ? StudyCatalogue.all.map(\.card.slug) : names, seeds: seeds, scale: quick ? .quick : .full, model: model)
     }
 
     mutating func run() async throws {
+        if analysis.task != nil { return try await analyse() }
         let (console, request) = (display.console, request), studies = try request.studies()
         if let output { _ = try OutputPath.folder(output, for: "--output") }
         if let page { _ = try OutputPath.file(page, for: "--page") }

@@ -6,7 +6,7 @@ import Randomness
 struct CheckedVote {
     /// Who votes.
     let episodes: [Episode]
-    private let answers: [String?]
+    fileprivate let answers: [String?]
     private let votes: Votes
 
     init(_ episodes: some Sequence<Episode>, in family: any TaskFamily) {
@@ -20,11 +20,17 @@ struct CheckedVote {
         votes.ballots.count < 2 ? .infinity : log(votes.ballots[0].weight / votes.ballots[1].weight)
     }
 
+    /// Whether the certainty is below 1, so that the critic is consulted.
+    var isUnsure: Bool { certainty < 1 }
+
     /// The share of the most frequent answer among those given, 0…1; 0 if none is.
     var agreement: Double { votes.agreement ?? 0 }
 
     /// The share of right responses.
     var accuracy: Double { episodes.accuracy }
+
+    /// The share of the votes for each response's answer, 0…1; 0 for a response without an answer.
+    var shares: [Double] { answers.map { $0.map(votes.share) ?? 0 } }
 
     /// Whether the winner is right.
     ///
@@ -32,7 +38,7 @@ struct CheckedVote {
     func isRight(accepts: [Bool]? = nil) -> Bool {
         let key = SeedTree(root: 0x766F_7465)(named: episodes.first?.problem.id ?? "")
         var winner = votes.winner(key: key)
-        if let accepts, certainty < 1 { winner = Votes(zip(answers, accepts).map { $1 ? $0 : nil }).winner(key: key) ?? winner }
+        if let accepts, isUnsure { winner = Votes(zip(answers, accepts).map { $1 ? $0 : nil }).winner(key: key) ?? winner }
         return zip(episodes, answers).first { $1 != nil && $1 == winner }?.0.verdict.isCorrect ?? false
     }
 }
@@ -47,14 +53,23 @@ struct CriticPair {
     let certainty: Double
 
     /// The pair of a group of answers; nil if all are right, or all wrong.
-    init?(_ vote: CheckedVote) {
-        let wrong = vote.episodes.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
-        let common = Votes(wrong.map(\.canonicalResponse)).ballots.first?.answer
-        guard let right = vote.episodes.first(where: \.verdict.isCorrect),
-            let wrong = wrong.first(where: { $0.canonicalResponse == common })
+    init?(_ vote: CheckedVote) { self.init(vote, groupedBy: vote.episodes.map(\.canonicalResponse)) }
+
+    /// The pair whose wrong response has the most frequent wrong final answer, for models that word one answer in many ways.
+    ///
+    /// Nil also if no wrong response states an answer.
+    static func byFinalAnswer(_ vote: CheckedVote) -> CriticPair? { CriticPair(vote, groupedBy: vote.answers) }
+
+    private init?(_ vote: CheckedVote, groupedBy texts: [String?]) {
+        let wrong = zip(vote.episodes, texts).filter { episode, _ in episode.verdict.reward != nil && !episode.verdict.isCorrect }
+        guard let right = vote.episodes.first(where: \.verdict.isCorrect), let common = Votes(wrong.map(\.1)).ballots.first?.answer,
+            let wrong = wrong.first(where: { $0.1 == common })?.0
         else { return nil }
         (self.right, self.wrong, certainty) = (right, wrong, vote.certainty)
     }
+
+    /// The share of a pair's two judgements that are right, from P(yes) of its right and its wrong answer.
+    static func share(right: Double, wrong: Double) -> Double { (right > 0.5 ? 0.5 : 0) + (wrong > 0.5 ? 0 : 0.5) }
 
     /// The share of right judgements, and by how much it is higher on the half of the pairs whose authors are surer.
     ///
@@ -62,7 +77,7 @@ struct CriticPair {
     static func accuracy(of said: [Double?], on pairs: [CriticPair]) -> (all: Double, gainByCertainty: Double) {
         let judged = pairs.indices.compactMap { pair -> (certainty: Double, share: Double)? in
             guard let right = said[2 * pair], let wrong = said[2 * pair + 1] else { return nil }
-            return (pairs[pair].certainty, (right > 0.5 ? 0.5 : 0) + (wrong > 0.5 ? 0 : 0.5))
+            return (pairs[pair].certainty, share(right: right, wrong: wrong))
         }.sorted { $0.certainty < $1.certainty }
         func mean(_ part: ArraySlice<(certainty: Double, share: Double)>) -> Double {
             part.isEmpty ? 0.5 : part.reduce(0) { $0 + $1.share } / Double(part.count)

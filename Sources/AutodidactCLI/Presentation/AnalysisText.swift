@@ -1,0 +1,59 @@
+import Autodidact
+import Reports
+import Systems
+import Texts
+
+extension AnalysisReport {
+    /// The report as text: a table for each section, the reasons for missing figures, the notes and the conclusion.
+    func text(color: TerminalColor) -> String {
+        let sizes = counted(n, "held-out problem") + (k.map { ", \(counted($0, "sample")) of each" } ?? "")
+        let tables = figures.distinct(\.section).map { section in figures.filter { $0.section == section }.text(color: color) }
+        let gaps = figures.compactMap(\.missing).distinct(\.self).map { reason in
+            let lacking = figures.filter { $0.missing == reason }
+            let (quantities, subjects) = (lacking.distinct(\.quantity), lacking.distinct(\.subject))
+            return "– \(quantities.joined(separator: ", ")) (\(subjects.joined(separator: ", "))): \(reason)"
+        }
+        let legend =
+            "Intervals are 95 %, over problems" + (figures.contains { $0.pValue != nil } ? "; p is adjusted in each column (Holm)." : ".")
+        let remarks = ([legend] + gaps + notes.map { "note: " + $0 }).joined(separator: "\n")
+        return (["\(analysis) of \(shortName(model)) on \(task): \(sizes)"] + tables + [remarks, conclusion]).joined(separator: "\n\n")
+    }
+}
+
+extension [AnalysisFigure] {
+    /// The table of one section; a figure on fewer problems than its row states its own number.
+    fileprivate func text(color: TerminalColor) -> String {
+        let quantities = distinct(\.quantity)
+        let rows = distinct(\.subject).map { subject in
+            let own = filter { $0.subject == subject }, n = own.map(\.n).max() ?? 0
+            let cells = quantities.map { quantity in
+                own.first { $0.quantity == quantity }.map { $0.text + ($0.n < n && $0.estimate != nil ? ", n = \($0.n)" : "") } ?? ""
+            }
+            return [subject, "\(n)"] + cells
+        }
+        let columns = [TextColumn(self[0].section), TextColumn("n", isRightAligned: true)] + quantities.map { TextColumn($0) }
+        return table(columns: columns, rows: rows, color: color)
+    }
+}
+
+extension AnalysisFigure {
+    fileprivate var text: String {
+        guard let estimate else { return "–" }
+        let value =
+            switch unit {
+            case .share: "\(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
+            case .difference: "\(Figures.signed(estimate.value)) points \(Figures.interval(estimate))"
+            case .number: "\(Figures.fixed(estimate.value, 2)) [\(Figures.fixed(estimate.low, 2)), \(Figures.fixed(estimate.high, 2))]"
+            case .count: Figures.count(estimate.value)
+            }
+        return value + (pValue.map { ", " + Figures.pEquals($0) } ?? "")
+    }
+}
+
+extension Array {
+    /// The distinct texts of the elements, in the order of their first appearance.
+    fileprivate func distinct(_ text: (Element) -> String) -> [String] {
+        var seen = Set<String>()
+        return map(text).filter { seen.insert($0).inserted }
+    }
+}

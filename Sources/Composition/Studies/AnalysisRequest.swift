@@ -1,0 +1,180 @@
+import Autodidact
+import Backends
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+import RunStore
+public import Systems
+import Tensors
+import Texts
+
+/// An analysis of a model as it is, on a task's held-out problems: the arguments of `autodidact study SLUG --task FILE`.
+///
+/// ```swift
+/// let report = try await AnalysisRequest("p-true", model: ModelRequest("seedling"), task: TaskRequest("arithmetic")).run()
+/// print(report.conclusion)
+/// for figure in report.figures where figure.quantity == "AUROC" { print(figure.subject, figure.estimate?.value ?? "too few") }
+/// ```
+public struct AnalysisRequest: Sendable, Hashable, Codable {
+    /// The slug of the analysis, one of `names`.
+    public var name: String
+    /// The model, with its adapter.
+    public var model: ModelRequest
+    /// The task.
+    public var task: TaskRequest
+    /// The number of held-out problems; nil for the analysis' default.
+    public var problems: Int?
+    /// The samples of each problem; nil for the analysis' default.
+    public var samplesPerProblem: Int?
+    /// The levels of the task, mixed evenly; empty for its default levels.
+    public var levels: [Int] = []
+    /// The weights at which `rlg` mixes the adapter with its base, beside 1; empty for its defaults.
+    public var guidance: [Float] = []
+    /// The folder that gets the report as `SLUG.analysis.json`; nil to write nothing.
+    public var output: String?
+    /// Whether the weights of a local model are quantised to 8 bits.
+    public var uses8BitWeights = false
+    /// Whether the endpoint answers that an interrupted analysis has cached are reused.
+    public var resumes = false
+    /// Whether programs that the model writes run without a sandbox.
+    public var isUnconfined = false
+
+    /// The slugs of the systems that have an analysis.
+    public static let names = SystemCatalogue.all.filter { $0.analysis != nil }.map(\.slug)
+
+    /// A request; the other properties can be set afterwards.
+    public init(_ name: String, model: ModelRequest, task: TaskRequest, problems: Int? = nil) {
+        (self.name, self.model, self.task, self.problems) = (name, model, task, problems)
+    }
+
+    /// Runs the analysis.
+    ///
+    /// - Parameter receive: Gets the report before it is written, and before cached endpoint answers are deleted.
+    /// - Throws: `BadInput`, `UnknownStudy`, `SettingsError` or `TaskFileError` before the work; later `CancellationError` or the
+    ///   model's errors.
+    @discardableResult
+    public func run(
+        environment: RunEnvironment = RunEnvironment(), receive: (AnalysisReport) throws -> Void = { _ in }
+    ) async throws -> AnalysisReport {
+        try validate()
+        if let output { _ = try OutputPath.folder(output, for: "--output") }
+        try await environment.fetchJudge(of: task.verifier)
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
+            let (asked, room) = endpointLimit
+            let opened = try OpenedTask(asked, programs: programs).with(maximumTokens: asked.maximumTokens ?? 0)
+            try opened.family.card.check(levels: levels)
+            try opened.checkHeldOut(levels: levels)
+            let shelf = try await environment.shelf(with: [model.name]), place = try ModelName(model.name, on: shelf)
+            let backend = try RemoteSettings.resolved(model.settings, for: [place], judge: opened.judgePlace)
+            let file = try AnswerFile.open(for: "\(name) \(taskName)", by: [place], isResumed: resumes, notify: environment.notify)
+            var measured = try await open(place, on: shelf, backend: backend, host: programs)
+            if let file { measured.keep(file.answers) }
+            try opened.checkPrompts(for: measured.policy, levels: levels)
+            try await programs.prepare(judging: opened, backend: backend)
+            if let note = opened.note { environment.notify(note) }
+            let folder = try output.map { try OutputPath.madeFolder($0, for: "--output", on: environment.world.disk) }
+            return try await AnswerFile.keeping(file, notify: environment.notify) {
+                let report = try await environment.interruptible(notice: "stopping") { [measured] in
+                    try await self.report(on: measured, family: opened.family, maximumTokens: room, in: environment)
+                }
+                try receive(report)
+                if let path = folder?.appendingPathComponent("\(name).analysis.json") {
+                    try environment.world.disk.writeAtomically(Data((try jsonText(report) + "\n").utf8), to: path)
+                    environment.notify("wrote \(path.path)")
+                }
+                return report
+            }
+        }
+    }
+
+    /// Refuses a study that is no analysis, counts that are out of range, and properties without effect.
+    ///
+    /// - Throws: `BadInput` or `UnknownStudy`.
+    package func validate() throws {
+        let design = try analysis().design
+        if samplesPerProblem != nil && design.samples == nil {
+            throw BadInput("--k would have no effect: in \(name) the number of samples follows from each method's tokens")
+        }
+        try checkRanges([
+            ("k", samplesPerProblem, design.fewestSamples...CountLimits.samples), ("problems", problems, 1...CountLimits.items),
+            task.tokenLimit,
+        ])
+        guard design.guidance != nil else {
+            if guidance.isEmpty { return }
+            throw BadInput("--guidance would have no effect: \(name) does not mix an adapter with its base")
+        }
+        if model.adapter == nil {
+            throw BadInput(
+                "\(name) mixes an adapter with its base; name one with --adapter ('autodidact export RUN --adapter DIR' writes it)")
+        }
+        for weight in guidance {
+            do { try GuidedPolicy.check(weight: weight) } catch { throw BadInput(error.description) }
+        }
+        if Set(guidance) == [1] {
+            throw BadInput("--guidance 1 is the adapter itself, with which others are compared; name another weight")
+        }
+    }
+
+    private func analysis() throws -> any ModelAnalysis {
+        let system = SystemCatalogue.system(named: name)
+        if let analysis = system?.analysis { return analysis }
+        if system?.recipe == nil { _ = try StudyCatalogue.study(named: name) }
+        throw BadInput(
+            "study '\(name)' has its own task, and --task is for \(Self.names.joined(separator: ", ")); to try recipes or solvers on your "
+                + "rows, use 'autodidact compare A B --task \(taskName.shellWord)'")
+    }
+
+    private var taskName: String { task.name ?? RunRequest.defaultTask }
+
+    /// The task, and separately the token limit if that is meant for an endpoint on a built-in task.
+    private var endpointLimit: (task: TaskRequest, room: Int?) {
+        guard model.name.hasPrefix(OpenAIAddress.prefix), !TaskName.isFile(taskName) else { return (task, nil) }
+        var unlimited = task
+        unlimited.maximumTokens = nil
+        return (unlimited, task.maximumTokens)
+    }
+
+    private func open(_ place: ModelName, on shelf: ModelShelf, backend: BackendSettings, host: ProgramHost) async throws -> MeasuredPolicy
+    {
+        if place.url != nil {
+            try model.precision?.checkIsExact(forRemote: place.name)
+            if uses8BitWeights { throw BadInput("--weights 8bit is for local models, and '\(place.name)' is remote; leave it out") }
+        }
+        let measured = try await MeasuredPolicy(
+            place, on: shelf, cores: host.environment.cores, conversation: model.conversation, adapter: model.adapter,
+            weights: uses8BitWeights ? .frozenIn8Bits : .frozen,
+            precision: try model.precision ?? Precision(testedWithAdapter: model.adapter),
+            key: try host.environment.key(for: [place]), settings: backend, host: host)
+        if let computed = PrecisionInForce(of: measured.policy), computed != .exact {
+            host.environment.notify("note: measuring at precision \(computed)")
+        }
+        return measured
+    }
+
+    private func report(
+        on measured: MeasuredPolicy, family: any TaskFamily, maximumTokens: Int?, in environment: RunEnvironment
+    ) async throws -> AnalysisReport {
+        let analysis = try analysis(), design = analysis.design, samples = samplesPerProblem ?? design.samples
+        let mixes = design.guidance.map { usual in
+            AnalysisBench.Guidance(weights: guidance.isEmpty ? usual : guidance) { try measured.guided(weight: $0).policy }
+        }
+        let view = environment.display(titled: "\(name) of \(shortName(measured.policy.name)) on \(family.card.slug)")
+        defer { view.close() }
+        if design.comparesTokens && measured.endpoint != nil {
+            view.note("note: at an endpoint each byte of a request to revise counts as a token, which favours the vote")
+        }
+        do {
+            let bench = try AnalysisBench(
+                measured.policy, on: family, levels: levels, problems: problems ?? design.problems, samples: samples ?? 1,
+                maximumTokens: maximumTokens, guidance: mixes, clock: environment.world.clock, announce: { view.note($0) },
+                events: { view.receive($0) })
+            if let problems, bench.problems.count < problems {
+                view.note("note: '\(family.card.slug)' has only \(counted(bench.problems.count, "held-out problem")), not \(problems)")
+            }
+            return AnalysisReport(try await analysis.findings(on: bench), of: name, on: bench, samples: samples)
+        } catch let refusal as AnalysisRefusal {
+            throw BadInput(refusal.description)
+        }
+    }
+}
