@@ -121,7 +121,7 @@ extension Policy {
     /// The tokens of a question, checked to leave room for a response.
     ///
     /// - Throws: `RolloutError.promptTooLong`, or the policy's error in encoding the text.
-    func promptWithRoom(asking question: Question) throws -> [TokenID] {
+    package func promptWithRoom(asking question: Question) throws -> [TokenID] {
         let prompt = try prompt(asking: question)
         guard prompt.count < contextLength else {
             throw RolloutError.promptTooLong(problem: question.id, tokens: prompt.count, contextLength: contextLength)

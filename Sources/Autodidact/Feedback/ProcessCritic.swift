@@ -65,16 +65,19 @@ public struct ProcessCritic: Sendable {
 extension Workshop {
     /// Trains a process critic from the base model on fresh episodes, `samples` for each of `count` new problems; nil if `count` is 0.
     ///
-    /// Each step is continued `samples` times to estimate its value.
+    /// Each step is continued `samples` times to estimate its value. The run keeps the critic.
     /// - Throws: Any error of sampling or training.
     public func processCritic(problems count: Int, samples: Int, maximumTokens: Int = 0, plan: TrainingPlan) async throws -> ProcessCritic?
     {
         if count == 0 { return nil }
         let options = sampling(temperature: 1, maximumTokens: maximumTokens)
         let episodes = try await rollouts(on: try problems(count), samplesPerProblem: samples, options: options).flatMap { $0 }
-        return try await ProcessCritic.trained(
-            try await copy(of: .base), on: episodes, continuations: samples, options: options,
-            segmenter: .line(maximumTokens: options.maximumTokens), plan: plan, key: seed("critic"), in: self)
+        let student = try await copy(of: .base)
+        let critic = try await ProcessCritic.trained(
+            student, on: episodes, continuations: samples, options: options, segmenter: .line(maximumTokens: options.maximumTokens),
+            plan: plan, key: seed("critic"), in: self)
+        try await keep(student, as: Companion.criticRole, rating: .verdict)
+        return critic
     }
 
     /// The distinct responses to each problem, ranked by a reward that is computed from their lowest step's P(yes).

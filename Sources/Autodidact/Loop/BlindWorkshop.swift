@@ -93,6 +93,14 @@ public struct BlindWorkshop: Sendable {
     /// An independently trainable copy of the policy; see `Workshop.copy`.
     public func copy(of point: ReferencePoint) async throws -> Critic { try await workshop.copy(of: point) }
 
+    /// Keeps a critic with this generation; see `Workshop.keep`.
+    public func keep(_ critic: Critic, as role: String, rating: Rating? = nil) async throws {
+        try await workshop.keep(critic, as: role, rating: rating)
+    }
+
+    /// The policy that was last kept in a role; see `Workshop.companion`.
+    public func companion(_ role: String) async throws -> Critic? { try await workshop.companion(role) }
+
     /// Samples a generative judge's written scores.
     func writtenScores(
         to requests: [SamplingRequest], options: SamplingOptions, by judge: any Policy

@@ -22,6 +22,8 @@ struct CommittedState: Sendable {
     private(set) var reevaluations: [Reevaluation] = []
     /// The last of them, if no generation has recorded it yet.
     private(set) var uncommittedReevaluation: Reevaluation?
+    /// The further policies and values of the run; the ledger has their content.
+    private(set) var companions: [Companion] = []
 
     /// The state before the first generation.
     init(base: PolicySnapshot, baseline: EvaluationResult) {
@@ -35,6 +37,7 @@ struct CommittedState: Sendable {
         for number in present.generations { add(point.generations[number - 1]) }
         generations = point.generations.count
         incumbent = point.incumbent
+        companions = present.companions(in: point.generations)
     }
 
     /// Applies the evaluations under a new version of the verifier; the next generation records them.
@@ -53,6 +56,7 @@ struct CommittedState: Sendable {
         if isPromoted { evaluation = record.evaluation }
         generations = record.number
         line.append(record)
+        companions = record.companions ?? []
         let isMeasure = record.isMeasure(after: pauses)
         pauses = record.pauses
         // A possibly hacked or broken generation must not be the baseline for later ones.

@@ -32,6 +32,8 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
     public let audit: AuditResult?
     /// Base and incumbent as a new version of the verifier judged them before this generation; nil if the version stayed.
     public internal(set) var reevaluation: Reevaluation?
+    /// The companions of the run after the decision; nil if it has none.
+    public internal(set) var companions: [Companion]?
 
     /// A committed generation.
     public init(
@@ -76,6 +78,7 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
             pauses: try container.decodeIfPresent([AlarmPause].self, forKey: .pauses) ?? [],
             audit: try container.decodeIfPresent(AuditResult.self, forKey: .audit))
         reevaluation = try container.decodeIfPresent(Reevaluation.self, forKey: .reevaluation)
+        companions = try container.decodeIfPresent([Companion].self, forKey: .companions)
     }
 }
 

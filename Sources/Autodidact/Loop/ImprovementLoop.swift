@@ -29,6 +29,8 @@ public struct ImprovementLoop: Sendable {
     package var timeBudget: TimeBudget?
     /// Evaluations of earlier runs on the same task, for a run with `evaluation.stopsEarly`.
     package var evaluations = EvaluationCache()
+    /// The model whose verified answers the recipe may ask for (`Workshop.teacherAnswers`); set the same one to resume a run.
+    public var teacher: (any Policy)?
 
     /// Creates a loop without starting it.
     ///
@@ -109,6 +111,8 @@ public struct ImprovementLoop: Sendable {
         try settings.store.check(recipe.pool, generations: settings.generations)
         try checkProtected()
         try checkPreferences()
+        try recipe.checkNeeds(of: family, levels: settings.levels)
+        if recipe.asksTeacher && teacher == nil { throw NoTeacher() }
     }
 
     /// Rejects preferences that the recipe would ignore, and a recipe that needs preferences but got none.

@@ -136,6 +136,8 @@ struct RunExecution: Sendable {
             }, previous: { [ledger = loop.ledger] in try await ledger.previousIncumbent() }, earlierLength: standing.metrics.meanLength,
             training: loop.settings.training, timeBudget: loop.timeBudget, meter: meter, events: loop.events
         )
+        let companions = CompanionShelf(standing.companions) { [ledger = loop.ledger] in try await ledger.snapshot(of: $0) }
+        await workshop.equip(companions: companions, teacher: loop.teacher)
         try await workshop.recordPreferenceOrder(isTrained: false)
         try await workshop.follow(loop.recipe)
         try await workshop.recordPreferenceOrder(isTrained: true)
@@ -172,12 +174,17 @@ struct RunExecution: Sendable {
             pauses: judgement.pauses, audit: audit
         )
         record.reevaluation = standing.uncommittedReevaluation
+        let kept = record.isQuarantined ? [] : await workshop.keptCompanions
+        let companions = standing.companions.replaced(by: kept.map(\.companion), isPromoted: isPromoted)
+        record.companions = companions.isEmpty ? nil : companions
+        let new = kept.filter { state in companions.contains { $0.role == state.companion.role && $0.generation == number } }
         var next = standing
         next.add(record)
         if isPromoted { next.incumbent = candidate }
         try Task.checkCancellation()
         try await Self.writing {
-            try await loop.ledger.commit(record, episodes: tally.episodes, promoted: isPromoted ? candidate : nil, spent: meter.spent)
+            try await loop.ledger.commit(
+                record, episodes: tally.episodes, promoted: isPromoted ? candidate : nil, companions: new, spent: meter.spent)
         }
         meter.charge(.write)
         loop.events(.generationCommitted(record))

@@ -8,6 +8,12 @@ public protocol RunLedger: Sendable {
     /// Commits a generation: its record, its episodes and, if it was promoted, the new incumbent.
     func commit(_ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, spent: RunExpense) async throws
 
+    /// The same with the content of those of `generation.companions` that are new.
+    func commit(
+        _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, companions: [CompanionState], spent: RunExpense
+    ) async throws
+    /// The content of one of the run's present companions.
+    func snapshot(of companion: Companion) async throws -> PolicySnapshot
     /// The committed episodes of a generation, in the order in which they were made.
     func episodes(of generation: Int) async throws -> [Episode]
 
@@ -89,4 +95,14 @@ public enum RunLedgerError: Error, Hashable, Sendable, CustomStringConvertible {
 extension RunLedger {
     /// Not kept.
     public func previousIncumbent() async throws -> PolicySnapshot { throw RunLedgerError.noPreviousIncumbent }
+
+    /// Commits the generation without the content of its companions; a recipe that asks for one later gets `CompanionNotKept`.
+    public func commit(
+        _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, companions: [CompanionState], spent: RunExpense
+    ) async throws {
+        try await commit(generation, episodes: episodes, promoted: promoted, spent: spent)
+    }
+
+    /// Not kept.
+    public func snapshot(of companion: Companion) async throws -> PolicySnapshot { throw CompanionNotKept(role: companion.role) }
 }

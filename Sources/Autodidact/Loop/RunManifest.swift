@@ -19,6 +19,8 @@ public struct RunManifest: Sendable, Hashable, Codable {
     public let modelSource: ModelSource?
     /// The run whose incumbent this run took as its base; nil if it began with the model itself.
     public var parentRun: String?
+    /// The exact name of the model that taught; nil if the run had no teacher.
+    public var teacher: String?
     /// How the rows of its files were read; nil for a run of an earlier release, which turned each row into one user message.
     public var rows: RowUse?
     /// Facts about the task that weaken any result on it; nil if none is known.
@@ -91,6 +93,7 @@ public struct RunManifest: Sendable, Hashable, Codable {
             isGated: try container.decodeIfPresent(Bool.self, forKey: .isGated) ?? true,
             confinement: try container.decodeIfPresent(Confinement.self, forKey: .confinement))
         parentRun = try container.decodeIfPresent(String.self, forKey: .parentRun)
+        teacher = try container.decodeIfPresent(String.self, forKey: .teacher)
         rows = try container.decodeIfPresent(RowUse.self, forKey: .rows)
         caveats = try container.decodeIfPresent([String].self, forKey: .caveats)
     }

@@ -4,7 +4,7 @@ import Synchronization
 ///
 /// The limit is 2 %. It applies once 200 responses were judged, and to a smaller finished generation or evaluation if at least five
 /// verdicts are missing.
-struct UnscorableLimit: Sendable {
+package struct UnscorableLimit: Sendable {
     private static let share = 0.02
     private static let leastVerdicts = 200
     private static let leastMissing = 5
@@ -13,10 +13,12 @@ struct UnscorableLimit: Sendable {
     private(set) var unscorable = 0
     private var lastReason = ""
 
+    package init() {}
+
     /// Counts the verdicts of episodes.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable` once the limit is exceeded.
-    mutating func count(_ episodes: some Sequence<Episode>) throws(WorkshopError) { try count(episodes.map(\.verdict)) }
+    package mutating func count(_ episodes: some Sequence<Episode>) throws(WorkshopError) { try count(episodes.map(\.verdict)) }
 
     /// Counts verdicts.
     ///
@@ -42,7 +44,7 @@ struct UnscorableLimit: Sendable {
     /// Checks a finished evaluation like a generation, and also rejects one without any verdict, however short it is.
     ///
     /// - Throws: `WorkshopError.tooManyUnscorable` if the limit is exceeded or all verdicts are missing.
-    func finishEvaluation() throws(WorkshopError) {
+    package func finishEvaluation() throws(WorkshopError) {
         if unscorable >= Self.leastMissing || unscorable == verdicts { try check() }
     }
 

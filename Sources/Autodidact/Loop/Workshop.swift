@@ -51,6 +51,11 @@ public actor Workshop {
     /// The time that the generation may take; nil if its settings alone decide.
     nonisolated let timeBudget: TimeBudget?
     let sharesPrefixes: Bool
+    var companions = CompanionShelf()
+    /// The model that `teacherAnswers` asks; nil if the run has none.
+    public internal(set) var teacher: (any Policy)?
+    /// The visits of `episodes(as:…)`, by role and problem.
+    var roleVisits: [[String]: Int] = [:]
     private let environment: @Sendable (Problem) -> any Environment
     private let maximumTurns: Int
     private var stream: ProblemStream

@@ -28,6 +28,14 @@ public struct TrainingSequence: Sendable, Hashable {
     ///
     /// Read by `Pairwise` and `KahnemanTversky`.
     public var labelDoubt: Float = 0
+    /// The range of each target's ratio, for `ClippedSpans`; empty for the objective's own.
+    public var clips: [RatioClip] = [] {
+        didSet { precondition(clips.isEmpty || clips.count == targets.count, "clips and targets differ in length") }
+    }
+    /// A number for each target; `ClippedSpans` clips consecutive trained targets of one number together, and each alone if it is empty.
+    public var spans: [Int] = [] {
+        didSet { precondition(spans.isEmpty || spans.count == targets.count, "spans and targets differ in length") }
+    }
 
     /// Creates a sequence; fields that the objective does not need may be omitted.
     public init(

@@ -55,12 +55,20 @@ public protocol Recipe: Sendable {
 
     /// The source of the preferences that it learns from; nil if it uses none.
     static var preferences: PreferenceSource? { get }
+    /// The assignment, such as `source=teacher`, by which it learns from a teacher; nil if it cannot.
+    static var teacherAssignment: String? { get }
 
     /// The recipe with these settings.
     init(settings: Settings)
 
     /// The form of user-supplied preferences that it needs with these settings; nil if it does not learn from them.
     var givenPreferences: PreferenceForm? { get }
+    /// Whether it asks a teacher with these settings (`Workshop.teacherAnswers`).
+    var asksTeacher: Bool { get }
+    /// The properties that a task must have with these settings.
+    var taskNeeds: [TaskNeed] { get }
+    /// Advice for a task that does not meet a need, such as a setting that does without it; nil if there is none.
+    func remedy(without need: TaskNeed) -> String?
 
     /// The most that the first generation draws, scores and trains on if every episode has one step.
     var budget: GenerationBudget { get }
@@ -91,6 +99,18 @@ extension Recipe {
 
     /// It does not.
     public var givenPreferences: PreferenceForm? { nil }
+
+    /// It cannot learn from a teacher.
+    public static var teacherAssignment: String? { nil }
+
+    /// It does not.
+    public var asksTeacher: Bool { false }
+
+    /// None.
+    public var taskNeeds: [TaskNeed] { [] }
+
+    /// None.
+    public func remedy(without need: TaskNeed) -> String? { nil }
 
     /// The same in every generation, however many steps episodes have.
     public func budget(ofGeneration number: Int, stepsPerEpisode: Int) -> GenerationBudget { budget }

@@ -33,8 +33,8 @@ public struct CaseMemory: Sendable {
     /// The index of each question, keyed by its text with white space collapsed.
     private var known: [String: Int] = [:]
 
-    /// The minimum similarity of a shown case; less similar ones would cost tokens and mislead.
-    private static let leastLikeness = 0.5
+    /// The minimum share of words that a shown case has in common with the question; less similar ones cost tokens and can mislead.
+    public var leastLikeness = 0.5
 
     /// A memory of these cases.
     public init(_ cases: some Sequence<Case> = []) { for known in cases { keep(known) } }
@@ -69,7 +69,7 @@ public struct CaseMemory: Sendable {
         return true
     }
 
-    /// The cases whose questions share at least half of their words with the given one, most similar first and newest first on ties.
+    /// The cases whose questions share at least `leastLikeness` of their words with the given one, most similar first and newest first on ties.
     ///
     /// Rare words count more: log(1 + cases / cases with the word).
     public func cases(like question: String, atMost count: Int) -> [Case] {
@@ -82,9 +82,9 @@ public struct CaseMemory: Sendable {
             for place in places[word] ?? [] { common[place, default: 0] += weight }
         }
         let found = common.compactMap { place, common -> (likeness: Double, place: Int)? in
-            guard common >= Self.leastLikeness * whole else { return nil }
+            guard common >= leastLikeness * whole else { return nil }
             let likeness = common / (whole + words[place].reduce(0) { $0 + weight(of: $1) } - common)
-            return likeness < Self.leastLikeness ? nil : (likeness, place)
+            return likeness < leastLikeness ? nil : (likeness, place)
         }
         return found.sorted { $0 > $1 }.prefix(count).map { cases[$0.place] }
     }
@@ -110,7 +110,7 @@ public struct CaseMemory: Sendable {
         let bare = try policy.prompt(asking: question)
         guard var shown = question.conversation else { return bare }
         var prompt = bare
-        for next in cases(like: question.prompt, atMost: count) {
+        for next in cases(like: question.lastMessage, atMost: count) {
             var longer = shown
             let example = [ConversationTurn(.user, next.question), ConversationTurn(.assistant, next.answer)]
             longer.turns.insert(contentsOf: example, at: shown.turns.prefix { $0.speaker == .system }.count)
@@ -201,4 +201,9 @@ extension Policy {
         let variance = gains.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / (count - 1)
         return mean > (variance / count).squareRoot()
     }
+}
+
+extension Question {
+    /// The text of its last message, by which a memory files it.
+    package var lastMessage: String { conversation?.turns.last?.text ?? prompt }
 }

@@ -70,7 +70,9 @@ public struct CriticSearch<Knowledge: CheckKnowledge>: Solver {
 
     /// An order for up to `together` responses, as many as the budget allows; nil if it allows none.
     private func order(at place: Int, in drafts: [Drafts], with means: SolvingMeans) -> DraftOrder? {
-        (1...together).reversed().lazy.map { DraftOrder(place: place, count: $0) }.first { means.allows($0, in: drafts) }
+        (1...min(together, means.wholeResponses)).reversed().lazy.map { DraftOrder(place: place, count: $0) }.first {
+            means.allows($0, in: drafts)
+        }
     }
 }
 

@@ -153,7 +153,8 @@ extension SolvingMeans {
     /// Whether budget and context have room for the longest responses that an order may bring, with a check of each.
     package func allows(_ order: DraftOrder, in drafts: [Drafts]) -> Bool {
         let asked = drafts[order.place]
-        return order.context.count + order.count * (options.maximumTokens + asked.dearestCheck) <= asked.left
+        return asked.all.count + order.count <= attempts
+            && order.context.count + order.count * (options.maximumTokens + asked.dearestCheck) <= asked.left
             && asked.prompt.count + order.context.count < policy.contextLength
     }
 
@@ -189,7 +190,9 @@ extension SolvingMeans {
                 key: key(named: asked.question.id)("draft", asked.all.count))
         }
         try Task.checkCancellation()
-        let written = try await policy.sample(requests, options: options)
+        // A restriction applies to whole responses, not to the rest of one.
+        let written = try await (orders.contains { $0.beginning != nil } ? Decoding() : decoding).completions(
+            of: requests, asking: orders.map { drafts[$0.place].question }, options: options, by: policy)
         for (index, order) in orders.enumerated() {
             let got = index < written.count ? written[index].count : 0
             guard got == order.count else {

@@ -30,4 +30,7 @@ public enum Effort: String, Sendable, Hashable, Codable, CaseIterable {
 
     /// The budget of a question, in responses of the greatest length.
     public var samples: Int { way.samples }
+
+    /// The solver with its limit.
+    public var plan: SolvingPlan { SolvingPlan(solver, attempts: samples) }
 }

@@ -32,17 +32,9 @@ public struct CheckFinding: Sendable, Hashable {
 /// ```
 public struct ResponseCheck<Knowledge: CheckKnowledge>: Sendable {
     private enum Judge: Sendable {
-        /// A model judges the response; if nil, the model that answers.
-        case model((any Policy)?, Inquiry)
+        /// A model rates the response; if nil, the model that answers. A response passes only if `decides` is true.
+        case model((any Policy)?, Rating, decides: Bool)
         case program(@Sendable (_ response: String, _ question: Question) async -> Verdict)
-    }
-
-    /// The question put to a model.
-    private enum Inquiry: Sendable {
-        /// Whether the response is correct.
-        case verdict
-        /// How good it is, from 0 to 100.
-        case grade
     }
 
     /// The human-readable name of the check.
@@ -54,15 +46,20 @@ public struct ResponseCheck<Knowledge: CheckKnowledge>: Sendable {
 
 extension ResponseCheck where Knowledge == FromQuestion {
     /// A check in which the answering model is asked whether its response is correct: P(yes), read from two labels (arXiv:2207.05221, §3).
-    public static var itself: Self { Self("the model itself", .model(nil, .verdict)) }
+    public static var itself: Self { Self("the model itself", .model(nil, .verdict, decides: true)) }
 
     /// A check in which the answering model grades its response from 0 to 100; the score is the expected grade.
     ///
     /// Any grade might be improved, so no response passes and the whole budget is used.
-    public static var grade: Self { Self("the model's own grade", .model(nil, .grade)) }
+    public static var grade: Self { Self("the model's own grade", .model(nil, .grade, decides: false)) }
 
     /// A check by another model.
-    public static func critic(_ critic: any Policy) -> Self { Self("a critic", .model(critic, .verdict)) }
+    public static func critic(_ critic: any Policy) -> Self { Self("a critic", .model(critic, .verdict, decides: true)) }
+
+    /// A ranking by another model: no response passes, so a search uses its whole budget and takes the best.
+    public static func ranking(by critic: any Policy, rating: Rating) -> Self {
+        Self("a critic's ranking", .model(critic, rating, decides: false))
+    }
 
     /// Creates a programmatic check that needs only the question, such as its rules or tests.
     ///
@@ -101,23 +98,18 @@ extension ResponseCheck {
         on responses: [(response: String, question: Question)], by policy: any Policy, pay: (_ index: Int, _ tokens: Int) -> Bool
     ) async throws -> [CheckFinding?] {
         switch judge {
-        case .model(let critic, let inquiry): try await opinions(on: responses, asking: inquiry, of: critic ?? policy, pay: pay)
+        case .model(let critic, let rating, let decides):
+            try await opinions(on: responses, asking: rating, decides: decides, of: critic ?? policy, pay: pay)
         case .program(let verdict): try await verdicts(on: responses, by: verdict)
         }
     }
 
     private func opinions(
-        on responses: [(response: String, question: Question)], asking inquiry: Inquiry, of critic: any Policy,
+        on responses: [(response: String, question: Question)], asking rating: Rating, decides: Bool, of critic: any Policy,
         pay: (_ index: Int, _ tokens: Int) -> Bool
     ) async throws -> [CheckFinding?] {
         let sequences_N = try responses.map { response, question in
-            let text = response.withoutOuterSpace
-            let probe: LabelProbe =
-                switch inquiry {
-                case .verdict: .isCorrect(text, to: question)
-                case .grade: .score(of: text, to: question)
-                }
-            return try probe.sequences(for: critic)
+            try rating.probe(of: response.withoutOuterSpace, to: question).sequences(for: critic)
         }
         let asked = sequences_N.indices.filter { index in
             let sequences = sequences_N[index]
@@ -132,12 +124,8 @@ extension ResponseCheck {
         for index in asked {
             let own = logprobs.prefix(sequences_N[index].count)
             logprobs = logprobs.dropFirst(own.count)
-            let distribution = LabelProbe.distribution(own.map(\.sum))
-            findings[index] =
-                switch inquiry {
-                case .verdict: CheckFinding(chance: distribution[0], passes: distribution[0] > 0.5)
-                case .grade: CheckFinding(chance: min(1, LabelProbe.expectedScore(distribution)), passes: false)
-                }
+            let chance = rating.value(of: LabelProbe.distribution(own.map(\.sum)))
+            findings[index] = CheckFinding(chance: chance, passes: decides && chance > 0.5)
         }
         return findings
     }

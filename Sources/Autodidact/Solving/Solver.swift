@@ -37,6 +37,13 @@ public struct SolvingMeans: Sendable {
     public let key: SeedTree
     /// Reads the answers that votes are counted by.
     public let answer: AnswerReader
+    /// The most responses that are written for a question, at least 1.
+    public var attempts = Int.max
+    /// The restriction of responses, such as to a list of labels.
+    package var decoding = Decoding()
+
+    /// The number of responses of the maximum length that the limits allow.
+    package var wholeResponses: Int { min(attempts, tokens / options.maximumTokens) }
 
     /// A function that extracts the final answer of a response, so that equal answers are equal strings; nil if it states none.
     public typealias AnswerReader = @Sendable (_ response: String, _ question: Question) -> String?
@@ -142,5 +149,12 @@ extension Completion {
 
 extension Question {
     /// Creates a question outside any task, such as one put to a served model; its text identifies it.
-    public init(asking text: String) { self = Problem(task: "", canonical: text, prompt: text, reference: "", level: 1).question }
+    public init(asking text: String) {
+        self = Problem(task: "", canonical: text, prompt: text, reference: "", level: 1).question
+    }
+
+    /// Creates such a question from a conversation.
+    public init(asking conversation: AskedConversation) {
+        self = Problem(task: "", conversation: conversation, reference: "", level: 1).question
+    }
 }

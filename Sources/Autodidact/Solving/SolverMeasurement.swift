@@ -90,12 +90,18 @@ extension Evaluator {
         _ solver: any Solver, samples: Int, by policy: any Policy, on problems: [Problem], stream: String = "",
         isGrowing: Bool = false, endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
     ) async throws -> SolverMeasurement {
-        precondition(family.card.maximumTurns == 1, "task '\(family.card.slug)' takes several turns, and solvers give one answer")
-        let key = Self.root("solving")(named: stream)
-        let sampling = SamplingOptions(temperature: settings.temperature, maximumTokens: maximumTokens)
-        let means = SolvingMeans(policy, samples: samples, options: sampling, key: key("solver")) { [family] in
-            family.answer(in: $0, to: $1)
-        }
+        let plan = SolvingPlan(solver, attempts: .max, tokens: samples * maximumTokens)
+        return try await measure(plan, by: policy, on: problems, stream: stream, isGrowing: isGrowing, endingWhere: isEnd)
+    }
+
+    /// The same for a solver with its own limits; the plain responses are sampled at its temperature, unless that is 0.
+    public func measure(
+        _ plan: SolvingPlan, by policy: any Policy, on problems: [Problem], stream: String = "", isGrowing: Bool = false,
+        endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
+    ) async throws -> SolverMeasurement {
+        let (solver, key, means) = (plan.solver, Self.solvingKey(stream), means(of: plan, by: policy, stream: stream))
+        let samples = means.wholeResponses, temperature = means.options.temperature
+        let sampling = SamplingOptions(temperature: temperature > 0 ? temperature : settings.temperature, maximumTokens: maximumTokens)
         var work = MeasuredWork(self, policy: policy, total: problems.count * (2 * samples + 1))
         defer { work.end() }
         var (solutions, solver_P, samples_P, greedy_P) = ([Solution](), [[Verdict]](), [[Episode]](), [[Episode]]())
@@ -137,6 +143,33 @@ extension Evaluator {
             voters: voters,
             greedy: isGreedy ? way("the most probable response", Array(greedy_P.prefix(solutions.count))) { [$0[0].verdict] } : nil,
             solutions: solutions)
+    }
+
+    /// A solver's answers to problems, each with its verdict, without the plain responses of `measure`.
+    ///
+    /// - Throws: The errors of `evaluate`.
+    public func solve(
+        _ problems: [Problem], as plan: SolvingPlan, by policy: any Policy, stream: String = ""
+    ) async throws -> [(solution: Solution, verdict: Verdict)] {
+        let means = means(of: plan, by: policy, stream: stream)
+        var work = MeasuredWork(self, policy: policy, total: problems.count * means.wholeResponses)
+        defer { work.end() }
+        let (solutions, verdicts) = try await work.solutions(
+            to: problems, by: plan.solver, with: means, together: Self.responsesTogether / means.wholeResponses)
+        try work.finish()
+        return Array(zip(solutions, verdicts))
+    }
+
+    private static func solvingKey(_ stream: String) -> SeedTree { root("solving")(named: stream) }
+
+    private func means(of plan: SolvingPlan, by policy: any Policy, stream: String) -> SolvingMeans {
+        precondition(family.card.maximumTurns == 1, "task '\(family.card.slug)' takes several turns, and solvers give one answer")
+        let options = SamplingOptions(temperature: settings.temperature, maximumTokens: maximumTokens)
+        var means = plan.means(policy, options: options, key: Self.solvingKey(stream)("solver")) { [family] in
+            family.answer(in: $0, to: $1)
+        }
+        means.decoding = Decoding(of: family)
+        return means
     }
 
     /// A response with the majority's answer, or the first response if none states an answer.
@@ -189,7 +222,7 @@ private struct MeasuredWork {
             let solved = try await solver.solutions(to: asked.map(\.question), with: means)
             verdicts += try await self.verdicts(on: solved, of: asked)
             solutions += solved
-            advance(by: asked.count * means.tokens / means.options.maximumTokens, tokens: solved.reduce(0) { $0 + $1.tokens })
+            advance(by: asked.count * means.wholeResponses, tokens: solved.reduce(0) { $0 + $1.tokens })
         }
         return (solutions, verdicts)
     }
@@ -220,7 +253,7 @@ private struct MeasuredWork {
     mutating func samples(_ count: Int, of problems: [Problem], options: SamplingOptions, key: SeedTree) async throws -> [[Episode]] {
         let rollouts = Rollouts(
             policy: policy, environment: evaluator.usage.environment, maximumTurns: 1, meter: evaluator.meter, sampling: .evaluate,
-            verifying: .evaluate, watch: noting(problems.count, each: count))
+            verifying: .evaluate, decoding: Decoding(of: evaluator.family), watch: noting(problems.count, each: count))
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: key(named: $0.id)) }
         return try await rollouts.episodes(on: problems, origins: origins, count: count, options: options) { made in
             try self.count(made.joined().map(\.verdict))

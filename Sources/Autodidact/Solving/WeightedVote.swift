@@ -24,7 +24,7 @@ public struct WeightedVote: Solver {
     /// The heaviest response of those that give the winning answer; the confidence is the answer's share of all weight.
     public func solutions(to questions: [Question], with means: SolvingMeans) async throws -> [Solution] {
         var drafts = try means.begin(questions)
-        let count = means.tokens / means.options.maximumTokens
+        let count = means.wholeResponses
         try await means.write(drafts.indices.map { DraftOrder(place: $0, count: count) }, to: &drafts)
         return drafts.map { solution(among: $0, with: means) }
     }

@@ -14,6 +14,8 @@ import Texts
 public protocol Verifier: Sendable {
     /// Named in run records, so that a verdict can be traced to the code that gave it; change it with the rules.
     var version: String { get }
+    /// Whether wrong responses can earn partial credit; nil if that is unknown.
+    var isGraded: Bool? { get }
 
     /// Judges a response; a failure is returned as `.unscorable` and never thrown, so that it cannot become a reward.
     func verdict(on response: String, for problem: Problem) async -> Verdict
@@ -28,6 +30,9 @@ public protocol Verifier: Sendable {
 extension Verifier {
     /// Does nothing, because compiled-in code cannot change at run time.
     public func confirm() throws(VerifierError) {}
+
+    /// Unknown.
+    public var isGraded: Bool? { nil }
 }
 
 /// An error that ends the work because a verifier no longer matches its version.

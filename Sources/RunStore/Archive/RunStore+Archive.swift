@@ -46,7 +46,8 @@ extension RunStore {
             let run = try stored(runID, in: db)
             try copy.database.write("archive run \(runID)") { output in
                 let states = [run.base, run.incumbent] + (try StoredGeneration.all(of: run, in: db, coding: coding)).compactMap(\.state)
-                let hashes = Set(states.flatMap { [$0.weights, $0.optimizer] }).sorted()
+                let companions = try CompanionTable(db: db, run: run.key).states()
+                let hashes = Set((states + companions).flatMap { [$0.weights, $0.optimizer] }).sorted()
                 let work = LongWork("copying run \(runID)", of: hashes.count)
                 defer { work.end() }
                 for hash in hashes {
@@ -56,7 +57,7 @@ extension RunStore {
                     try copyRows(of: "artifact", where: "hash = ?", hash, from: db, to: output)
                 }
                 try copyRows(of: "run", where: "key = ?", run.key, from: db, to: output)
-                for table in ["generation", "rollback", "problem", "episode"] {
+                for table in ["generation", "companion", "rollback", "problem", "episode"] {
                     try Task.checkCancellation()
                     try copyRows(of: table, where: "run = ?", run.key, from: db, to: output)
                 }

@@ -110,6 +110,7 @@ struct ArtifactTable {
         UNION SELECT incumbent_weights FROM run UNION SELECT incumbent_optimizer FROM run
         UNION SELECT weights FROM generation WHERE weights IS NOT NULL
         UNION SELECT optimizer FROM generation WHERE optimizer IS NOT NULL
+        UNION SELECT weights FROM companion UNION SELECT optimizer FROM companion
         """
 }
 

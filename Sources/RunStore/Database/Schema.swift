@@ -8,7 +8,7 @@ import SQLiteAccess
 /// blobs, so that sums over episodes do not read the blobs.
 enum Schema {
     /// The format that this program writes; equal to the number of the last migration.
-    static let version = 4
+    static let version = 5
     /// The first SQLite with strict tables.
     static let leastSQLite = [3, 37]
     /// "Auto" in ASCII: distinguishes a store from any other SQLite file.
@@ -29,9 +29,23 @@ enum Schema {
         case 4:
             // The messages and tools of a problem that is more than one question: JSON.
             try db.execute(sql: "ALTER TABLE problem ADD COLUMN conversation BLOB")
+        case 5: try db.execute(sql: fifth)
         default: preconditionFailure("no migration leads to format \(format)")
         }
     }
+
+    // The artifacts of the companions that a generation's record lists, as long as the run can return to that generation.
+    private static let fifth = """
+        CREATE TABLE companion (
+            run INTEGER NOT NULL,
+            generation INTEGER NOT NULL,
+            role TEXT NOT NULL,
+            weights TEXT NOT NULL REFERENCES artifact (hash),
+            optimizer TEXT NOT NULL REFERENCES artifact (hash),
+            PRIMARY KEY (run, generation, role),
+            FOREIGN KEY (run, generation) REFERENCES generation (run, number) ON DELETE CASCADE
+        ) STRICT;
+        """
 
     // Generations and episodes of earlier formats keep a null: data that was not recorded at the time cannot be vouched for.
     private static let third = """

@@ -21,8 +21,9 @@ extension RunStore {
 
     func commit(
         _ generation: GenerationRecord, of runID: String, episodes: [Episode], earlier: [Int], promoted: HashedSnapshot?,
-        spent: RunExpense, retention: Retention
+        companions: [HashedSnapshot] = [], spent: RunExpense, retention: Retention
     ) throws(StoreError) {
+        let replacesArtifacts = promoted != nil || generation.companions != nil
         let record = try coding.text(of: generation, record: "generation \(generation.number)")
         let spentText = try coding.text(of: spent, record: "the expense")
         try database.write("commit generation \(generation.number) of run \(runID)") { db in
@@ -49,12 +50,14 @@ extension RunStore {
                 run: run.key, in: db)
             try run.update(in: db)
             try retention.releaseEpisodes(of: run, in: db)
-            if promoted != nil {
-                try retention.releaseStates(of: run, in: db)
+            for companion in companions { try artifactTable.store(companion) }
+            if promoted != nil { try retention.releaseStates(of: run, in: db) }
+            if replacesArtifacts {
+                try CompanionTable(db: db, run: run.key).record(generation)
                 try artifactTable.forgetUnreferenced()
             }
         }
-        if promoted != nil { try removeForgottenFiles() }
+        if replacesArtifacts { try removeForgottenFiles() }
     }
 
     func finish(_ runID: String, _ summary: RunSummary) throws(StoreError) {

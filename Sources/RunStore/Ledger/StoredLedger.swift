@@ -40,9 +40,19 @@ public struct StoredLedger: RunLedger {
     public func commit(
         _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, spent: RunExpense
     ) async throws(StoreError) {
+        try await commit(generation, episodes: episodes, promoted: promoted, companions: [], spent: spent)
+    }
+
+    /// The content of one of the run's present companions.
+    public func snapshot(of companion: Companion) async throws(StoreError) -> PolicySnapshot { try store.snapshot(of: companion) }
+
+    /// Commits a generation with the content of its new companions.
+    public func commit(
+        _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, companions: [CompanionState], spent: RunExpense
+    ) async throws(StoreError) {
         try store.commit(
             generation, of: runID, episodes: episodes, earlier: read.generations, promoted: promoted.map { HashedSnapshot($0) },
-            spent: spent, retention: retention)
+            companions: companions.map { HashedSnapshot($0.snapshot) }, spent: spent, retention: retention)
         read.clear()
         uncommitted.clear()
     }

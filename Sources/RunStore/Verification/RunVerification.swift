@@ -34,6 +34,7 @@ struct RunVerification {
         }
         attempt { try $0.checkRecords(of: run, generations.map(\.record), rollbacks) }
         checkChain(of: run, generations, rollbacks)
+        attempt { try $0.checkCompanions(of: run, generations) }
         for generation in generations {
             attempt { try $0.checkEpisodes(of: generation, key: run.key) }
             work.advance()
@@ -53,6 +54,17 @@ struct RunVerification {
         if figures != expected {
             add("the figures of run \(runID) do not match its records")
         }
+    }
+
+    /// Checks that the companions of every state to which the run can return are kept and whole.
+    private mutating func checkCompanions(of run: StoredRun, _ generations: [StoredGeneration]) throws {
+        let kept = try CompanionTable(db: db, run: run.key).states()
+        for generation in generations where generation.state != nil || generation.record.number == run.generations {
+            for companion in generation.record.companions ?? [] where !kept.contains(StoredSnapshot(companion)) {
+                add("the \(companion.role) of generation \(generation.record.number) of run \(runID) is missing")
+            }
+        }
+        for state in kept { check(state) }
     }
 
     /// Checks that each incumbent follows from the one before, down to the current one.

@@ -12,7 +12,13 @@ struct ObjectiveCase: Sendable, CustomTestStringConvertible {
     static let normalizations: [LossNormalization] = [.tokens, .sequences, .sequenceMean, .constant(7)]
 
     static let all: [ObjectiveCase] =
-        normalizations.flatMap(tokenWise) + negatives + pairs + sets + targets + [ObjectiveCase(name: "ranking", objective: Ranking())]
+        normalizations.flatMap(tokenWise) + negatives + pairs + sets + targets + terms
+        + [ObjectiveCase(name: "ranking", objective: Ranking())]
+
+    static let terms = [
+        ObjectiveCase(name: "clipped spans", objective: ClippedSpans()), ObjectiveCase(name: "entropy", objective: SampledEntropy()),
+        ObjectiveCase(name: "sum", objective: WeightedSum([.init(0.7, GroupRelative()), .init(0.1, SampledEntropy())])),
+    ]
 
     static func tokenWise(_ normalization: LossNormalization) -> [ObjectiveCase] {
         [
