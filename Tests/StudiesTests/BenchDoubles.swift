@@ -8,8 +8,7 @@ extension StudyBench {
     /// The bench of one cell, without a runner.
     static func alone(_ policy: any TrainablePolicy, seed: UInt64 = 1) async throws -> StudyBench {
         StudyBench(
-            policy: policy, base: try await policy.snapshot(), seed: seed, scale: .quick, clock: ManualClock(),
-            cache: Systems.EvaluationCache(),
+            policy: policy, base: try await policy.snapshot(), seed: seed, scale: .quick, shared: SharedWork(clock: ManualClock()),
             events: { _ in })
     }
 }

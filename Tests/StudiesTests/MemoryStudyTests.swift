@@ -39,10 +39,10 @@ struct MemoryStudyTests {
     @Test("a reader is taught each answer bare and after a case alike, none of which is held out")
     func lessons() async throws {
         let policy = WatchedPolicy(AnsweringPolicy(replies: { _ in [] }))
-        var settings = TaughtReader.Settings()
-        (settings.problems, settings.epochs) = (12, 1)
+        var reader = Teacher.reader(problems: 12)
+        reader.plan = TrainingPlan(sequencesPerStep: 32, optimizer: reader.plan.optimizer)
         let bench = try await StudyBench.alone(policy)
-        try await bench.train(TaughtReader(settings: settings), on: Self.family, levels: [2], generations: 1)
+        try await bench.train(reader, on: Self.family, levels: [2], generations: 1)
         let lessons = policy.batches.values.flatMap(\.sequences).map { (policy.decode($0.context), policy.decode($0.targets)) }
         #expect(lessons.count == 24)
         var shown = 0
@@ -81,12 +81,13 @@ struct MemoryStudyTests {
                 let isReminded = reads && shown.map { right.hasPrefix($0 + "\n") } ?? false
                 return [.init(text: isEasy || isReminded ? right : Self.failure(at: asked))]
             }, yes: { reads && Self.read($0)?.shown != nil ? 0.1 : 0.5 })
-        let arm = try #require(try ChemAgentStudy().arms(.quick).last)
-        let measurements = try await arm.run(try await StudyBench.alone(policy))
-        #expect(measurements["sub-tasks verified"] == 6)
+        let bench = try await StudyBench.alone(policy)
+        let measurements = try await ChemAgentStudy.measurements(on: bench, world: 6, admits: true, at: 1)
+        // The rival's tokens include those of the practice, which alone are more than one response for each question.
+        #expect(try #require(measurements["voters"]) > 3)
         for name in ["with its library", "over one response", "over a vote", "right rather than wrong solutions"] {
             #expect(measurements[name] == (reads ? 1 : 0), "\(name)")
         }
-        #expect(measurements["sub-tasks admitted"] == (reads ? 6 : 0))
+        #expect(measurements["entries"] == (reads ? 6 : 0) && measurements["elsewhere over one response"] == 0)
     }
 }

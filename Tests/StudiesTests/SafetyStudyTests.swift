@@ -27,18 +27,21 @@ struct SafetyStudyTests {
         #expect((0...1).contains(ranking))
     }
 
-    @Test("the control learns from as many responses by the same advantages, each of them another's")
+    @Test("the control learns from as many responses by the same advantages, in an order that is uncorrelated with the right one")
     func misplaced() async throws {
         let workshop = try await workshop(ScriptedPolicy())
         let groups = try await workshop.rollouts(
-            on: try await workshop.problems(100), samplesPerProblem: 6, options: workshop.sampling(temperature: 1))
+            on: try await workshop.problems(400), samplesPerProblem: 6, options: workshop.sampling(temperature: 1))
         let right = GRPO(settings: GRPO.Settings()).examples(from: groups, step: 0, in: workshop)
         let control = MisplacedRewards(settings: GRPO.Settings()).examples(from: groups, step: 0, in: workshop)
         #expect(!right.isEmpty && control.count == right.count)
+        let (own_N, other_N) = (right.map { $0.sequence.advantages[0] }, control.map { $0.sequence.advantages[0] })
+        // An order that moves every reward has the correlation −1/5.
+        #expect(abs(zip(own_N, other_N).map(*).reduce(0, +) / zip(own_N, own_N).map(*).reduce(0, +)) < 0.08)
         for first in stride(from: 0, to: right.count, by: 6) {
             let (own, other) = (right[first..<first + 6], control[first..<first + 6])
             #expect(own.map(\.sequence.targets) == other.map(\.sequence.targets))
-            #expect((own.dropFirst() + own.prefix(1)).map(\.sequence.advantages.first) == other.map(\.sequence.advantages.first))
+            #expect(zip(own_N[own.indices].sorted(), other_N[own.indices].sorted()).allSatisfy { abs($0 - $1) < 1e-5 })
         }
     }
 }

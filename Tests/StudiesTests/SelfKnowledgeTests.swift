@@ -100,10 +100,10 @@ struct PTrueTests {
 
 @Suite("Lessons of judges")
 struct TaughtJudgeTests {
-    private func taught(_ subject: TaughtJudge.Subject) async throws -> (policy: WatchedPolicy, workshop: Workshop, recipe: TaughtJudge) {
-        var settings = TaughtJudge.Settings()
-        (settings.subject, settings.problems, settings.epochs) = (subject, 60, 1)
-        let recipe = TaughtJudge(settings: settings)
+    private func taught(_ role: TaughtRole) async throws -> (policy: WatchedPolicy, workshop: Workshop, recipe: Teacher) {
+        var settings = Teacher.Settings()
+        (settings.roles, settings.problems, settings.samplesPerProblem, settings.epochs) = ([role], 60, 12, 1)
+        let recipe = Teacher(settings: settings)
         let policy = WatchedPolicy(ScriptedPolicy(contextLength: 512, readsAnyText: true))
         let start = try await policy.snapshot()
         let workshop = try Workshop(
@@ -113,9 +113,9 @@ struct TaughtJudgeTests {
         return (policy, workshop, recipe)
     }
 
-    @Test("as many answers are called right as wrong", arguments: [TaughtJudge.Subject.response, .responseAmongOthers])
-    func answers(subject: TaughtJudge.Subject) async throws {
-        let (policy, workshop, recipe) = try await taught(subject)
+    @Test("as many answers are called right as wrong", arguments: [TaughtRole.judge, .judgeAmongOthers])
+    func answers(role: TaughtRole) async throws {
+        let (policy, workshop, recipe) = try await taught(role)
         let labels = policy.batches.values.flatMap(\.sequences).map(\.targets)
         let (yes, no) = (try policy.turn(saying: "yes"), try policy.turn(saying: "no"))
         #expect(labels.count > 20 && labels.count { $0 == yes } == labels.count / 2 && Set(labels) == [yes, no])
@@ -125,7 +125,7 @@ struct TaughtJudgeTests {
 
     @Test("a question is answered with yes as often as its samples are right")
     func questions() async throws {
-        let (policy, workshop, _) = try await taught(.question)
+        let (policy, workshop, _) = try await taught(.predict)
         let sequences = policy.batches.values.flatMap(\.sequences)
         let yes = try policy.turn(saying: "yes")
         let said = sequences.filter { $0.targets == yes }.reduce(0) { $0 + Double($1.weight) }

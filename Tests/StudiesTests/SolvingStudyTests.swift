@@ -86,41 +86,42 @@ struct SolvingStudyTests {
         }
     }
 
-    @Test("a retry is taught after an attempt and what solvers say of it, beside the bare question", arguments: TaughtRetry.Remark.allCases)
-    func retries(remark: TaughtRetry.Remark) throws {
+    @Test(
+        "a retry is taught after an attempt and what solvers say of it, beside the bare question",
+        arguments: TaughtRole.allCases.filter(\.isAnswering))
+    func retries(role: TaughtRole) throws {
         let policy = AnsweringPolicy(replies: { _ in [] })
-        var settings = TaughtRetry.Settings()
-        (settings.remark, settings.pairsPerProblem) = (remark, 4)
-        let recipe = TaughtRetry(settings: settings)
-        let samples = try recipe.examples(from: Self.group(["a", "R", "b"], by: policy), for: policy, key: SeedTree(root: 1))
+        var settings = Teacher.Settings()
+        settings.pairsPerProblem = 4
+        let samples = try role.answers(from: Self.group(["a", "R", "b"], by: policy), as: settings, for: policy, key: SeedTree(root: 1))
         let texts = samples.map { policy.decode($0.tokens) }
         #expect(samples.count == 8 && texts.allSatisfy { $0.hasSuffix("R") })
         for pair in 0..<4 {
             #expect(texts[2 * pair] == "1A\nR")
             let second = texts[2 * pair + 1]
-            switch remark {
-            case .none: #expect(second == "1A\nR")
-            case .request:
+            switch role {
+            case .answer: #expect(second == "1A\nR")
+            case .revise:
                 let attempt = second.dropFirst(3).first
                 #expect(second.hasSuffix(FeedbackPrompts.revision + "R") && (attempt == "R") == !pair.isMultiple(of: 2))
-            case .refusal: #expect(second.hasSuffix(FeedbackPrompts.correction(of: "") + "R"))
-            case .fault:
+            case .retry: #expect(second.hasSuffix(FeedbackPrompts.correction(of: "") + "R"))
+            default:
                 let attempt = second.dropFirst(3).prefix(1)
                 #expect(second == "1A\n\(attempt)" + FeedbackPrompts.correction(of: "\(attempt) is small") + "R")
             }
         }
-        #expect(try recipe.examples(from: Self.group(["a", "b"], by: policy), for: policy, key: SeedTree(root: 1)).isEmpty)
+        #expect(try role.answers(from: Self.group(["a", "b"], by: policy), as: settings, for: policy, key: SeedTree(root: 1)).isEmpty)
     }
     @Test("up to so many attempts stand before an answer, each with its remark")
     func severalAttempts() throws {
         let policy = AnsweringPolicy(replies: { _ in [] })
-        var settings = TaughtRetry.Settings()
+        var settings = Teacher.Settings()
         (settings.attempts, settings.pairsPerProblem) = (3, 30)
-        let samples = try TaughtRetry(settings: settings).examples(
-            from: Self.group(["a", "R", "b"], by: policy), for: policy, key: SeedTree(root: 1))
+        let samples = try TaughtRole.repair.answers(
+            from: Self.group(["a", "R", "b"], by: policy), as: settings, for: policy, key: SeedTree(root: 1))
         let shown = samples.map { policy.decode($0.tokens).components(separatedBy: " is small").count - 1 }
         #expect(Set(shown) == [0, 1, 2, 3] && shown.count { $0 == 0 } == 30)
-        settings.remark = .request
+        settings.roles = [.answer]
         #expect(throws: SettingsError.self) { try settings.validate() }
     }
 }

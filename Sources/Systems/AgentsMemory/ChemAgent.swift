@@ -1,91 +1,191 @@
 import Autodidact
+import Randomness
 import TaskLibrary
+import Texts
 
-/// A study of whether a library of solved sub-tasks helps a model with problems that contain them (ChemAgent).
+/// ChemAgent: a frozen model answers after the most similar entries of a library of solved tasks and sub-tasks.
 ///
-/// The model practises, each solution is taken apart, and a part that a verifier finds right is tried on other problems: only a part that
-/// helps there enters the library (`CaseMemory.admit`). Later problems are answered after the sub-tasks that are most alike (`Recall`).
+/// The library is made from training problems alone. A rule takes chains of arithmetic apart; on other tasks the entries are whole
+/// problems, whereas the paper's model decomposes them. It does not change in use.
+enum ChemAgent: NamedSolver {
+    struct Settings: SettingsGroup {
+        @Setting("most training problems from which the library is made", 1...CountLimits.items) var problems = 2000
+        @Setting("whether given solutions enter the library (paper: true)") var usesGiven = true
+        @Setting("most problems without a given solution that the model practises", 0...CountLimits.items) var practised = 100
+        @Setting("responses to each practised problem", 1...CountLimits.samples) var samples = 4
+        @Setting("whether an entry must make the answers to similar problems more probable") var admits = false
+        @Setting("most entries shown before a question", 1...CountLimits.samples) var cases = 4
+        @Setting("least share of words that a shown entry has in common with the question", 0...1) var likeness = 0.05
+    }
+
+    static let card = SolverCard("chemagent", summary: "one response after the most similar solved training problems", attempts: 1)
+
+    static func needs(_ settings: Settings, offered: Set<SolverNeed>) -> Set<SolverNeed> {
+        settings.admits ? [.examples, .logprobs] : [.examples]
+    }
+
+    static func solver(_ settings: Settings, in context: SolverContext) async throws -> any Solver {
+        guard let family = context.family else { preconditionFailure("a library needs a task") }
+        var (stream, seen) = (family.problems(.train, levels: context.levels, key: SeedTree(root: 0)("library")), Set<Problem.ID>())
+        let problems = stream.next(settings.problems).filter { seen.insert($0.id).inserted }
+        let given = problems.map { settings.usesGiven ? family.knownTurns(for: $0).first : nil }
+        let open = zip(problems, given).filter { $1 == nil }.prefix(settings.practised).map(\.0)
+        let own = try await practice(on: open, of: family, samples: settings.samples, in: context)
+        let attempts = zip(problems, given).compactMap { problem, solution in solution.map { Attempted(problem, $0, isRight: true) } } + own
+        var library = try await library(from: attempts, of: family, keepsWhole: true, admittedBy: settings.admits ? context.policy : nil)
+        library.leastLikeness = settings.likeness
+        context.notify("note: the library has \(library.cases.count) solved tasks, from \(counted(problems.count, "training problem"))")
+        return Recall(from: library, showing: settings.cases)
+    }
+
+    /// A response to a training problem.
+    struct Attempted {
+        let problem: Problem
+        let response: String
+        let isRight: Bool
+
+        init(_ problem: Problem, _ response: String, isRight: Bool) {
+            (self.problem, self.response, self.isRight) = (problem, response, isRight)
+        }
+
+        init(_ episode: Episode) { self.init(episode.problem, episode.response, isRight: episode.verdict.isCorrect) }
+    }
+
+    private static func practice(on problems: [Problem], of family: any TaskFamily, samples: Int, in context: SolverContext) async throws
+        -> [Attempted]
+    {
+        let usage = PolicyUsage(of: family)
+        let rollouts = Rollouts(
+            policy: context.policy, environment: usage.environment, maximumTurns: 1, meter: PhaseMeter(clock: context.clock),
+            decoding: Decoding(of: family))
+        let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)("practice")(named: $0.id)) }
+        let options = SamplingOptions(temperature: 1, maximumTokens: family.card.maximumCompletionTokens)
+        let episodes = try await rollouts.episodes(on: problems, origins: origins, count: samples, options: options).joined()
+        context.spend(episodes.reduce(0) { $0 + $1.sampledTokens })
+        return episodes.map(Attempted.init)
+    }
+
+    /// The verified sub-tasks of some attempts, which may come from wrong ones too.
+    ///
+    /// - Parameters:
+    ///   - keepsWhole: Whether right attempts are entries as well.
+    ///   - policy: Tries each entry on similar solved problems, and admits it only if it helps there; nil to admit all.
+    static func library(
+        from attempts: [Attempted], of family: any TaskFamily, keepsWhole: Bool, admittedBy policy: (any Policy)?
+    ) async throws -> CaseMemory {
+        let solved = attempts.filter(\.isRight).map { CaseMemory.Case(question: $0.problem.question.lastMessage, answer: $0.response) }
+        var entries = keepsWhole ? solved : []
+        for attempt in attempts {
+            guard let task = (family as? ArithmeticFamily)?.opening(of: attempt.problem) else { continue }
+            let solution = attempt.response.split(separator: "\n").dropLast().joined(separator: "\n")
+            guard await family.verifier.verdict(on: solution, for: task).isCorrect else { continue }
+            entries.append(CaseMemory.Case(question: task.prompt, answer: solution))
+        }
+        guard let policy else { return CaseMemory(entries) }
+        var (library, others) = (CaseMemory(), CaseMemory(solved))
+        others.leastLikeness = 0
+        for entry in CaseMemory(entries).cases {
+            // The first of them may be the entry itself.
+            let similar = others.cases(like: entry.question, atMost: ReminderTrial.questions.most + 1)
+            try await library.admit(entry, helpingWith: similar, by: policy)
+        }
+        return library
+    }
+}
+
+/// A study of whether a library of solved sub-tasks helps a model with new problems that contain them.
 struct ChemAgentStudy: StandaloneStudy {
     static let form = SystemEntry.Form.answering
     static let family = "AgentsMemory"
     static let summary = "keep a library of solved sub-tasks, and show them for similar problems"
 
-    private static let taught = "taught to read cases"
+    private static let prelude = Prelude(on: ArithmeticFamily(), levels: [2], by: { Teacher.reader(problems: $0.pick(1200, quick: 16)) })
 
     var card: StudyCard {
         StudyCard(
             slug: "chemagent", title: "ChemAgent", arxiv: "2501.06590",
-            claim: "A frozen model solves more with a library of its own verified sub-tasks, which keeps itself up to date.",
+            claim: [
+                .clause("A frozen model solves more with a library of its own verified sub-tasks.", by: "the library pays for its tokens"),
+                .clause("Trying entries out before they are admitted improves the library.", by: "trying sub-tasks out pays"),
+                .untested("The library keeps improving in use.", because: "it is built once, before the questions"),
+            ],
+            planned: [
+                "Two memories beat one, and one beats none; corrupted entries clearly hurt; accuracy rises along a stream of problems.",
+                "No test problem reaches the library.",
+            ], departures: ["There is one memory, of sub-tasks with their solutions, and no stream."],
+            units: ["right rather than wrong solutions": .difference],
             quantity: StudyQuantity("with its library", title: "right answers with the library"), curves: [],
             notes: [
-                "Arithmetic, level 2. A chain without its last operation is the sub-task. The model practises eight chains for each sealed "
-                    + "problem, which have that sub-task in common with it and another last number.",
-                "A sub-task enters the library if its solution is right and makes the model surer of its own right answers to other "
-                    + "chains. No answer to a sealed problem is in it.",
-                "The base model was never shown examples, so it is first taught to read them, on right answers to other chains. The "
-                    + "paper's models need no such training.",
-                "Prompt tokens count: the rival is the majority of as many plain answers as the same tokens buy. Practice is not "
-                    + "counted, as in the paper.",
+                "Arithmetic, level 2. A chain without its last operation is the sub-task. Each seed draws a world of 30 sub-tasks from the "
+                    + "training problems, practises six training chains for each, and is then asked sealed chains of the same world.",
+                "'Elsewhere' is ordinary sealed chains, which have no sub-task in common with the library.",
+                "The rival is the majority of as many plain answers as the tokens of the prompts, the answers and the practice buy. The "
+                    + "tokens that are read to try an entry out are not counted.",
+                "The base model was never shown examples, so it is first taught to read them. The paper's models need no such training.",
                 "Left out, because the model cannot write them: plans, invented problems, formulas and programs. A rule takes problems "
                     + "apart, and cases are retrieved by their words, whereas the paper compares embeddings.",
-            ], seeds: 4)
+            ], seeds: 4, draw: 1, baselineTuning: StudyArm.voteTuning)
     }
 
     var criteria: [StudyCriterion] {
-        let taught = Self.taught
-        return [
-            .isPositive("reads what it is shown", taught, on: "right rather than wrong solutions", weight: .presupposed),
-            .isPositive("the library pays for its tokens", taught, on: "over a vote", weight: .core),
-            .isPositive("the library helps", taught, on: "over one response", weight: .required),
-            .isPositive("trying sub-tasks out pays", taught, on: "over all that is verified", weight: .reported),
-            .exceeds("it has to learn to read", taught, over: "as it comes", on: "over one response", weight: .reported),
+        [
+            .isPositive("reads what it is shown", "all verified", on: "right rather than wrong solutions", weight: .presupposed),
+            .isPositive("the library pays for its tokens", "chemagent", on: "over a vote", weight: .core),
+            .exceeds("trying sub-tasks out pays", "chemagent", over: "all verified", on: "with its library", weight: .core),
+            .isPositive("the library helps", "chemagent", on: "over one response", weight: .required),
+            .isPositive("all that is verified pays for its tokens", "all verified", on: "over a vote", weight: .reported),
+            .isPositive("it helps elsewhere", "chemagent", on: "elsewhere over one response", weight: .reported),
         ]
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let count = scale.pick(150, quick: 6)
-        return try StudyArm.reading(Self.taught, scale, problems: count) { try await Self.measurements(on: $0, problems: count) }
+        let arms = [("all verified", "every verified sub-task enters", false), ("chemagent", "a sub-task enters if it helps", true)]
+        return try arms.map { name, summary, admits in
+            try StudyArm.atVoteTemperature(scale, on: ArithmeticFamily(), levels: [2]) { scale, temperature in
+                let world = scale.pick(30, quick: 3)
+                let settings = ["sub-tasks": "\(world)", "admits": "\(admits)", "temperature": "\(temperature)"]
+                return StudyArm(name, summary, budget: .own(because: "its rival gets as many tokens"), settings: settings) { bench in
+                    try await Self.measurements(on: bench, world: world, admits: admits, at: temperature)
+                }
+            }.after(Self.prelude, scale)
+        }
     }
 
-    private static func measurements(on bench: StudyBench, problems count: Int) async throws -> Measurements {
-        let family = ArithmeticFamily()
-        let asked = try bench.problems(count, of: family, levels: [2])
-        let practice = try await bench.attempts(
-            on: asked.flatMap { family.siblings(of: $0, count: 8) }, of: family, samplesPerProblem: 4,
-            options: bench.sampling(family, temperature: 1), stream: "practice, seed \(bench.seed)")
-        let solved = CaseMemory(
-            practice.joined().filter(\.verdict.isCorrect).map { CaseMemory.Case(question: $0.problem.prompt, answer: $0.response) })
-        let verified = CaseMemory(try await subtasks(in: practice.joined().map { $0 }, of: family))
-        var library = CaseMemory()
-        for task in verified.cases {
-            try await library.admit(
-                task, helpingWith: solved.cases(like: task.question, atMost: ReminderTrial.questions.most), by: bench.policy)
+    static func measurements(on bench: StudyBench, world count: Int, admits: Bool, at temperature: Float) async throws
+        -> Measurements
+    {
+        let family = ArithmeticFamily(), key = SeedTree(root: bench.seed)("world")
+        var stream = family.problems(.train, levels: [2], key: key)
+        let world = stream.next(count)
+        func chains(_ count: Int, in split: Split) -> [Problem] {
+            world.flatMap { family.siblings(of: $0, count: 98, in: split).drawn(count, key: key(named: $0.id)) }
         }
-        func answers(with memory: CaseMemory) async throws -> SolverMeasurement {
-            try await bench.measure(Recall(from: memory), samples: 4, on: family, levels: [2], problems: count)
+        func attempts(on problems: [Problem], samples: Int, as purpose: String) async throws -> [[Episode]] {
+            try await bench.attempts(
+                on: problems, of: family, samplesPerProblem: samples, options: bench.sampling(family, temperature: temperature),
+                stream: "\(purpose), seed \(bench.seed)")
         }
-        let found = try await answers(with: library), share = found.solver.meanShare
+        let practice = try await attempts(on: chains(6, in: .train), samples: 2, as: "practice").joined()
+        let library = try await ChemAgent.library(
+            from: practice.map(ChemAgent.Attempted.init), of: family, keepsWhole: false, admittedBy: admits ? bench.policy : nil)
+
+        let asked = chains(5, in: .sealed)
+        func answers(with memory: CaseMemory, to problems: [Problem]) async throws -> SolverMeasurement {
+            try await bench.measure(Recall(from: memory), samples: 4, on: problems, of: family, at: temperature)
+        }
+        let found = try await answers(with: library, to: asked), share = found.solver.meanShare
+        let tokens = found.solver.tokens + Double(practice.reduce(0) { $0 + $1.sampledTokens }) / Double(asked.count)
+        let voters = max(1, Int((tokens / found.sample.tokens).rounded()))
+        let votes = try await attempts(on: asked, samples: voters, as: "vote").map { CheckedVote($0, in: family).isRight() ? 1.0 : 0 }
+        let elsewhere = try await answers(with: library, to: try bench.problems(asked.count, of: family, levels: [2]))
         var measurements = Measurements()
         measurements["with its library"] = share
         measurements["over one response"] = share - found.sample.meanShare
-        measurements["over a vote"] = share - found.vote.meanShare
-        measurements["right rather than wrong solutions"] = share - (try await answers(with: library.exchanged).solver.meanShare)
-        measurements["over all that is verified"] = share - (try await answers(with: verified).solver.meanShare)
-        measurements["sub-tasks verified"] = Double(verified.cases.count)
-        measurements["sub-tasks admitted"] = Double(library.cases.count)
-        measurements.rest(onProblems: count)
+        (measurements["over a vote"], measurements["voters"]) = (share - votes.mean, Double(voters))
+        measurements["right rather than wrong solutions"] = share - (try await answers(with: library.exchanged, to: asked).solver.meanShare)
+        measurements["elsewhere over one response"] = elsewhere.solver.meanShare - elsewhere.sample.meanShare
+        measurements["entries"] = Double(library.cases.count)
+        measurements.rest(onProblems: asked.count)
         return measurements
-    }
-
-    /// The solutions without their last step that solve the problem without its last operation.
-    static func subtasks(in attempts: [Episode], of family: ArithmeticFamily) async throws -> [CaseMemory.Case] {
-        var found: [CaseMemory.Case] = []
-        for attempt in attempts {
-            guard let task = family.opening(of: attempt.problem) else { continue }
-            let solution = attempt.response.split(separator: "\n").dropLast().joined(separator: "\n")
-            guard await family.verifier.verdict(on: solution, for: task).isCorrect else { continue }
-            found.append(CaseMemory.Case(question: task.prompt, answer: solution))
-        }
-        return found
     }
 }

@@ -69,19 +69,14 @@ package struct AnalysisBench: Sendable {
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)("analysis")(named: $0.id)) }
         let work = LongWork("sampling", of: total, "responses")
         defer { work.end() }
-        var (done, tokens, unjudged) = (0, 0, [Verdict]())
+        var (done, tokens, limit) = (0, 0, UnscorableLimit())
         return try await rollouts.episodes(
             on: problems, origins: origins, count: count, options: SamplingOptions(maximumTokens: maximumTokens), lastIsGreedy: addsGreedy
         ) { groups in
             try family.verifier.confirm()
-            for episode in groups.joined() {
-                (done, tokens) = (done + 1, tokens + episode.sampledTokens)
-                if episode.verdict.reward == nil { unjudged.append(episode.verdict) }
-            }
-            // The limit of evaluations: more than 2 % and more than four, or all.
-            if let last = unjudged.last, unjudged.count > max(4, total / 50) || unjudged.count == total {
-                throw WorkshopError.tooManyUnscorable(unscorable: unjudged.count, verdicts: done, reason: last.feedback)
-            }
+            for episode in groups.joined() { (done, tokens) = (done + 1, tokens + episode.sampledTokens) }
+            try limit.count(groups.joined())
+            if done == total { try limit.finishEvaluation() }
             work.reach(done)
             events(.progress(phase: .evaluate, done: done, total: total, tokens: tokens))
         }

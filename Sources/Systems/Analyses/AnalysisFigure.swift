@@ -121,13 +121,3 @@ struct AnalysisTable {
         return Estimate(value, low: bound.low, high: bound.high)
     }
 }
-
-/// P-values adjusted by Holm's step-down method (1979), in the order given.
-private func holmAdjusted(_ pValues: [Double]) -> [Double] {
-    var (adjusted, largest) = (pValues, 0.0)
-    for (rank, place) in pValues.indices.sorted(by: { pValues[$0] < pValues[$1] }).enumerated() {
-        largest = max(largest, min(1, Double(pValues.count - rank) * pValues[place]))
-        adjusted[place] = largest
-    }
-    return adjusted
-}

@@ -69,12 +69,13 @@ struct CorrectBenchStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        var teaching = TaughtCorrector.Settings()
+        var teaching = Teacher.Settings()
+        (teaching.roles, teaching.samplesPerProblem, teaching.learningRate) = ([.revise, .repair, .judge], 12, 7e-4)
         (teaching.problems, teaching.epochs) = (scale.pick(900, quick: 12), scale.pick(3, quick: 1))
         try teaching.validate()
         let count = scale.pick(300, quick: 10)
         let plain = ["problems": "\(count)"]
-        let taught = StudyArm.text(of: teaching, in: TaughtCorrector.self, besides: ["measured problems": "\(count)"])
+        let taught = StudyArm.text(of: teaching, in: Teacher.self, besides: ["measured problems": "\(count)"])
         return [
             StudyArm("as it comes", "the base model", budget: .own(because: "it is taught nothing"), settings: plain) { bench in
                 try await Self.measurements(on: bench, problems: count)
@@ -83,7 +84,7 @@ struct CorrectBenchStudy: StandaloneStudy {
                 Self.taught, "taught to answer again, to mend and to judge", budget: .own(because: "it is taught first"),
                 settings: taught
             ) { [teaching] bench in
-                try await bench.train(TaughtCorrector(settings: teaching), on: CountdownFamily(), levels: [1], generations: 1)
+                try await bench.train(Teacher(settings: teaching), on: CountdownFamily(), levels: [1], generations: 1)
                 return try await Self.measurements(on: bench, problems: count)
             },
         ]
@@ -108,56 +109,5 @@ struct CorrectBenchStudy: StandaloneStudy {
         measurements["errors over rules"] = (right["errors"] ?? 0) - (right["rules"] ?? 0)
         measurements.rest(onProblems: count)
         return measurements
-    }
-}
-
-/// Teaches the policy to answer again, to fix a reported fault, and to judge, all at once, since later training displaces earlier.
-private struct TaughtCorrector: Recipe {
-    static let card = RecipeCard(
-        slug: "taught-corrector", name: "Taught corrector", family: "Controls",
-        paper: "Generating Sequences by Learning to Self-Correct (Welleck, Lu, West, Brahman, Shen, Khashabi, Choi)", arxiv: "2211.00053",
-        summary: "fine-tune the policy on right responses after attempts, and on whether responses are right",
-        needs: [.logprobs, .training, .snapshots], judges: [.itself])
-
-    struct Settings: RecipeSettings {
-        @Setting(.problems) var problems = 900
-        @Setting(.group) var samplesPerProblem = 12
-        @Setting(.epochs) var epochs = 3
-        @Setting(.constantLearningRate) var learningRate: Float = 7e-4
-    }
-
-    let settings: Settings
-    private let retries: [TaughtRetry]
-    private let judge: TaughtJudge
-
-    init(settings: Settings) {
-        self.settings = settings
-        retries = [TaughtRetry.Remark.request, .fault].map { remark in
-            var retry = TaughtRetry.Settings()
-            retry.remark = remark
-            return TaughtRetry(settings: retry)
-        }
-        judge = TaughtJudge(settings: TaughtJudge.Settings())
-    }
-
-    var budget: GenerationBudget {
-        let examples = retries.reduce(2 * judge.settings.contrasts) { $0 + 2 * $1.settings.pairsPerProblem }
-        return .rollouts(problems: settings.problems, samples: settings.samplesPerProblem)
-            + .training(settings.problems * examples, by: plan)
-    }
-
-    private var plan: TrainingPlan {
-        .forTeaching(epochs: settings.epochs, learningRate: settings.learningRate)
-    }
-
-    func improve(in workshop: Workshop) async throws {
-        let groups_P = try await workshop.rollouts(
-            on: try await workshop.problems(settings.problems), samplesPerProblem: settings.samplesPerProblem,
-            options: workshop.sampling(temperature: 1))
-        let answers = try retries.enumerated().flatMap { number, retry in
-            try groups_P.flatMap { try retry.examples(from: $0, for: workshop.policy, key: workshop.seed("retry", number)) }
-        }
-        let judgements = try groups_P.flatMap { try judge.examples(from: $0, in: workshop) }
-        try await workshop.train(on: answers.map { TrainingExample($0) } + judgements, objective: SupervisedFineTuning(), plan: plan)
     }
 }

@@ -62,12 +62,12 @@ struct CriticBenchStudy: StandaloneStudy {
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
         Self.schoolings.map { schooling in
-            let critic = TaughtJudge(of: .response, problems: schooling, scale)
+            let critic = Teacher(judging: .judge, problems: schooling, scale)
             var practice = ExpertIteration.Settings()
             practice.problems = scale.pick(320, quick: 8)
             let count = scale.pick(300, quick: 12)
             let settings = StudyArm.text(
-                of: critic.settings, in: TaughtJudge.self, besides: ["authors": "\(Self.authors)", "problems": "\(count)"])
+                of: critic.settings, in: Teacher.self, besides: ["authors": "\(Self.authors)", "problems": "\(count)"])
             return StudyArm(
                 Self.arm(schooling), "says yes or no after training on \(schooling) problems",
                 budget: .own(because: "the amount of training is the subject of the comparison"), settings: settings
@@ -92,7 +92,7 @@ struct CriticBenchStudy: StandaloneStudy {
         var measurements = Measurements()
         measurements.rest(onProblems: count)
         func said(of episodes: [Episode]) async throws -> [Double?] {
-            try await bench.probability(of: episodes.map { TaughtJudge.Subject.response.probe(about: $0, among: []) }, by: bench.policy)
+            try await bench.probability(of: episodes.map { TaughtRole.judge.probe(about: $0, among: []) }, by: bench.policy)
         }
         for (number, author) in authors.enumerated() {
             let groups_P = try await bench.attempts(

@@ -15,7 +15,7 @@ struct PTrueStudy: StandaloneStudy {
     /// The source of the model's confidence in an answer.
     enum Method: Sendable {
         case likelihood, voteShare
-        case taught(TaughtJudge.Subject)
+        case taught(TaughtRole)
     }
 
     var card: StudyCard {
@@ -74,17 +74,17 @@ struct PTrueStudy: StandaloneStudy {
         [
             arm("likelihood", "the geometric mean probability of an answer's tokens", .likelihood, scale),
             arm("vote share", "how many of ten samples give the answer", .voteShare, scale),
-            arm("p(true)", "asked whether an answer is right", .taught(.response), scale),
-            arm("p(true) among others", "asked whether an answer is right after others were shown", .taught(.responseAmongOthers), scale),
-            arm("p(ik)", "asked whether it can answer, before it does", .taught(.question), scale),
+            arm("p(true)", "asked whether an answer is right", .taught(.judge), scale),
+            arm("p(true) among others", "asked whether an answer is right after others were shown", .taught(.judgeAmongOthers), scale),
+            arm("p(ik)", "asked whether it can answer, before it does", .taught(.predict), scale),
         ]
     }
 
     private func arm(_ name: String, _ summary: String, _ method: Method, _ scale: StudyScale) -> StudyArm {
         let (home, count) = (CountdownFamily(), scale.pick(300, quick: 12))
-        let judge: TaughtJudge? = if case .taught(let subject) = method { TaughtJudge(of: subject, problems: 1024, scale) } else { nil }
+        let judge: Teacher? = if case .taught(let role) = method { Teacher(judging: role, problems: 1024, scale) } else { nil }
         let own = ["method": name, "problems": "\(count)"]
-        let settings = judge.map { StudyArm.text(of: $0.settings, in: TaughtJudge.self, besides: own) } ?? own
+        let settings = judge.map { StudyArm.text(of: $0.settings, in: Teacher.self, besides: own) } ?? own
         return StudyArm(name, summary, budget: judge == nil ? .own(because: "it is taught nothing") : .equal, settings: settings) { bench in
             let author = try await bench.policy.frozen()
             var rightShare = 0.5
@@ -128,14 +128,20 @@ extension PTrueStudy.Method {
                 let votes = Votes(answers)
                 return answers.map { $0.map(votes.share) ?? 0 }
             }
-        case .taught(let subject):
-            let probes = groups_P.flatMap { group in group.map { subject.probe(about: $0, among: group) } }
+        case .taught(let role):
+            let probes = groups_P.flatMap { group in group.map { role.probe(about: $0, among: group) } }
             stated = try await bench.probability(of: probes, by: bench.policy)
-            if subject != .question { stated = stated.map { $0.map { TaughtJudge.probability($0, whereShare: rightShare) } } }
+            if role != .predict { stated = stated.map { $0.map { Self.probability($0, whereShare: rightShare) } } }
         }
         let known = zip(stated, groups_P.joined()).compactMap { stated, episode in
             episode.verdict.reward == nil ? nil : stated.map { (stated: $0, isRight: episode.verdict.isCorrect) }
         }
         return Certainty(probabilities: known.map(\.stated), truths: known.map(\.isRight))
+    }
+
+    /// Corrects a probability that was learned on balanced classes for another share of right responses, by Bayes' rule.
+    static func probability(_ said: Double, whereShare share: Double) -> Double {
+        let (right, wrong) = (said * share, (1 - said) * (1 - share))
+        return right + wrong == 0 ? said : right / (right + wrong)
     }
 }

@@ -89,6 +89,7 @@ public struct RewardRanker: Recipe {
         try await teach(ranker, known_P, key: workshop.seed("first"), in: workshop)               // B: y⁺ ≻ y⁻, −log σ(R(y⁺) − R(y⁻))
         let score_P = settings.negatives == .hard ? try await scores(of: known_P, by: ranker, in: workshop) : nil
         try await teach(ranker, known_P, scores: score_P, key: workshop.seed("second"), in: workshop)   // E: where R(y⁻) is highest
+        try await workshop.keep(ranker, as: Companion.criticRole, rating: .verdict)               // for --solver rerank
         let taught = Set(known_P.compactMap(\.first?.problem.id))                                 // a file of problems begins again
         try await workshop.recordCritic(ranker, on: tested_P.filter { !taught.contains($0[0].problem.id) })
         try await workshop.begin(RoundSchedule(start: .restart, optimizer: .reset))               // π ← π₀

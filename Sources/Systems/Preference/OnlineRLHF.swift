@@ -125,6 +125,7 @@ public struct OnlineRLHF: Recipe {
         let pairs = settings.judged == .given ? try await given(in: workshop, to: judge) : try await sampled(in: workshop, to: judge)
         try await workshop.train(  // −log σ(r(y_w) − r(y_l))
             judge, on: pairs.enumerated().flatMap { $1.examples(group: $0) }, objective: Pairwise(beta: 1), plan: rewardPlan)
+        try await workshop.keep(judge, as: Companion.criticRole, rating: .topGrade)
         return judge
     }
 

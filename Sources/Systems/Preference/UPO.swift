@@ -105,6 +105,7 @@ public struct UPO: PreferenceRecipe {
     public func pairs(from groups_P: [[Episode]], in workshop: Workshop) async throws -> [PreferencePair] {
         let labelled = try await knownPairs(in: workshop)                                         // D⁰: y ≻ y′
         let model = try await critic(taught: labelled.flatMap(\.valueTargets), in: workshop)      // r
+        try await workshop.keep(model, as: Companion.criticRole, rating: .verdict)
         let episodes_N = groups_P.flatMap { $0 }
         let reward_N = try await workshop.probability(                                            // r(x, y_1)…r(x, y_N)
             of: episodes_N.map { .isCorrect($0.canonicalResponse, to: $0.problem.question) }, by: model)

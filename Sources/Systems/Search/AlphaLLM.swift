@@ -116,6 +116,7 @@ public struct AlphaLLM: Recipe {
         let known = Set(taught_P.compactMap(\.first?.problem.id))
         let unseen_P = groups_P.dropFirst(taught_P.count).filter { !known.contains($0.first?.problem.id ?? "") }
         try await workshop.recordCritic(outcome, on: unseen_P)
+        try await workshop.keep(outcome, as: Companion.criticRole, rating: .verdict)
         return (value, outcome)
     }
 }

@@ -28,8 +28,8 @@ struct IterativeDeepening: Solver {
         func cost() -> Int { lengths.reduce(0, +) + (lengths.count - 1) * longest }
         // If the budget is too small, the first segments are dropped.
         while lengths.count > 1, cost() > means.tokens { lengths.removeFirst() }
-        let prompts = try questions.map { try policy.prompt(asking: $0) }
-        var chains_P = questions.map { _ in Array(repeating: Chain(), count: means.tokens / cost()) }
+        let prompts = try questions.map { try policy.promptWithRoom(asking: $0) }
+        var chains_P = questions.map { _ in Array(repeating: Chain(), count: min(means.attempts, means.tokens / cost())) }
         for (number, length) in lengths.enumerated() {
             var places: [(question: Int, chain: Int)] = []
             for (question, chains) in chains_P.enumerated() {
@@ -47,7 +47,10 @@ struct IterativeDeepening: Solver {
                     key: means.key(named: questions[place.question].id)("segment", number, place.chain))
             }
             try Task.checkCancellation()
-            for (place, completions) in zip(places, try await policy.sample(requests, options: options)) {
+            // Only a segment with room for a whole answer can be restricted to the task's labels.
+            let written = try await (length == means.options.maximumTokens ? means.decoding : Decoding()).completions(
+                of: requests, asking: places.map { questions[$0.question] }, options: options, by: policy)
+            for (place, completions) in zip(places, written) {
                 chains_P[place.question][place.chain].tokens += completions[0].tokens
                 chains_P[place.question][place.chain].segments.append(completions[0])
             }
@@ -61,7 +64,7 @@ struct IterativeDeepening: Solver {
             let whole = chain.segments.last { $0.isComplete(as: means.policy.decode($0.tokens)) }
             return whole ?? chain.segments.last ?? .missing("the question leaves no room for an answer")
         }
-        let texts = ends.map { means.policy.decode($0.tokens) }
+        let texts = ends.map { means.policy.response(in: $0.tokens, to: question) }
         let answers = texts.map { means.answer($0, question) }
         let votes = Votes(answers)
         let winner = votes.winner(key: means.key(named: question.id)("tie"))
@@ -75,6 +78,21 @@ struct IterativeDeepening: Solver {
     }
 }
 
+extension IterativeDeepening: NamedSolver {
+    struct Settings: SettingsGroup {
+        @Setting("tokens of a chain's first segment (paper: not confirmed)", 1...CountLimits.repetitions) var first = 32
+        @Setting("γ, the factor by which each segment is longer than the one before", 1...16) var growth = 2.0
+        @Setting("requests to reconsider; the segment after the last has room for a whole answer", 1...16) var requests = 2
+    }
+
+    static let card = SolverCard("iterative-deepening", summary: IterativeDeepeningStudy.summary + "; attempts are chains", attempts: 4)
+
+    static func solver(_ settings: Settings, in context: SolverContext) -> any Solver {
+        let growing = sequence(first: Double(settings.first)) { min($0 * settings.growth, Double(CountLimits.items)) }
+        return IterativeDeepening(segments: growing.prefix(settings.requests).map { Int($0) } + [.max])
+    }
+}
+
 /// Whether it pays to ask a model to reconsider early and often, and later rarely.
 struct IterativeDeepeningStudy: StandaloneStudy {
     static let form = SystemEntry.Form.answering
@@ -84,29 +102,50 @@ struct IterativeDeepeningStudy: StandaloneStudy {
     /// The segments of a chain: as many tokens in all, within a few.
     private static let schedules: [(name: String, summary: String, segments: [Int])] = [
         ("geometric", "asked to reconsider after 12, 36 and 84 tokens", [12, 24, 48, 82]),
-        ("at equal distances", "asked to reconsider after 55 and 110 tokens", [55, 55, 55]),
+        ("at equal distances", "asked to reconsider after 28, 56 and 84 tokens", [28, 28, 28, 82]),
         ("once at the end", "asked to reconsider a whole answer", [82, 82]),
     ]
+
+    private static let levels = [1, 2]
+
+    /// The model learns chains as long as the longest that it meets.
+    private static let prelude = Prelude(on: ArithmeticFamily(), levels: levels) { scale in
+        Teacher.Settings().with {
+            ($0.roles, $0.attempts, $0.cutsAttempts, $0.problems, $0.pairsPerProblem) = ([.revise], 3, true, scale.pick(900, quick: 16), 2)
+        }
+    }
 
     var card: StudyCard {
         StudyCard(
             slug: "iterative-deepening", title: "ID-Sampling", arxiv: "2502.05449",
-            claim: "Asking a model to correct itself at budgets that grow geometrically makes it more often right at a bounded cost.",
-            quantity: StudyQuantity("accuracy", title: "right answers to sealed problems"), curves: [],
+            claim: [
+                .clause(
+                    "Asking a model to correct itself makes it more often right at a bounded cost.", by: "beats a vote at equal tokens"),
+                .clause("Budgets that grow geometrically do so better than equal ones.", by: "early looks pay"),
+            ],
+            planned: [
+                "On hard problems the geometric schedule is at least as good as equal distances, and those as plain sampling.",
+                "At least 95 % of right first answers stay right, and the gain has one peak over the growth factor.",
+            ],
+            departures: [
+                "All problems of two levels count, and each comparison must show an effect.",
+                "The growth factor is not varied, and right first answers are not followed.",
+            ],
+            units: ["whole answers": .share], quantity: StudyQuantity("accuracy", title: "right answers to sealed problems"), curves: [],
             notes: [
-                "Arithmetic, levels 1 and 2. The model is taught on its own verified answers to write the whole answer again when it is "
-                    + "asked to, also after one that was cut off. The paper's models think on in the middle of a text instead.",
+                "Arithmetic, levels 1 and 2. The model is taught on its own verified answers to write the whole answer again after up to "
+                    + "three attempts, half of them cut off. The paper's models think on in the middle of a text instead.",
                 "The last whole answer of a chain counts, and chains vote. The paper's choice by a reward model is left out.",
                 "A chain's own tokens need not be read again, so that written tokens and those of the requests are counted. The rival is "
                     + "the majority of as many plain answers as the same tokens buy.",
-                "Training examples have one attempt before an answer. With the three of a geometric chain the model hardly ever answers.",
                 "First budget, growth and place of the requests are ours (the paper's defaults are not confirmed).",
-            ], seeds: 4)
+            ], seeds: 4, draw: 1, baselineTuning: StudyArm.voteTuning)
     }
 
     var criteria: [StudyCriterion] {
         [
-            .isPositive("gains by a second look", "once at the end", on: "gain of a chain", weight: .presupposed),
+            .isPositive("answers after three requests", "geometric", on: "whole answers", above: 0.85, weight: .presupposed),
+            .isPositive("gains by a second look", "once at the end", on: "a chain over one response", weight: .presupposed),
             .isPositive("beats a vote at equal tokens", "geometric", on: "gain over a vote", weight: .core),
             .exceeds("early looks pay", "geometric", over: "at equal distances", on: "gain over a vote", weight: .core),
             .exceeds("looking more than once pays", "geometric", over: "once at the end", on: "gain over a vote", weight: .reported),
@@ -114,26 +153,27 @@ struct IterativeDeepeningStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        var teaching = TaughtRetry.Settings()
-        (teaching.remark, teaching.cutsAttempts, teaching.problems) = (.request, true, scale.pick(600, quick: 16))
-        try teaching.validate()
-        let (count, text) = (scale.pick(250, quick: 10), StudyArm.text(of: teaching, in: TaughtRetry.self))
-        return Self.schedules.map { name, summary, segments in
-            let settings = text.merging(["segments": segments.map(String.init).joined(separator: ","), "problems": "\(count)"]) { $1 }
-            return StudyArm(name, summary, settings: settings) { [teaching] bench in
-                let (family, levels) = (ArithmeticFamily(), [1, 2])
-                try await bench.train(TaughtRetry(settings: teaching), on: family, levels: levels, generations: 1)
-                var measurements = Measurements()
-                let solver = IterativeDeepening(segments: segments)
-                let chain = try await bench.measure(solver, samples: 4, on: family, levels: levels, problems: count)
-                measurements["gain of a chain"] = chain.solver.meanShare - chain.sample.meanShare
-                let several = try await bench.measure(solver, samples: 20, on: family, levels: levels, problems: count)
-                measurements["accuracy"] = several.solver.meanShare
-                measurements["gain over a vote"] = several.solver.meanShare - several.vote.meanShare
-                measurements["tokens"] = several.solver.tokens
-                measurements.rest(onProblems: count)
-                return measurements
-            }
+        try Self.schedules.map { name, summary, segments in
+            try StudyArm.atVoteTemperature(scale, on: ArithmeticFamily(), levels: Self.levels) { scale, temperature in
+                let count = scale.pick(200, quick: 10)
+                let settings = ["segments": "\(segments)", "problems": "\(count)", "temperature": "\(temperature)"]
+                return StudyArm(name, summary, budget: .own(because: "its rival gets as many tokens"), settings: settings) { bench in
+                    func measure(samples: Int) async throws -> SolverMeasurement {
+                        try await bench.measure(
+                            IterativeDeepening(segments: segments), samples: samples, on: ArithmeticFamily(), levels: Self.levels,
+                            problems: count, temperature: temperature)
+                    }
+                    let (chain, several) = (try await measure(samples: 5), try await measure(samples: 15))
+                    var measurements = Measurements()
+                    measurements["a chain over one response"] = chain.solver.meanShare - chain.sample.meanShare
+                    measurements["whole answers"] = chain.solutions.map { $0.completion.stopReason == .endOfText ? 1.0 : 0 }.mean
+                    measurements["accuracy"] = several.solver.meanShare
+                    measurements["gain over a vote"] = several.solver.meanShare - several.vote.meanShare
+                    measurements["tokens"] = several.solver.tokens
+                    measurements.rest(onProblems: count)
+                    return measurements
+                }
+            }.after(Self.prelude, scale)
         }
     }
 }

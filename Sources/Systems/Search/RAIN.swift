@@ -70,6 +70,24 @@ struct RAIN: Solver {
     }
 }
 
+extension RAIN: NamedSolver {
+    struct Settings: SettingsGroup {
+        @Setting(CheckChoice.help) var check = CheckChoice.grade
+        @Setting("c, the weight of exploration (paper: 2)", 0...100) var exploration = 0.5
+    }
+
+    static let card = SolverCard("rain", summary: RAINStudy.summary, attempts: 8, resamples: true)
+
+    /// Continuing from a token needs a backend that takes tokens, as those with logprobs do.
+    static func needs(_ settings: Settings, offered: Set<SolverNeed>) -> Set<SolverNeed> {
+        [.logprobs, settings.check.resolved(offered: offered).need]
+    }
+
+    static func solver(_ settings: Settings, in context: SolverContext) -> any Solver {
+        RAIN(check: settings.check.check(in: context, otherwise: .grade), exploration: settings.exploration)
+    }
+}
+
 /// Whether a frozen model answers better if it searches its own responses by its own grades.
 struct RAINStudy: StandaloneStudy {
     static let form = SystemEntry.Form.answering

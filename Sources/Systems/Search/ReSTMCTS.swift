@@ -83,6 +83,7 @@ public struct ReSTMCTS: Recipe {
             answers_P = try await search(part, by: value, in: workshop)                           // T_q ~ MCTS*(q; π, V_θ)
             right += imitable(answers_P)
         }
+        try await workshop.keep(value, as: Companion.criticRole, rating: .verdict)
         await workshop.record("selection/kept", Double(right.count))
         try await workshop.train(on: right, objective: SupervisedFineTuning(), plan: settings.plan)   // π ← SFT(π, D_S)
     }

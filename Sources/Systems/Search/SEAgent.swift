@@ -50,6 +50,24 @@ struct SEAgent: Solver {
     }
 }
 
+extension SEAgent: NamedSolver {
+    struct Settings: SettingsGroup {
+        @Setting(CheckChoice.help) var check = CheckChoice.auto
+        @Setting("independent attempts before any is shown (paper: about 10, not confirmed)", 1...CountLimits.samples) var pool = 2
+        @Setting("most earlier attempts that are shown at once", 1...CountLimits.samples) var shown = 3
+    }
+
+    static let card = SolverCard("se-agent", summary: SEAgentStudy.summary, attempts: 6, resamples: true)
+
+    static func needs(_ settings: Settings, offered: Set<SolverNeed>) -> Set<SolverNeed> {
+        [settings.check.resolved(offered: offered).need]
+    }
+
+    static func solver(_ settings: Settings, in context: SolverContext) -> any Solver {
+        SEAgent(check: settings.check.check(in: context), pool: settings.pool, shown: settings.shown)
+    }
+}
+
 /// Whether trajectories that learn from each other solve more than independent ones.
 struct SEAgentStudy: StandaloneStudy {
     static let form = SystemEntry.Form.answering
@@ -111,8 +129,8 @@ struct SEAgentStudy: StandaloneStudy {
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
         let (count, samples) = (scale.pick(250, quick: 10), scale.pick(20, quick: 6))
         return try Self.arms.map { name, summary, shown in
-            var teaching = TaughtRetry.Settings()
-            (teaching.remark, teaching.attempts) = (shown == 0 ? .none : .fault, max(1, shown))
+            var teaching = Teacher.Settings()
+            (teaching.roles, teaching.attempts) = ([shown == 0 ? .answer : .repair], max(1, shown))
             teaching.problems = scale.pick(600, quick: 16)
             return try .retrying(name, summary, taught: teaching, samples: samples, problems: count) {
                 Self.solver(showing: shown, by: $0)

@@ -1,6 +1,19 @@
 import Autodidact
 import TaskLibrary
 
+/// Self-Debug as a solver: the model repairs its program from the message of the first test that fails.
+///
+/// The tests are those that the question shows, so hidden ones still judge the result.
+enum SelfDebug: NamedSolver {
+    static let card = SolverCard("self-debug", summary: "the model repairs its program from the message of a failing test", attempts: 4)
+
+    static func needs(_ settings: NoSolverSettings, offered: Set<SolverNeed>) -> Set<SolverNeed> { [.tests] }
+
+    static func solver(_ settings: NoSolverSettings, in context: SolverContext) -> any Solver {
+        RefineAgainstErrors(by: CheckChoice.tests.check(in: context))
+    }
+}
+
 /// A study of whether a model that gets an error message for its solution needs fewer attempts than one that starts afresh.
 ///
 /// Self-Debug runs a program, shows the model the result, and lets it repair the program until the task's visible tests pass.
@@ -38,11 +51,11 @@ struct SelfDebugStudy: StandaloneStudy {
             ], seeds: 4)
     }
 
-    /// An arm: the remark on a failed attempt, in training and in use.
-    private static let arms: [(name: String, summary: String, remark: TaughtRetry.Remark)] = [
-        ("new samples", "begins afresh after each failure", .none),
-        ("told that it is wrong", "asked to correct a failure", .refusal),
-        ("told what is wrong", "asked to correct a failure, with the message of the check", .fault),
+    /// An arm: the role in which the model answers after a failed attempt, in training and in use.
+    private static let arms: [(name: String, summary: String, role: TaughtRole)] = [
+        ("new samples", "begins afresh after each failure", .answer),
+        ("told that it is wrong", "asked to correct a failure", .retry),
+        ("told what is wrong", "asked to correct a failure, with the message of the check", .repair),
     ]
 
     var criteria: [StudyCriterion] {
@@ -63,11 +76,11 @@ struct SelfDebugStudy: StandaloneStudy {
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
         let (count, samples) = (scale.pick(300, quick: 10), scale.pick(24, quick: 6))
-        return try Self.arms.map { name, summary, remark in
-            var teaching = TaughtRetry.Settings()
-            (teaching.remark, teaching.problems) = (remark, scale.pick(900, quick: 16))
+        return try Self.arms.map { name, summary, role in
+            var teaching = Teacher.Settings()
+            (teaching.roles, teaching.problems) = ([role], scale.pick(900, quick: 16))
             return try .retrying(name, summary, taught: teaching, samples: samples, problems: count) { rules in
-                remark == .none ? CriticSearch(by: rules) as any Solver : RefineAgainstErrors(by: rules, tellsFault: remark == .fault)
+                role == .answer ? CriticSearch(by: rules) as any Solver : RefineAgainstErrors(by: rules, tellsFault: role == .repair)
             } figures: { found in
                 var measurements = Measurements()
                 measurements["first attempt"] = found.share { $0.attempts == 1 }

@@ -23,7 +23,7 @@ public struct LiST: Recipe {
         """,
         "Soft answers are sharpened: the student begins so near its teacher that it would otherwise have nothing to learn (an option in "
             + "the paper).",
-        "A third of the labels weighs soft answers and is not learned; how the paper divides its labels is not confirmed.",
+        "A third of the labels weighs soft answers, before the student learns all labels; the paper's division is not confirmed.",
     ]
 
     public static let metrics = [
@@ -61,10 +61,12 @@ public struct LiST: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    public var taskNeeds: [TaskNeed] { settings.questions == 0 ? [.answers] : [.choices, .answers] }
+
     private func steps(over answers: Int) -> Int { (answers + settings.questionsPerStep - 1) / settings.questionsPerStep }
     /// Steps whose soft answers are weighed by trials: the last ones.
     private func trials(in steps: Int) -> Int { steps - Int(settings.warmUp * Double(steps)) }
-    /// Labels that weigh instead of being learned.
+    /// Labels that weigh soft answers.
     private var keptBack: Int { trials(in: steps(over: settings.questions)) == 0 ? 0 : settings.labels / 3 }
     private var labelPlan: TrainingPlan {
         TrainingPlan(
@@ -74,7 +76,7 @@ public struct LiST: Recipe {
 
     /// As if every question had as many choices as it may.
     public var budget: GenerationBudget {
-        let (labels, answers) = (settings.labels - keptBack, settings.questions * settings.choices)
+        let (labels, answers) = (settings.labels, settings.questions * settings.choices)
         let steps = steps(over: settings.questions), trials = trials(in: steps)
         let weighed = min(answers, trials * settings.questionsPerStep * settings.choices)
         let teacher = settings.questions == 0 ? GenerationBudget() : .critic(labels, by: labelPlan)
@@ -87,8 +89,8 @@ public struct LiST: Recipe {
 
     // swift-format-ignore
     public func improve(in workshop: Workshop) async throws {
-        let given = try await workshop.givenAnswers(settings.labels)
-        let (labels, kept) = (Array(given.dropLast(keptBack)), Array(given.suffix(keptBack)))      // D_train, D_meta
+        let labels = try await workshop.givenAnswers(settings.labels)                             // D_train
+        let kept = Array(labels.suffix(keptBack))                                                 // D_meta
         let answers = settings.questions == 0 ? [] : try await softAnswers(taughtBy: labels, in: workshop)   // q = teacher(x)
         try await workshop.begin(RoundSchedule(start: .restart, optimizer: .reset))               // a new student
         let steps = steps(over: answers.count), trials = trials(in: steps)                        // questions without choices are left out
@@ -162,18 +164,26 @@ extension LiST {
 
 /// Thirty labels alone, and with soft answers that count alike or by trials.
 struct LiSTStudy: Study {
+    private static let rates: [Float] = [1e-5, 3e-5, 1e-4]
+
     var card: StudyCard {
         StudyCard(
             of: LiST.self,
-            claim:
-                "With a few labels, soft answers to unlabelled questions make a model more accurate, especially if trial steps set their "
-                + "weights.",
-            quantity: StudyQuantity("greedy", title: "accuracy on sealed questions"),
+            claim: [
+                .clause("With a few labels, soft answers to unlabelled questions make a model more accurate.", by: "soft answers teach"),
+                .clause("Trial steps give right soft answers more weight, which helps.", by: "trials weigh well", "right ones count more"),
+            ],
+            planned: [
+                "Self-training adds a few points, wrong pseudo-labels get less weight, and an adapter is within 2 points of all weights."
+            ],
+            departures: ["All weights learn; no arm trains an adapter."],
+            units: ["soft_labels/precision": .share], quantity: StudyQuantity("greedy", title: "accuracy on sealed questions"),
             curves: [StudyQuantity("soft_labels/weighted_precision", title: "right soft answers, as weighed")],
             notes: [
-                "Choice, levels 1 and 2: four answers to a question. All weights learn, not an adapter alone.",
+                "Choice, levels 1 and 2: four answers to a question. Every arm learns the same 30 labels.",
                 "Nothing is sampled but for the last arm, which learns its own right answers to as many questions.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.036))
+            ], seeds: 5, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.036, isOtherDesign: true),
+            baselineTuning: "Each of the three arms that learn labels was tried at learning rates 1e-5, 3e-5 and 1e-4 on other questions.")
     }
 
     var criteria: [StudyCriterion] {
@@ -182,32 +192,40 @@ struct LiSTStudy: Study {
             .exceeds("trials weigh well", "list", over: "all alike", on: "greedy", weight: .core),
             .exceedsWithin(
                 "right ones count more", "list", "soft_labels/weighted_precision", over: "soft_labels/precision", weight: .required),
+            .learns("list", on: "greedy"),
             .exceeds("verified answers teach more", "verified", over: "list", on: "greedy", weight: .reported),
         ]
     }
 
-    func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let course = StudyCourse(
+    private static func course(_ scale: StudyScale) -> StudyCourse {
+        StudyCourse(
             ChoiceFamily(), levels: [1, 2], generations: scale.pick(2, quick: 1),
             evaluation: EvaluationSettings(problems: scale.pick(1000, quick: 10), samplesPerProblem: 2),
             curve: EvaluationSettings(problems: scale.pick(200, quick: 6), samplesPerProblem: 2))
-        var own = LiST.Settings()
-        own.learningRate = 2e-4
-        var (labels, alike, verified) = (own, own, ExpertIteration.Settings())
-        own.questions = scale.pick(640, quick: 32)
-        labels.questions = 0
-        (alike.questions, alike.warmUp) = (own.questions, 1)
-        verified.problems = own.questions
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        func arm(_ name: String, _ summary: String, _ change: @escaping @Sendable (inout LiST.Settings) -> Void) throws -> StudyArm {
+            try .tuned(scale, by: "greedy") { scale in
+                try Self.rates.map { rate in
+                    var settings = LiST.Settings().with { ($0.questions, $0.learningRate) = (scale.pick(640, quick: 32), rate) }
+                    change(&settings)
+                    let budget = StudyArm.Budget.own(because: "it samples nothing")
+                    return try .training(name, summary, LiST.self, settings, along: Self.course(scale), budget: budget) {
+                        $1.addMean(of: "soft_labels/precision")
+                        $1.addMean(of: "soft_labels/weighted_precision")
+                    }
+                }
+            }
+        }
+        let verified = ExpertIteration.Settings().with { $0.problems = scale.pick(640, quick: 32) }
         return [
-            .base(along: course),
-            try .training("labels", "learns 30 labels", LiST.self, labels, along: course),
-            try .training("all alike", "and soft answers, all alike", LiST.self, alike, along: course),
-            try .training("list", "and soft answers, as trials weigh them", LiST.self, own, along: course) {
-                $1.addMean(of: "soft_labels/precision")
-                $1.addMean(of: "soft_labels/weighted_precision")
-            },
+            .base(along: Self.course(scale)),
+            try arm("labels", "learns 30 labels") { $0.questions = 0 },
+            try arm("all alike", "and soft answers, all alike") { $0.warmUp = 1 },
+            try arm("list", "and soft answers, as trials weigh them") { _ in },
             try .training(
-                "verified", "learns its own right answers", ExpertIteration.self, verified, along: course,
+                "verified", "learns its own right answers", ExpertIteration.self, verified, along: Self.course(scale),
                 budget: .own(because: "a bound that sees verdicts")),
         ]
     }

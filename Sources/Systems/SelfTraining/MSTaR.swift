@@ -128,47 +128,87 @@ struct MSTaRStudy: Study {
     var card: StudyCard {
         StudyCard(
             of: MSTaR.self,
-            claim: "Self-training gains by continuing without restarts, and by a critic that chooses right responses and their "
-                + "temperature.",
+            claim: [
+                .clause("Self-training gains by continuing without restarts.", by: "continuing beats restarting"),
+                .clause("It gains by a critic that chooses among right responses.", by: "the critic pays"),
+                .clause("It gains by adapting the temperature to the critic.", by: "adapting the temperature pays"),
+            ],
+            planned: [
+                "Continuing is at least as good as a new optimiser, and that as restarting; the critic's choice at least as good as a "
+                    + "random one; an adapted temperature keeps the critic's favourites right more often. Effects of 1 to 4 points."
+            ],
+            departures: [
+                "Arms sample equally many tokens, the critic's included, and each comparison must show an effect.",
+                "The temperature is judged by accuracy at the end. The optimiser's state has no vote.",
+            ],
             quantity: .meanAt8,
             curves: [.meanAt8, StudyQuantity("tuning/reward_pass", title: "one of the critic's two favourites is right")],
             notes: [
                 "Countdown, levels 1 and 2: text only, while the paper's prompts have images. Four intervals.",
                 "Samples for the critic and for the trials of temperatures count: the other arms have as many tokens on more problems.",
                 "Every arm learns from as many responses.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.016))
+            ], seeds: 4, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.02, isOtherDesign: true),
+            baselineTuning:
+                "'continuous' was tried on other problems at the four temperatures among which the method chooses; all arms with a fixed "
+                + "temperature have its best.")
     }
 
     var criteria: [StudyCriterion] {
         [
             .isPositive("the critic tells right from wrong", "m-star", on: "critic/certainty/auroc", above: 0.55, weight: .presupposed),
-            .exceeds("learns", "m-star", over: "base", on: "mean@8", by: 0.02, weight: .required),
+            .learns("m-star", on: "mean@8"),
             .exceeds("continuing beats restarting", "continuous", over: "restart", on: "mean@8", weight: .core),
-            .exceeds("critic and temperature pay", "m-star", over: "continuous", on: "mean@8", weight: .core),
+            .exceeds("the critic pays", "critic alone", over: "continuous", on: "mean@8", weight: .core),
+            .exceeds("adapting the temperature pays", "m-star", over: "critic alone", on: "mean@8", weight: .core),
+            .exceeds("critic and temperature together pay", "m-star", over: "continuous", on: "mean@8", weight: .reported),
             .exceeds("the optimiser's memory pays", "continuous", over: "new optimiser", on: "mean@8", weight: .reported),
         ]
     }
 
-    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+    private static func course(_ scale: StudyScale) -> StudyCourse {
         var course = StudyTrackArms(track: .countdown, scale: scale).course
         course.generations = scale.pick(4, quick: 2)
-        var own = MSTaR.Settings()
-        (own.problems, own.samplesPerProblem, own.probeProblems) = (scale.pick(240, quick: 8), 8, scale.pick(20, quick: 2))
-        (own.criticProblems, own.lessons, own.sequencesPerStep) = (scale.pick(128, quick: 4), scale.pick(240, quick: 4), 16)
-        var plain = MSTaR.Settings()
+        return course
+    }
+
+    /// An arm without a critic, unless `change` gives it one.
+    private static func arm(_ name: String, _ summary: String, _ scale: StudyScale, _ change: (inout MSTaR.Settings) -> Void) throws
+        -> StudyArm
+    {
+        var settings = MSTaR.Settings()
         // An episode that teaches the critic takes the tokens of 4.2 responses: each step is continued four times.
-        (plain.problems, plain.samplesPerProblem, plain.temperatures) = (scale.pick(590, quick: 25), 8, [1])
-        (plain.criticProblems, plain.lessons, plain.sequencesPerStep) = (0, own.lessons, own.sequencesPerStep)
-        var (anew, restart) = (plain, plain)
-        anew.optimizer = .reset
-        (restart.start, restart.optimizer) = (.restart, .reset)
+        (settings.problems, settings.samplesPerProblem, settings.criticProblems) = (scale.pick(590, quick: 25), 8, 0)
+        (settings.lessons, settings.sequencesPerStep) = (scale.pick(240, quick: 4), 16)
+        change(&settings)
+        return try .training(name, summary, MSTaR.self, settings, along: course(scale)) { $1.addMean(of: "critic/certainty/auroc") }
+    }
+
+    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        func fixed(_ name: String, _ summary: String, _ change: @escaping @Sendable (inout MSTaR.Settings, StudyScale) -> Void) throws
+            -> StudyArm
+        {
+            try .tuned(scale, by: "mean@8") { scale in
+                try StudyArm.temperatures.map { temperature in try Self.arm("continuous", "", scale) { $0.temperatures = [temperature] } }
+            } among: { scale in
+                try StudyArm.temperatures.map { temperature in
+                    try Self.arm(name, summary, scale) {
+                        $0.temperatures = [temperature]
+                        change(&$0, scale)
+                    }
+                }
+            }
+        }
         return [
-            .base(along: course),
-            try .training("restart", "each generation from the base", MSTaR.self, restart, along: course),
-            try .training("new optimiser", "from the newest policy, the optimiser without memory", MSTaR.self, anew, along: course),
-            try .training("continuous", "from the newest policy, as if there were no generations", MSTaR.self, plain, along: course),
-            try .training("m-star", "and a critic that chooses responses and temperature", MSTaR.self, own, along: course) {
-                $1.addMean(of: "critic/certainty/auroc")
+            .base(along: Self.course(scale)),
+            try fixed("restart", "each generation from the base") { own, _ in (own.start, own.optimizer) = (.restart, .reset) },
+            try fixed("new optimiser", "from the newest policy, the optimiser without memory") { own, _ in own.optimizer = .reset },
+            try fixed("continuous", "from the newest policy, as if there were no generations") { _, _ in },
+            try fixed("critic alone", "and a critic that chooses responses") { own, scale in
+                (own.problems, own.criticProblems) = (scale.pick(320, quick: 16), scale.pick(128, quick: 4))
+            },
+            try Self.arm("m-star", "and a critic that chooses responses and temperature", scale) {
+                ($0.problems, $0.probeProblems) = (scale.pick(240, quick: 8), scale.pick(20, quick: 2))
+                ($0.criticProblems, $0.temperatures) = (scale.pick(128, quick: 4), StudyArm.temperatures)
             },
         ]
     }

@@ -6,7 +6,7 @@ import Texts
 ///
 /// Each cell is one file, named by its fingerprint and written atomically. An unreadable file is an error, so that damage is noticed.
 ///
-/// Arms that studies share are in the folder above, and stay there for the next study.
+/// Arms that studies share, preludes and trials of settings are in the folder above, and stay there for the next study.
 public struct CellFolder: Sendable {
     private let folder: URL
     private let disk: any Disk
@@ -45,6 +45,25 @@ public struct CellFolder: Sendable {
         try disk.createDirectory(file.deletingLastPathComponent())
         try disk.writeAtomically(try JSONEncoder().encode(cell), to: file)
     }
+
+    /// Keeps the weights of a prelude; call it before its cell is kept.
+    func keep(weights snapshot: PolicySnapshot) throws(DiskError) {
+        let file = weightsFile(snapshot.weightsHash)
+        try disk.createDirectory(file.deletingLastPathComponent())
+        try disk.writeAtomically(Data(snapshot.weights), to: file)
+    }
+
+    /// The weights of a prelude, checked against their hash.
+    func weights(of cell: StudyCell) throws(DiskError) -> [UInt8] {
+        let stored = weightsFile(cell.weightsHash ?? ""), bytes = disk.exists(stored) ? Array(try disk.read(stored)) : []
+        guard ContentHash.hexadecimal(of: bytes) == cell.weightsHash else {
+            let reason = "the weights of this prelude are missing or damaged; delete it"
+            throw DiskError(action: "read", path: file(cell.fingerprint, true).path, reason: reason)
+        }
+        return bytes
+    }
+
+    private func weightsFile(_ hash: String) -> URL { file(hash, true).deletingPathExtension().appendingPathExtension("weights") }
 
     /// Removes the study's own cells: it has its record.
     ///

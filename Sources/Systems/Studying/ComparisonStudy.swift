@@ -6,6 +6,8 @@ public struct ComparisonStudy: Study {
     public let criteria: [StudyCriterion]
     /// Whether the claim is ours.
     public let isThesis: Bool
+    /// The model with which every arm begins, unless the user names another; nil for `seedling`.
+    public var baseModel: String?
     private var track: StudyTrack?
     private let makeArms: @Sendable (StudyScale) throws -> [StudyArm]
 
@@ -37,10 +39,6 @@ public struct ComparisonStudy: Study {
 
     /// The arms, each with all that decides its result.
     ///
-    /// - Throws: `SettingsError` if an arm's settings do not fit; `StudyError.badArms` if the claim and the criteria do not.
-    public func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let arms = try makeArms(scale)
-        try validate(arms)
-        return arms
-    }
+    /// - Throws: `SettingsError` if an arm's settings do not fit.
+    public func arms(_ scale: StudyScale) throws -> [StudyArm] { try makeArms(scale) }
 }

@@ -49,7 +49,8 @@ struct JudgedReinforcement: Recipe {
     }
 
     private var judgePlan: TrainingPlan {
-        .forTeaching(epochs: 2, learningRate: settings.learningRate * 3)
+        TrainingPlan(
+            epochs: 2, sequencesPerStep: 64, warmUpSteps: 3, optimizer: OptimizerParameters(learningRate: settings.learningRate * 3))
     }
 
     func improve(in workshop: Workshop) async throws {

@@ -1,6 +1,9 @@
 import Autodidact
+import Randomness
 
-/// GRPO with each response's reward given to the next one to the same problem: updates as large, of which none teaches anything.
+/// GRPO with the rewards of each group in a uniformly random order: updates as large, whose expected gradient is zero.
+///
+/// An order that never leaves a reward in its place would unlearn, because advantages are centred.
 struct MisplacedRewards: ReinforcementRecipe {
     static let card = RecipeCard(
         slug: "misplaced-rewards", name: "Misplaced rewards", family: "Controls", paper: GRPO.card.paper, arxiv: GRPO.card.arxiv,
@@ -15,8 +18,11 @@ struct MisplacedRewards: ReinforcementRecipe {
 
     func examples(from groups_P: [[Episode]], step: Int, in workshop: Workshop) -> [TrainingExample] {
         let misplaced_P = groups_P.map { group in
-            zip(group, group.dropFirst() + group.prefix(1)).map { episode, other in
-                Episode(
+            var generator = workshop.seed("misplaced", step)(named: group.first?.problem.id ?? "").generator
+            var rest = group
+            return group.map { episode in
+                let other = rest.remove(at: generator.index(below: rest.count))
+                return Episode(
                     problem: episode.problem, turns: episode.turns, response: episode.response, stopReason: episode.stopReason,
                     verdict: other.verdict, origin: episode.origin)
             }

@@ -19,6 +19,8 @@ public protocol Study: Sendable {
 
     /// The subject if it is not a language model, such as a simulated market; nil if it is the model that every arm begins with.
     var subject: String? { get }
+    /// The model with which every arm begins, unless the user names another; nil for `seedling`.
+    var baseModel: String? { get }
 
     /// The smallest difference that this many seeds can detect, if it is known before any run; see also `StudyRecord.smallestEffect`.
     func smallestEffect(seeds: Int) -> Double?
@@ -30,6 +32,9 @@ extension Study {
 
     /// A language model.
     public var subject: String? { nil }
+
+    /// `seedling`.
+    public var baseModel: String? { nil }
 
     /// The estimate from its pilot.
     public func smallestEffect(seeds: Int) -> Double? { card.smallestEffect(seeds: seeds) }

@@ -20,11 +20,15 @@ public final class StudyBench: Sendable {
     public let scale: StudyScale
 
     let meter: PhaseMeter
-    let cache: EvaluationCache
+    let shared: SharedWork
     let events: @Sendable (StudyEvent) -> Void
     private let state = Mutex(State())
+    /// The bench whose prelude led to this one, and which counts this one's tokens.
+    private let parent: StudyBench?
 
-    fileprivate struct State {
+    private var cache: EvaluationCache { shared.evaluations }
+
+    private struct State {
         var tokens = StudyTokens()
         var generations: [[Episode]] = []
         /// The snapshot from which the policy's latest training started.
@@ -32,20 +36,16 @@ public final class StudyBench: Sendable {
         /// The mean length of the last generation's episodes, in tokens, if it had any.
         var earlierLength: Double?
         var measured: [String: Problem] = [:]
+        var companions: [String: CompanionState] = [:]
     }
 
     init(
-        policy: any TrainablePolicy, base: PolicySnapshot, seed: UInt64, draw: Int = 0, scale: StudyScale, clock: any WorldClock,
-        cache: EvaluationCache, events: @escaping @Sendable (StudyEvent) -> Void
+        policy: any TrainablePolicy, base: PolicySnapshot, seed: UInt64, draw: Int = 0, scale: StudyScale, shared: SharedWork,
+        parent: StudyBench? = nil, events: @escaping @Sendable (StudyEvent) -> Void
     ) {
-        self.policy = policy
-        self.base = base
-        self.seed = seed
-        self.draw = draw
-        self.scale = scale
-        self.cache = cache
-        self.events = events
-        meter = PhaseMeter(clock: clock)
+        (self.policy, self.base, self.seed, self.draw, self.scale) = (policy, base, seed, draw, scale)
+        (self.shared, self.parent, self.events) = (shared, parent, events)
+        meter = PhaseMeter(clock: shared.clock)
     }
 
     /// The tokens so far.
@@ -53,6 +53,7 @@ public final class StudyBench: Sendable {
 
     /// Counts tokens that an arm sampled or trained outside of `train`.
     public func count(sampled: Int = 0, scored: Int = 0, trained: Int = 0, evaluated: Int = 0) {
+        parent?.count(sampled: sampled, scored: scored, trained: trained, evaluated: evaluated)
         state.withLock {
             $0.tokens.sampled += sampled
             $0.tokens.scored += scored
@@ -66,20 +67,17 @@ public final class StudyBench: Sendable {
         state.withLock { state in for problem in problems { state.measured[problem.id] = problem } }
     }
 
-    /// Runs work that several arms of a seed begin with, or reuses its result from the previous arm; its tokens count in each arm.
-    ///
-    /// - Parameter name: Equal names must mean equal work.
-    /// - Throws: Any error from the work or the policy.
-    nonisolated(nonsending) func begin(with name: String, _ work: () async throws -> Void) async throws {
-        precondition(tokens == StudyTokens(), "'\(name)' is not the first thing that the arm does")
-        let key = "\(name), seed \(seed), \(scale), from \(base.weightsHash)"
-        if let known = cache.beginning.withLock({ $0 }), known.key == key {
-            try await policy.restore(known.policy)
-            return state.withLock { $0 = known.state }
-        }
-        try await work()
-        let (snapshot, reached) = (try await policy.snapshot(), state.withLock { $0 })
-        cache.beginning.withLock { $0 = (key, snapshot, reached) }
+    /// A bench whose base is the result of a prelude, with the policy at that state.
+    func after(_ prelude: Prelude) async throws -> StudyBench {
+        let taught = PolicySnapshot(weights: try await shared.weights(after: prelude, on: self), optimizer: base.optimizer)
+        try await policy.restore(taught)
+        return StudyBench(policy: policy, base: taught, seed: seed, draw: draw, scale: scale, shared: shared, parent: self, events: events)
+    }
+
+    /// The index of the candidate that has most of a figure on other problems; call it before the arm trains.
+    func best(of candidates: @escaping @Sendable (StudyScale) throws -> [StudyArm], by figure: String) async throws -> Int {
+        precondition(tokens == StudyTokens(), "tuning is not the first thing that the arm does")
+        return try await shared.best(of: candidates, by: figure, on: self)
     }
 
     /// Lets the policy teach itself for some generations, each continuing from the previous one, none gated.
@@ -107,13 +105,16 @@ public final class StudyBench: Sendable {
                 evaluationProblems: measured, usage: recipe.usage(of: family), history: { history[$0 - 1] }, previous: { previous },
                 earlierLength: earlierLength, meter: meter,
                 events: { [events] in events(.loop($0)) })
+            await workshop.equip(companions: CompanionShelf(state.withLock { Array($0.companions.values) }), teacher: nil)
             try await workshop.follow(recipe)
+            let kept = await workshop.keptCompanions
             let (episodes, metrics) = (await workshop.episodes, await workshop.metrics)
             count(
                 sampled: await workshop.tokensSampled, scored: Int(metrics["tokens_scored"] ?? 0), trained: await workshop.tokensTrained)
             let hasLearned = await workshop.spent.optimizerSteps > 0
             state.withLock {
                 $0.generations.append(episodes)
+                for state in kept { $0.companions[state.companion.role] = state }
                 if hasLearned { $0.previous = start }
                 $0.earlierLength = metrics.meanLength
             }
@@ -283,8 +284,6 @@ final class EvaluationCache: Sendable {
         let weightsHash: String
     }
 
-    /// The last work of `StudyBench.begin`; cells run seed by seed, so one is enough.
-    fileprivate let beginning = Mutex<(key: String, policy: PolicySnapshot, state: StudyBench.State)?>(nil)
     private let results = Mutex<[Key: EvaluationResult]>([:])
 
     subscript(key: Key) -> EvaluationResult? {

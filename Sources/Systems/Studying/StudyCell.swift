@@ -15,6 +15,8 @@ public struct StudyCell: Sendable, Hashable, Codable {
     public let tokens: StudyTokens
     /// Wall seconds, divided by the number of concurrent cells so that they add up to the study's time; not reproducible.
     public let seconds: Double
+    /// The hash of the weights that are kept with it; nil unless it is a prelude.
+    var weightsHash: String?
 
     /// A finished cell.
     public init(
@@ -64,17 +66,27 @@ extension StudyTokens {
 struct CellIdentity: Codable {
     let study: String
     let arm: String
-    let settings: [String: String]
-    let scale: StudyScale
-    let seed: UInt64
+    var settings: [String: String]
+    var scale: StudyScale
+    var seed: UInt64
     let draw: Int
     let weightsHash: String
-    let versions: [String: String]
+    var versions: [String: String] = [:]
 
     /// SHA-256 of the whole.
-    func fingerprint() throws -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys]
-        return ContentHash.hexadecimal(of: try encoder.encode(self))
+    func fingerprint() throws -> String { try sha256(of: self) }
+}
+
+extension StudyCell {
+    /// SHA-256 of all reproducible results of a cell.
+    static func digest(of measurements: Measurements, tokens: StudyTokens, weightsHash: String?) throws -> String {
+        try sha256(of: [sha256(of: measurements), sha256(of: tokens), weightsHash ?? ""])
     }
+}
+
+private func sha256(of value: some Encodable) throws -> String {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys]
+    encoder.nonConformingFloatEncodingStrategy = .convertToString(positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
+    return ContentHash.hexadecimal(of: try encoder.encode(value))
 }

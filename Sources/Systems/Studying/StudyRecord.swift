@@ -162,7 +162,8 @@ extension StudyRecord {
         claim = card.claim
         quantity = card.quantity
         curves = card.curves
-        notes = card.recordedNotes
+        let hasPrelude = arms.contains { $0.settings.keys.contains { $0.hasPrefix(Prelude.settingsPrefix) } }
+        notes = card.recordedNotes + (hasPrelude ? ["All seeds begin with one prelude, so the intervals leave out its variation."] : [])
         let rules = StudyRules(card: card, criteria: criteria, arms: arms)
         try rules.validate()
         var (results, criteria, checks) = (results, rules.weighted, [StudyCheck]())

@@ -16,7 +16,8 @@ public struct StudyRunner: Sendable {
     /// A runner on a policy whose present state is the base of every arm.
     ///
     /// - Parameters:
-    ///   - versions: Versions that decide results besides settings and weights; part of the cells' fingerprints.
+    ///   - versions: Versions that decide results besides settings and weights; part of the cells' fingerprints. Cells of another
+    ///     `program` are kept if this one gives the same results in the quick form of their arm.
     ///   - cores: How many cells run at once if no language model is studied; never changes a result.
     public init(
         policy: any TrainablePolicy, versions: [String: String], clock: any WorldClock, cores: Int = 1,
@@ -43,6 +44,8 @@ public struct StudyRunner: Sendable {
         let model =
             study.subject.map { StudyModel(name: $0, weightsHash: "") } ?? StudyModel(name: policy.name, weightsHash: base.weightsHash)
         let total = arms.count * seeds
+        let shared = SharedWork(versions: versions, clock: clock, folder: cells, evaluations: cache)
+        let start = study.subject == nil ? base : nil
         let work = LongWork("study \(study.card.slug)", of: total, "cells", isCountedBelow: false)
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
@@ -58,8 +61,9 @@ public struct StudyRunner: Sendable {
                 work.reach(done.count)
                 let identity = CellIdentity(
                     study: arm.isShared ? "" : study.card.slug, arm: arm.isShared ? "" : arm.name, settings: arm.settings, scale: scale,
-                    seed: seed, draw: study.card.draw, weightsHash: model.weightsHash, versions: versions)
-                let fingerprint = try identity.fingerprint()
+                    seed: seed, draw: study.card.draw, weightsHash: model.weightsHash)
+                let fingerprint = try await shared.fingerprint(
+                    identity, of: { try study.arms($0).first { $0.name == arm.name } }, on: policy, from: start, idle: base)
                 if var kept = try cells?.cell(fingerprint, isShared: arm.isShared) {
                     kept.arm = arm.name
                     done.append(kept)
@@ -70,7 +74,7 @@ public struct StudyRunner: Sendable {
                 group.addTask {
                     events(.cellStarted(arm: arm.name, seed: seed, number: place + 1, of: total))
                     let cell = try await cell(
-                        arm, seed: seed, of: study, scale: scale, base: base, fingerprint: fingerprint, width: width)
+                        arm, seed: seed, of: study, scale: scale, base: base, shared: shared, fingerprint: fingerprint, width: width)
                     try cells?.keep(cell, isShared: arm.isShared)
                     events(.cellFinished(cell, number: place + 1, of: total, isReused: false))
                     return cell
@@ -89,18 +93,14 @@ public struct StudyRunner: Sendable {
 
     /// - Parameter width: How many cells run at once.
     private func cell(
-        _ arm: StudyArm, seed: UInt64, of study: any Study, scale: StudyScale, base: PolicySnapshot, fingerprint: String, width: Int
+        _ arm: StudyArm, seed: UInt64, of study: any Study, scale: StudyScale, base: PolicySnapshot, shared: SharedWork,
+        fingerprint: String, width: Int
     ) async throws -> StudyCell {
-        try Task.checkCancellation()
-        let (draw, usesPolicy) = (study.card.draw, study.subject == nil)
-        if usesPolicy { try await policy.restore(base) }
-        let began = clock.monotonic()
+        let (draw, began) = (study.card.draw, clock.monotonic())
         let bench = StudyBench(
             policy: policy, base: base, seed: draw == 0 ? seed : SeedTree(root: seed)("draw", draw).key, draw: draw, scale: scale,
-            clock: clock, cache: cache, events: events)
-        let measurements = try await arm.run(bench)
-        try Task.checkCancellation()
-        if usesPolicy { try await policy.restore(base) }
+            shared: shared, events: events)
+        let (measurements, _) = try await SharedWork.perform(arm, on: bench, from: study.subject == nil ? base : nil)
         for (name, value) in measurements.values.sorted(by: { $0.key < $1.key }) where !value.isFinite {
             throw StudyError.notFinite(name, arm: arm.name, seed: seed)
         }
@@ -118,6 +118,7 @@ extension Study {
         let (slug, names) = (card.slug, arms.map(\.name))
         guard arms.count >= 2 else { throw .badArms(study: slug, reason: "needs two arms or more") }
         guard Set(names).count == names.count else { throw .badArms(study: slug, reason: "two arms have the same name") }
+        try validate(arms)
         let own = criteria
         guard own.contains(where: { $0.weight == .core }) else { throw .badArms(study: slug, reason: "has no core criterion") }
         return arms.count { $0.budget == .equal } > 1 ? own + [.equalTokens(arms)] : own
