@@ -6,6 +6,7 @@ import LanguageModel
 import Randomness
 import Reports
 public import RunStore
+import Systems
 import TaskLibrary
 public import Tensors
 import Texts
@@ -29,6 +30,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var precision: Precision?
     /// Whether the weights of a local model are quantised to 8 bits.
     public var uses8BitWeights = false
+    /// The way of answering; nil for the most probable response.
+    public var solver: SolverRequest?
 
     /// A request.
     public init(run: String, file: String, output: String, promptField: String? = nil) {
@@ -44,6 +47,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             promptField: try container.decodeIfPresent(String.self, forKey: .promptField))
         precision = try container.decodeIfPresent(Precision.self, forKey: .precision)
         uses8BitWeights = try container.decodeIfPresent(Bool.self, forKey: .uses8BitWeights) ?? false
+        solver = try container.decodeIfPresent(SolverRequest.self, forKey: .solver)
     }
 
     /// The outcome of `apply`.
@@ -62,6 +66,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         public let precision: Precision?
         /// The arithmetic of its matrix products; nil at a service.
         public let arithmetic: Arithmetic?
+        /// The solver that answered; nil for the most probable response.
+        public let solver: String?
     }
 
     /// Writes each row as it was, with the model's `response` and its calibrated `confidence`.
@@ -71,13 +77,14 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     /// - Throws: `BadInput` or `TaskFileError` before any row is answered; later `CancellationError`, or the errors of disk and model.
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
+        let resolved = try solver?.resolved()
         let source = try AnswerSource(named: run, in: store)
         for caveat in source.run.caveats { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
         return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
             let policy = try await policy(of: source.run, in: store, host: host), computed = PrecisionInForce(of: policy)
             if let note = computed?.note(answeringFor: source.run.manifest) { environment.notify("note: " + note) }
-            let answerer = try await Answerer(source, policy: policy, host: host)
+            let answerer = try await Answerer(source, policy: policy, solver: resolved, store: store, host: host)
             let format: RowOutput =
                 separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
             let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
@@ -87,6 +94,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             var key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
             // Exact answers add nothing, so that the partial output of an earlier release is resumed.
             if let computed, computed != .exact { key += " \(computed)" }
+            if let identity = answerer.solverIdentity { key += " \(identity)" }
             var partial = try PartialOutput(
                 destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
             let (resumed, work) = (
@@ -107,7 +115,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             try partial.complete()
             return Summary(
                 runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
-                precision: computed?.precision, arithmetic: computed?.arithmetic)
+                precision: computed?.precision, arithmetic: computed?.arithmetic, solver: resolved?.card.slug)
         }
     }
 
@@ -148,7 +156,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 }
 
 /// The run that `apply` names, with the improvement that it belongs to, if any.
-private struct AnswerSource {
+struct AnswerSource {
     let run: RunOverview
     let record: ImprovementRecord?
 
@@ -185,67 +193,5 @@ private struct AnswerSource {
         // An option such as `:marked` does not change the prompts.
         let verifier = file.map { String($0.verifier.prefix { $0 != ":" }) }
         return (columns, JobKind.allCases.first { $0.verifier == verifier } ?? .shortAnswers)
-    }
-}
-
-/// A run's incumbent, ready to answer prompts as its evaluation did.
-private struct Answerer {
-    private let policy: any Policy
-    private let decoding: Decoding
-    private let maximumTokens: Int
-    /// The line break with which the prompts of the run ended, if any.
-    private let promptEnding: String
-    private let isFlat: Bool
-    private let calibration: Calibration?
-
-    /// The held-out problems on which a run without a recorded calibration is calibrated.
-    private static let calibrationProblems = 200
-
-    init(_ source: AnswerSource, policy: any Policy, host: ProgramHost) async throws {
-        let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
-        self.policy = policy
-        isFlat = source.isFlat
-        let space: ResponseSpace
-        if let record = source.record, record.result?.weightsHash == source.run.weightsHash {
-            (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
-            let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
-            promptEnding = isFlat && isPlain ? "\n" : ""
-        } else {
-            let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
-            guard task.family.card.maximumTurns == 1 else {
-                throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
-            }
-            try await host.prepare(judging: task, backend: settings.backend)
-            (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
-            let answers = GreedyAnswers(family: task.family, policy: policy)
-            let heldOut = space == .ranking ? [] : try answers.problems(.heldOut, atMost: Self.calibrationProblems)
-            promptEnding = !heldOut.isEmpty && heldOut.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
-            if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
-            calibration = Calibration(of: try await answers.episodes(on: heldOut))
-        }
-        // A model that learned preferences writes freely.
-        decoding = Decoding(space == .ranking ? .open : space)
-        if calibration == nil { notify("note: confidence stays empty, because this run's task has no right answers to calibrate it on") }
-    }
-
-    /// The greedy response to each prompt; nil for a prompt that is absent, or leaves no room for a response.
-    func answers(to prompts: [AskedConversation?]) async throws -> [(text: String, confidence: Double?)?] {
-        // Equal prompts are answered once.
-        var (places, requests) = ([AskedConversation: Int](), [SamplingRequest]())
-        for case let prompt? in prompts where places[prompt] == nil {
-            var asked = isFlat ? AskedConversation([ConversationTurn(.user, prompt.transcript)]) : prompt
-            if !asked.turns[asked.turns.count - 1].text.hasSuffix("\n") { asked.turns[asked.turns.count - 1].text += promptEnding }
-            let tokens = try asked.unlessPlain.map(policy.prompt(of:)) ?? policy.prompt(for: asked.turns[0].text)
-            guard tokens.count + maximumTokens <= policy.contextLength else { continue }
-            places[prompt] = requests.count
-            requests.append(SamplingRequest(prompt: tokens, count: 1, key: SeedTree(root: 0)))
-        }
-        let completions = try await decoding.completions(
-            of: requests, asking: [], options: .greedy(maximumTokens: maximumTokens), by: policy)
-        return prompts.map { prompt in
-            guard let prompt, let completion = places[prompt].map({ completions[$0][0] }) else { return nil }
-            let text = prompt.tools == nil ? policy.decode(completion.tokens) : policy.decodeWithCalls(completion.tokens)
-            return (text.withoutOuterSpace, calibration?.confidence(ofLogprob: completion.logprobs.sum))
-        }
     }
 }

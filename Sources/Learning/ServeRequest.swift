@@ -60,6 +60,12 @@ public struct ServeRequest: Sendable {
     public var allowedOrigins: [String] = []
     /// The sentence encoder for `/v1/embeddings` and the memory: a folder, a name on the hub, or `openai+URL#MODEL`; nil for none.
     public var embeddings: String?
+    /// The way of answering chat requests that state no reasoning effort; nil for a direct answer.
+    public var solver: SolverRequest?
+    /// The task from which the solver takes its tests, examples and final answers; nil for that of `learning` or of the run.
+    public var solverTask: TaskRequest?
+    /// Whether programs that the solver tests run without a sandbox.
+    public var isUnconfined = false
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -102,22 +108,31 @@ public struct ServeRequest: Sendable {
         if name?.isEmpty == true { throw BadInput("--name is empty") }
         guard token != nil || address.isLoopback else { throw ListeningError.noToken(address) }
         try learning?.check(in: environment)
+        _ = try solver?.resolved()
+        if solver == nil, solverTask != nil || isUnconfined {
+            throw BadInput("a solver's task or sandbox would have no effect without one")
+        }
         if let ownerToken {
             if learning == nil { throw BadInput("the owner's token would have no effect without --learn") }
             if token?.matches(ownerToken.revealed) == true { throw BadInput("the owner's token equals the clients' token; choose another") }
         }
         var options = ServerOptions(ownerToken: ownerToken)
         do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
-        try await environment.fetchJudge(of: learning?.task.verifier)
+        try await environment.fetchJudge(of: learning?.task.verifier ?? solverTask?.verifier)
         let model = try await opened(environment: environment, storeOption: storeOption) { try openStore(false) }
         if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
         options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
-        guard let learning else { return try await serve(model, options: options, environment: environment, while: work) }
-        return try await ProgramHost.with(learning.isUnconfined ? .none : .sandbox, in: environment) { [options] programs in
+        let isUnconfined = isUnconfined || learning?.isUnconfined == true
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { [options] programs in
+            var options = options
+            options.solver = try await servedSolver(for: model, host: programs) {
+                do { return try openStore(false) } catch let error as StoreError where error.isOfMissingRun { return nil }
+            }
+            guard let learning else { return try await serve(model, options: options, environment: environment, while: work) }
             let server = try await LearningServer(self, learning: learning, serving: model, encoder: options.encoder, programs: programs) {
                 try openStore(true)
             }
-            return try await server.during {
+            return try await server.during { [options] in
                 try await serve(server.model, learning: server, options: options, environment: environment, while: work)
             }
         }

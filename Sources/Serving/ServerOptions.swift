@@ -9,6 +9,8 @@ package struct ServerOptions: Sendable {
     /// The token that alone can read and edit the memory; nil to let the clients' token do that.
     package var ownerToken: Secret?
     package var origins = AllowedOrigins()
+    /// The solver of chat requests that state no reasoning effort; nil to answer them directly.
+    package var solver: ServedSolver?
     /// The model behind `/v1/embeddings`; nil if there is none.
     package var encoder: (any SentenceEncoder)?
     /// Receives the encoder's errors, which clients do not see.

@@ -20,6 +20,7 @@ struct ApplyCommand: AsyncParsableCommand {
     var path: String
     @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
     var promptField: String?
+    @OptionGroup var solver: SolverSettingsOptions
     @OptionGroup var precision: PrecisionOptions
     @OptionGroup var remote: RemoteOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
@@ -27,14 +28,15 @@ struct ApplyCommand: AsyncParsableCommand {
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
-    private var request: ApplyRequest {
+    private func request() throws -> ApplyRequest {
         var request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        request.solver = try solver.request()
         return request
     }
 
     mutating func run() async throws {
-        let (console, store, request) = (output.console, try store.openExisting(), request)
+        let (console, store, request) = (output.console, try store.openExisting(), try request())
         let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
         let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
         do {
@@ -44,8 +46,9 @@ struct ApplyCommand: AsyncParsableCommand {
             let unanswered =
                 summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
+            let way = summary.solver.map { " with solver \($0)" } ?? ""
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
-            try console.show(summary, text: "\(written), answered by run \(summary.runID)\(precision)\(unanswered)")
+            try console.show(summary, text: "\(written), answered by run \(summary.runID)\(way)\(precision)\(unanswered)")
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)

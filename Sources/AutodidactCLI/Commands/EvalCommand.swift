@@ -15,6 +15,10 @@ struct EvalCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Measure the model with this adapter, a directory in PEFT's format.", valueName: "dir"))
     var adapter: String?
 
+    @Option(
+        help: ArgumentHelp("Mix the adapter with its base by this weight: 0 is the base, 1 the adapter, more is stronger.", valueName: "w"))
+    var guidance: Float?
+
     @OptionGroup var task: TaskOptions
 
     @OptionGroup var programs: ProgramOptions
@@ -34,6 +38,8 @@ struct EvalCommand: AsyncParsableCommand {
     @Option(help: "Measure a test-time strategy, beside plain sampling with as many tokens.")
     var effort: Effort?
 
+    @OptionGroup var solver: SolverOptions
+
     @Option(
         help: ArgumentHelp("Write the model's greedy responses and their verdicts to a new file, as JSON lines.", valueName: "file"))
     var responses: String?
@@ -47,6 +53,7 @@ struct EvalCommand: AsyncParsableCommand {
     @OptionGroup var resumption: ResumptionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -55,18 +62,29 @@ struct EvalCommand: AsyncParsableCommand {
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
+        request.guidance = guidance
         return request
     }
 
     func validate() throws {
-        do { try request.validate(effort: effort) } catch { throw ValidationError(error.description) }
+        if effort != nil && solver.name != nil { throw ValidationError("--effort and --solver both choose a way of answering; give one") }
+        if solver.critic == nil && !store.repeated.isEmpty { throw ValidationError("--store would have no effect without --critic") }
+        let option = solver.name != nil ? "--solver" : effort.map { _ in "--effort" }
+        do { try request.validate(solvedBy: option) } catch { throw ValidationError(error.description) }
         try ConversationHelp.check(conversation)
     }
 
     mutating func run() async throws {
         let console = output.console
         let environment = RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, own: task.own)
-        if let effort {
+        var (request, named) = (request, SolverRequest?.none)
+        (named, request.settings) = try solver.request(among: request.settings)
+        if let named {
+            let store = named.critic == nil ? nil : try store.openIfThere()
+            try await request.run(solver: named, in: store, environment: environment) {
+                try console.show($0, text: $0.text(color: console.color))
+            }
+        } else if let effort {
             try await request.run(effort: effort, environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
         } else {
             try await request.run(environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
@@ -106,6 +124,10 @@ extension EffortOutcome {
             "\n\nIts confidence is off by \(Figures.fixed(errors.raw * 100, 1)) points on average, and by "
                 + "\(Figures.fixed(errors.calibrated * 100, 1)) once it is calibrated on other answers (n = \(errors.answers))."
         }
-        return "\(shortName(model)) on \(task), effort \(effort.rawValue): \(solver)\n\n" + ways + (note ?? "")
+        let prepared = named.flatMap { $0.preparationTokens > 0 ? $0.preparationTokens : nil }.map {
+            "\n\nIts preparation took \(Figures.count(Double($0))) tokens more, once."
+        }
+        let chosen = named.map { "solver \($0.slug)" } ?? "effort \(effort.rawValue)"
+        return "\(shortName(model)) on \(task), \(chosen): \(solver)\n\n" + ways + (note ?? "") + (prepared ?? "")
     }
 }

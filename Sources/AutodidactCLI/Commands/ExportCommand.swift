@@ -36,6 +36,9 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Write the adapter into this new folder, for PEFT.", valueName: "dir"))
     var adapter: String?
 
+    @Option(help: ArgumentHelp("Write this companion of the run, such as critic, in place of its incumbent.", valueName: "name"))
+    var role: String?
+
     @Option(
         help: ArgumentHelp(
             "Write the verified episodes to this new file, and their provenance beside it, as .provenance.jsonl.",
@@ -63,7 +66,7 @@ struct ExportCommand: AsyncParsableCommand {
         var request = ExportRequest(run: name)
         (request.model, request.adapter, request.gguf, request.precision) = (model, adapter, gguf, ggufType)
         (request.episodes, request.form, request.isUnique, request.tensorBoard) = (episodes, form, unique, tensorboard)
-        (request.service, request.settings) = (elsewhere.service, elsewhere.assignments)
+        (request.service, request.settings, request.role) = (elsewhere.service, elsewhere.assignments, role)
         return request
     }
 

@@ -42,6 +42,7 @@ struct ServeCommand: AsyncParsableCommand {
                 + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL.", valueName: "model"))
     var embeddings: String?
 
+    @OptionGroup var solver: SolverSettingsOptions
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var precision: PrecisionOptions
 
@@ -79,12 +80,16 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func request() throws -> ServeRequest {
+        let solver = try solver.request()
         var request = ServeRequest(
             source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
-            limits: server.limits, learning: try learning.request())
+            limits: server.limits, learning: try learning.request(hasSolver: solver != nil))
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
-        request.embeddings = embeddings
+        (request.embeddings, request.solver) = (embeddings, solver)
+        if solver != nil && !learning.isOn {
+            (request.solverTask, request.isUnconfined) = (learning.task.map(learning.own.request), learning.programs.isUnconfined)
+        }
         return request
     }
 

@@ -36,14 +36,14 @@ struct StudyCommand: AsyncParsableCommand {
             "The page that is written from the records. (default: \(AtlasFolder.defaultPage), or ATLAS.md in the folder of --output)",
             valueName: "file")) var page: String?
 
-    @Flag(help: "Write the page and the cards from the existing records; with names, after their studies.") var atlas = false
+    @Flag(help: "Judge the existing records anew, and write the page and the cards; with names, after their studies.") var atlas = false
 
     @Option(
         help: """
             The model that every arm begins with: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION]. With --task the \
-            model that is analysed, also openai+http://HOST:PORT/v1#MODEL.
+            model that is analysed, also openai+http://HOST:PORT/v1#MODEL. (default: the study's own, usually \(RunRequest.defaultModel))
             """)
-    var model = RunRequest.defaultModel
+    var model: String?
 
     @OptionGroup(title: "Analysis of a model") var analysis: AnalysisOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
@@ -73,7 +73,7 @@ struct StudyCommand: AsyncParsableCommand {
         }
         // A study that is no analysis gets its own advice, also beside others.
         do {
-            for name in names { try analysis.request(name, model: model, output: output).validate() }
+            for name in names { try analysis.request(name, model: model ?? RunRequest.defaultModel, output: output).validate() }
         } catch {
             throw ValidationError("\(error)")
         }
@@ -85,7 +85,7 @@ struct StudyCommand: AsyncParsableCommand {
     private func analyse() async throws {
         let console = display.console
         let environment = RunEnvironment(console, models: models, engine: engine, remote: analysis.elsewhere.remote, own: analysis.own)
-        try await analysis.request(names[0], model: model, output: output).run(environment: environment) {
+        try await analysis.request(names[0], model: model ?? RunRequest.defaultModel, output: output).run(environment: environment) {
             try console.show($0, text: $0.text(color: console.color))
         }
     }
@@ -131,7 +131,7 @@ struct StudyCommand: AsyncParsableCommand {
     /// The first option given that only a study that is run would use.
     private var firstWithoutEffect: String? {
         [
-            ("--quick", quick), ("--seeds", seeds != nil), ("--model", model != RunRequest.defaultModel),
+            ("--quick", quick), ("--seeds", seeds != nil), ("--model", model != nil),
             ("--output", output != nil && !atlas), ("--page", page != nil && !atlas),
         ].first { $0.1 }?.0
     }

@@ -14,7 +14,8 @@ struct LearningOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Judge answers by this task, and test new weights on it: one of 'autodidact tasks', or a file. (default: users' feedback)"
+            "Judge answers by this task, and test new weights on it: one of 'autodidact tasks', or a file; --solver takes its tests and "
+                + "examples from it too. (default: users' feedback)"
         ))
     var task: String?
 
@@ -63,14 +64,16 @@ struct LearningOptions: ParsableArguments {
     /// Returns the request, or nil without `--learn`.
     ///
     /// - Throws: `BadInput` for an option that would have no effect without `--learn`.
-    func request() throws -> LearningRequest? {
+    func request(hasSolver: Bool = false) throws -> LearningRequest? {
         guard isOn else {
             let given = [
-                ("--task", task != nil), ("--retain", !retain.isEmpty), ("--learn-after", after != nil), ("--learn-from", window != nil),
-                ("--no-memory", isWithoutMemory), ("--learn-set", !assignments.isEmpty), ("--unsafe-exec", programs.isUnconfined),
+                ("--task", task != nil && !hasSolver), ("--retain", !retain.isEmpty), ("--learn-after", after != nil),
+                ("--learn-from", window != nil),
+                ("--no-memory", isWithoutMemory), ("--learn-set", !assignments.isEmpty),
+                ("--unsafe-exec", programs.isUnconfined && !hasSolver),
                 ("--private-memory", isPrivate),
             ]
-            guard let option = given.first(where: \.1)?.0 ?? own.firstGiven else { return nil }
+            guard let option = given.first(where: \.1)?.0 ?? (hasSolver && task != nil ? nil : own.firstGiven) else { return nil }
             throw BadInput("\(option) would have no effect without --learn")
         }
         guard let program = Bundle.main.executableURL else { throw WorkFailed("cannot find the path of this program") }

@@ -19,7 +19,7 @@ enum ConversationHelp {
     static func refusal(of name: String) -> String? { ConversationFormat.names.contains(name) ? nil : names }
 
     /// The commands that take a format.
-    static let commands: Set = ["run", "plan", "eval", "check", "vote", "serve", "models show"]
+    static let commands: Set = ["run", "plan", "eval", "check", "vote", "serve", "study", "models show"]
 
     /// A hint at `--conversation` for an error that asks for a format; nil for other errors and commands.
     static func remedy(for error: any Error, words: [String]) -> String? {
@@ -49,6 +49,17 @@ struct RunOptions: ParsableArguments {
     var model: String?
 
     @OptionGroup var remote: RemoteOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Learn this model's verified answers, with the recipe teach: a model as for --model, or openai+http://HOST:PORT/v1#MODEL.",
+            valueName: "model"))
+    var teacher: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "File with the API key of a remote teacher. (default: \(KeyPlace.teacher.variable) in the environment)", valueName: "file"))
+    var teacherKeyFile: String?
 
     @OptionGroup var own: OwnTaskOptions
 
@@ -121,6 +132,7 @@ struct RunOptions: ParsableArguments {
         var request = RunRequest(
             recipe: recipe, model: model, task: own.request(task), preferences: preferences, parentRun: parentRun, settingsFile: settings,
             isUnconfined: programs.isUnconfined)
+        request.teacher = teacher
         if let generations { request.settings.append("generations=\(generations)") }
         if let seed { request.settings.append("seed=\(seed)") }
         if !level.isEmpty { request.settings.append("levels=" + level.map(String.init).joined(separator: ",")) }

@@ -14,6 +14,8 @@ package struct KeyPlace: Sendable {
     package static let model = KeyPlace(option: "--api-key-file", variable: "AUTODIDACT_API_KEY", name: "the API key")
     /// The key of a model that judges.
     package static let judge = KeyPlace(option: "--judge-key-file", variable: "AUTODIDACT_JUDGE_KEY", name: "the judge's key")
+    /// The key of the model that teaches.
+    package static let teacher = KeyPlace(option: "--teacher-key-file", variable: "AUTODIDACT_TEACHER_KEY", name: "the teacher's key")
 
     /// The key from the file or from our variable, for any address; nil if neither is given.
     package func givenKey(

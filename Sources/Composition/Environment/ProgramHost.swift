@@ -149,9 +149,9 @@ extension ProgramHost {
     ///
     /// - Parameter conversation: `auto` for chat, `plain` for text that is continued.
     /// - Throws: As `OpenAIPolicy.open`, or `SettingsError` for another format.
-    package func endpoint(_ address: OpenAIAddress, key: Secret?, conversation: String, settings: BackendSettings) async throws
-        -> OpenAIPolicy
-    {
+    package func endpoint(
+        _ address: OpenAIAddress, key: Secret?, from place: KeyPlace = .model, conversation: String, settings: BackendSettings
+    ) async throws -> OpenAIPolicy {
         let form: OpenAIOptions.Form
         switch conversation {
         case ConversationFormat.automatic: form = .chat
@@ -162,7 +162,7 @@ extension ProgramHost {
                 allowed: "\(ConversationFormat.automatic) (a chat, which the endpoint formats itself) or \(ConversationFormat.plain.name)")
         }
         let policy = try await OpenAIPolicy.open(
-            address, key: key, from: .model, form: form, settings: settings, tell: environment.notify)
+            address, key: key, from: place, form: form, settings: settings, tell: environment.notify)
         state.withLock { $0.closing.append(("a model", policy.close)) }
         return policy
     }

@@ -13,6 +13,8 @@ public struct RunEnvironment: Sendable {
     public var keyFile: String?
     /// The file with the API key of a remote judge; nil to read `AUTODIDACT_JUDGE_KEY`.
     public var judgeKeyFile: String?
+    /// The file with the API key of a remote teacher; nil for `AUTODIDACT_TEACHER_KEY`.
+    public var teacherKeyFile: String?
     /// The folder to which runs and improvements write event files for TensorBoard as they go; nil for none.
     public var tensorBoardFolder: String?
     /// The clock and the disk.

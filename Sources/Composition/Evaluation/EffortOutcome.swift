@@ -8,9 +8,11 @@ public struct EffortOutcome: Sendable, Encodable {
     public let model: String
     /// The task's slug.
     public let task: String
-    /// The effort that was measured.
+    /// The effort that was measured; for a named solver, the lowest effort that makes as many attempts, or else `high`.
     public let effort: Effort
-    /// The name of the effort's solver.
+    /// The named solver that was measured; nil for an effort.
+    public private(set) var named: Named?
+    /// The description of the solver.
     public let solver: String
     /// The held-out problems on which the solver was judged.
     public let n: Int
@@ -38,7 +40,18 @@ public struct EffortOutcome: Sendable, Encodable {
     let problems: Int
 
     private enum CodingKeys: CodingKey {
-        case model, task, effort, solver, n, accuracy, tokens, sample, vote, greedy, calibration, leftOut, votedBy, precision, arithmetic
+        case model, task, effort, named, solver, n, accuracy, tokens, sample, vote, greedy, calibration, leftOut, votedBy, precision,
+            arithmetic
+    }
+
+    /// A solver of the catalogue, with the settings at which it answered.
+    public struct Named: Sendable, Encodable {
+        /// The name after `--solver`.
+        public let slug: String
+        /// The value of each key.
+        public let settings: [String: String]
+        /// The tokens that were sampled before the first question, which `tokens` leaves out.
+        public let preparationTokens: Int
     }
 
     /// A baseline on the same problems.
@@ -65,10 +78,12 @@ public struct EffortOutcome: Sendable, Encodable {
     }
 
     init(
-        _ measurement: SolverMeasurement, of effort: Effort, model: any Policy, task: String, problems: Int, votedBy: String?
+        _ measurement: SolverMeasurement, of effort: Effort, named: Named? = nil, model: any Policy, task: String, problems: Int,
+        votedBy: String?
     ) throws(ComparisonError) {
         let solver = measurement.solver
         (self.model, self.task, self.effort, self.solver) = (model.name, task, effort, solver.name)
+        self.named = named
         let computed = PrecisionInForce(of: model)
         (precision, arithmetic) = (computed?.precision, computed?.arithmetic)
         (n, accuracy, tokens) = (solver.share_P.count { $0 != nil }, solver.accuracy, solver.tokens)

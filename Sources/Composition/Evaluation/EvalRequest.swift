@@ -1,9 +1,11 @@
 public import Autodidact
+import Backends
 import Foundation
 import LanguageModel
 import Remote
 import Reports
-import RunStore
+public import RunStore
+import Systems
 public import Tensors
 import Texts
 
@@ -27,6 +29,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var levels: [Int] = []
     /// The folder of a LoRA adapter for `model`, in PEFT's format.
     public var adapter: String?
+    /// The weight of `adapter` in a mix with its base (`GuidedPolicy`): 0 is the base, 1 the adapter, more is stronger; nil for no mix.
+    public var guidance: Float?
     /// A second model, which is evaluated on the same problems.
     public var compare: String?
     /// The path of a new file for the greedy responses of `model` and their verdicts, as JSON lines.
@@ -58,7 +62,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public func run(
         environment: RunEnvironment = RunEnvironment(), receive: (EvalOutcome) throws -> Void = { _ in }
     ) async throws -> EvalOutcome {
-        try await prepared(effort: nil, in: environment) { work in
+        try validate(solvedBy: nil)
+        return try await prepared(solvedBy: nil, in: environment) { work, _ in
             let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
             if let listing = work.listing { try World.system.disk.writeAtomically(Data(measurements[0].listing.utf8), to: listing) }
             let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy), on: work.task)
@@ -76,8 +81,39 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public func run(
         effort: Effort, environment: RunEnvironment = RunEnvironment(), receive: (EffortOutcome) throws -> Void = { _ in }
     ) async throws -> EffortOutcome {
-        try await prepared(effort: effort, in: environment) { work in
-            let (outcome, failure) = try await environment.interruptible(notice: "stopping") { try await work.outcome(of: effort) }
+        try validate(effort: effort)
+        return try await measure(in: environment, option: "--effort", receive: receive) { _, _ in (effort.plan, effort, nil) }
+    }
+
+    /// Measures a named solver, beside plain sampling with as many tokens.
+    ///
+    /// The restrictions, `receive` and the errors are those of `run(effort:environment:receive:)`.
+    /// - Parameter store: The store of the run that `solver.critic` names.
+    @discardableResult
+    public func run(
+        solver: SolverRequest, in store: RunStore? = nil, environment: RunEnvironment = RunEnvironment(),
+        receive: (EffortOutcome) throws -> Void = { _ in }
+    ) async throws -> EffortOutcome {
+        try validate(solvedBy: "--solver")
+        let resolved = try solver.resolved()
+        return try await measure(in: environment, option: "--solver", receive: receive) { work, host in
+            let opened = try await resolved.opened(by: work.policies[0].policy, on: work.task, levels: levels, host: host) { store }
+            let settings = Dictionary(uniqueKeysWithValues: resolved.lines.map { ($0.key, $0.value) })
+            return (
+                opened.plan, Effort.allCases.first { $0.samples >= opened.plan.attempts } ?? .high,
+                EffortOutcome.Named(slug: opened.card.slug, settings: settings, preparationTokens: opened.preparationTokens)
+            )
+        }
+    }
+
+    private func measure(
+        in environment: RunEnvironment, option: String, receive: (EffortOutcome) throws -> Void,
+        by open: @escaping @Sendable (PreparedEvaluation, ProgramHost) async throws -> PreparedEvaluation.Way
+    ) async throws -> EffortOutcome {
+        try await prepared(solvedBy: option, in: environment) { work, host in
+            let (outcome, failure) = try await environment.interruptible(notice: "stopping") {
+                try await work.outcome(of: try await open(work, host))
+            }
             noteShortage(outcome.problems, of: work.task, in: environment)
             try receive(outcome)
             if let failure { throw failure }
@@ -86,23 +122,32 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     }
 
     /// Refuses counts that are out of range, and properties that have no effect with an effort.
-    package func validate(effort: Effort?) throws(BadInput) {
+    package func validate(effort: Effort?) throws(BadInput) { try validate(solvedBy: effort.map { _ in "--effort" }) }
+
+    /// The same for the option that chooses a solver; nil for plain sampling.
+    package func validate(solvedBy option: String?) throws(BadInput) {
         try checkRanges([
             ("k", samplesPerProblem, 1...CountLimits.samples), ("problems", problems, 1...CountLimits.items), task.tokenLimit,
         ])
-        guard effort != nil else { return }
-        if samplesPerProblem != nil {
-            throw BadInput("--k would have no effect with --effort: the number of samples follows from the effort's tokens")
+        if let guidance {
+            if adapter == nil { throw BadInput("--guidance mixes an adapter with its base; name one with --adapter") }
+            do { try GuidedPolicy.check(weight: guidance) } catch { throw BadInput(error.description) }
         }
-        if compare != nil { throw BadInput("--compare would have no effect with --effort; measure the models one by one") }
-        if responses != nil { throw BadInput("--responses would have no effect with --effort; run eval without --effort to get them") }
+        guard let option else { return }
+        if samplesPerProblem != nil {
+            throw BadInput("--k would have no effect with \(option): the number of samples follows from its tokens")
+        }
+        if compare != nil { throw BadInput("--compare would have no effect with \(option); measure the models one by one") }
+        if responses != nil { throw BadInput("--responses would have no effect with \(option); run eval without \(option) to get them") }
     }
 
     /// Opens the task and the models for `measure`, and deletes the cached endpoint answers if it succeeds.
-    private func prepared<Outcome>(
-        effort: Effort?, in environment: RunEnvironment, _ measure: (PreparedEvaluation) async throws -> Outcome
+    ///
+    /// - Parameter purpose: Keeps the cached answers apart from those of an evaluation.
+    func prepared<Outcome>(
+        solvedBy option: String?, for purpose: String = "", in environment: RunEnvironment,
+        _ measure: (PreparedEvaluation, ProgramHost) async throws -> Outcome
     ) async throws -> Outcome {
-        try validate(effort: effort)
         try await environment.fetchJudge(of: task.verifier)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
             let (asked, room) = endpointLimit
@@ -110,13 +155,13 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             let opened = try OpenedTask(asked, programs: programs).with(maximumTokens: asked.maximumTokens ?? 0)
             try opened.family.card.check(levels: levels)
             try opened.checkHeldOut(levels: levels)
-            if effort != nil, opened.family.card.maximumTurns > 1 {
-                throw BadInput("--effort is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns")
+            if let option, opened.family.card.maximumTurns > 1 {
+                throw BadInput("\(option) is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns")
             }
             let shelf = try await environment.shelf(with: [model, compare])
             let names = try [model, compare].compactMap(\.self).map { name throws(BadInput) in try ModelName(name, on: shelf) }
             let backend = try RemoteSettings.resolved(settings, for: names, judge: opened.judgePlace)
-            let file = try AnswerFile.open(for: taskName, by: names, isResumed: resumes, notify: environment.notify)
+            let file = try AnswerFile.open(for: purpose + taskName, by: names, isResumed: resumes, notify: environment.notify)
             let policies = try await policies(names, on: shelf, backend: backend, keeping: file?.answers, host: programs)
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels) }
             try await programs.prepare(judging: opened, backend: backend)
@@ -127,7 +172,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 settings: EvaluationSettings(
                     problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem),
                 maximumTokens: room, listing: listing, environment: environment)
-            return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work) }
+            return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
     }
 
@@ -155,6 +200,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             var policy = try await MeasuredPolicy(
                 name, on: shelf, cores: host.environment.cores, conversation: conversation, adapter: place == 0 ? adapter : nil,
                 weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision, key: keys[place], settings: backend, host: host)
+            if let guidance, place == 0 { policy = try policy.guided(weight: guidance) }
             if let answers { policy.keep(answers) }
             measured.append(policy)
         }
@@ -174,7 +220,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
 }
 
 /// An evaluation whose task and models are open.
-private struct PreparedEvaluation: Sendable {
+struct PreparedEvaluation: Sendable {
     let task: OpenedTask
     let levels: [Int]
     let policies: [MeasuredPolicy]
@@ -199,10 +245,13 @@ private struct PreparedEvaluation: Sendable {
         return measurements
     }
 
-    /// Measures an effort with the first policy.
+    /// A solver with the names under which its outcome is reported.
+    typealias Way = (plan: SolvingPlan, effort: Effort, named: EffortOutcome.Named?)
+
+    /// Measures a solver with the first policy.
     ///
     /// - Returns: The outcome, and the endpoint's error if one ended the measurement early.
-    func outcome(of effort: Effort) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
+    func outcome(of way: Way) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
         let (family, measured) = (task.family, policies[0]), view = display(of: measured)
         defer { view.close() }
         let evaluator = Evaluator(
@@ -211,7 +260,7 @@ private struct PreparedEvaluation: Sendable {
             events: { view.receive($0) })
         let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
         let measurement = try await evaluator.measure(
-            effort.solver, samples: effort.samples, by: measured.policy, on: problems, isGrowing: measured.budget == nil,
+            way.plan, by: measured.policy, on: problems, isGrowing: measured.budget == nil,
             endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
         let done = measurement.solutions.count
         if done < problems.count {
@@ -219,7 +268,7 @@ private struct PreparedEvaluation: Sendable {
             environment.notify("note: " + (spent ?? "the result is that of the first \(done) of \(counted(problems.count, "problem"))"))
         }
         let outcome = try EffortOutcome(
-            measurement, of: effort, model: measured.policy, task: family.card.slug, problems: problems.count,
+            measurement, of: way.effort, named: way.named, model: measured.policy, task: family.card.slug, problems: problems.count,
             votedBy: task.file?.votedBy)
         return (outcome, end.failure)
     }

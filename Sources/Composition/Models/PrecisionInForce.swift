@@ -34,7 +34,7 @@ extension PrecisionInForce {
 
     /// The precision of a policy; nil if the policy is remote.
     package init?(of policy: any Policy) {
-        guard let embedded = policy as? EmbeddedPolicy else { return nil }
+        guard let embedded = policy as? EmbeddedPolicy ?? (policy as? GuidedPolicy)?.tuned else { return nil }
         self.init(embedded.model)
     }
 

@@ -123,7 +123,8 @@ extension RunRequest {
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let vote = try vote()
             if let note = vote?.note { notify(note) }
-            let asked = try composed(programs: programs, task: vote?.draft(), parent: parent?.manifest)
+            var asked = try composed(programs: programs, task: vote?.draft(), parent: parent?.manifest)
+            asked.teacherPlace = try teacher.map { try ModelName($0, on: try environment.shelf()).place }
             let modelName = try parent?.model(requested: model, on: try environment.shelf()) ?? model
             let name = try await environment.model(named: modelName ?? Self.defaultModel)
             _ = try environment.key(for: [name])

@@ -18,6 +18,8 @@ package struct ComposedRun: Sendable {
     package private(set) var settings: RunSettings
     /// The settings of a remote model.
     package let backend: BackendSettings
+    /// The backend of the teacher; nil if the run has none.
+    package var teacherPlace: BackendSettings.Place?
     /// The resolved tree as a manifest records it.
     package private(set) var settingsJSON: String
     /// Every key of the tree.
@@ -65,6 +67,7 @@ package struct ComposedRun: Sendable {
         protected = try settings.retention.tasks.map { try ProtectedSkill(named: $0, besides: family, programs: programs) }
         (self.recipe, self.preferences) = (R(settings: resolved.recipe), preferences)
         try Self.check(preferences, for: self.recipe)
+        try self.recipe.checkNeeds(of: family, levels: settings.levels)
         try settings.store.check(self.recipe.pool, generations: settings.generations)
         try ProtectedSkill.check(protected, besides: family, levels: settings.levels)
         let help = SettingsOfRun<R.Settings>.help
@@ -95,7 +98,7 @@ package struct ComposedRun: Sendable {
             // An endpoint never trains, so no connection is needed to refuse it.
             try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs])
         }
-        try backend.validate(for: Set([model.place, task.judgePlace].compactMap(\.self)))
+        try backend.validate(for: Set([model.place, task.judgePlace, teacherPlace].compactMap(\.self)))
         if backend.mismatch == .truncate, !type(of: recipe).weighsByRatio {
             throw SettingsError.noEffect(
                 key: "backend.mismatch",

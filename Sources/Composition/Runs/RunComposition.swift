@@ -51,7 +51,21 @@ extension RunRequest {
         changes.defaults = defaults
         // A caller who names a file of preferences wants to learn from it.
         if given != nil, case .ownOrGiven(let setting)? = type.preferences { changes.defaults.append("recipe.\(setting)=given") }
-        return try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+        if teacher != nil {
+            guard let assignment = type.teacherAssignment else {
+                let taught = RecipeCatalogue.all.filter { $0.teacherAssignment != nil }.map { $0.card.slug }.joined(separator: ", ")
+                throw BadInput("--teacher would have no effect: recipe '\(type.card.slug)' asks no teacher; recipes that do: \(taught)")
+            }
+            changes.defaults.append("recipe." + assignment)
+        }
+        let run = try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+        if run.recipe.asksTeacher && teacher == nil {
+            throw BadInput("recipe '\(type.card.slug)' asks a teacher with these settings; name one with --teacher MODEL")
+        }
+        if !run.recipe.asksTeacher && teacher != nil {
+            throw BadInput("--teacher would have no effect: recipe '\(type.card.slug)' asks no teacher with these settings")
+        }
+        return run
     }
 
     /// The resumed run; an option may repeat a recorded value, but not change it.
@@ -74,6 +88,7 @@ extension RunRequest {
             ("level field", task.fields.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
             ("setup field", task.fields.setup, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
             ("model", try model.map { try manifest.recordedName(of: $0, on: shelf) }, manifest.model),
+            ("teacher", try teacher.map { try ModelName($0, on: shelf).exactName }, manifest.teacher ?? "none"),
         ]
         for case (let what, let value?, let recorded) in named where value != recorded {
             throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")

@@ -20,6 +20,8 @@ public struct RunRequest: Sendable, Hashable, Codable {
     public var preferences: String?
     /// The run whose incumbent is the base of this run: its id, a prefix of the id, or `last`.
     public var parentRun: String?
+    /// The model whose verified answers the recipe learns, named as `eval` names models; nil for none.
+    public var teacher: String?
     /// The path of a JSON file of settings, which is applied before `settings`.
     public var settingsFile: String?
     /// Assignments of the form `key=value`, such as `precision=fastest`; each key at most once.
@@ -100,7 +102,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
     /// The arguments of `autodidact run` for the same run.
     public var arguments: [String] {
         let options: [(name: String, value: String?)] = [
-            ("--from", parentRun), ("--model", model), ("--task", task.name), ("--verifier", task.verifier),
+            ("--from", parentRun), ("--model", model), ("--teacher", teacher), ("--task", task.name), ("--verifier", task.verifier),
             ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
             ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
             ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),

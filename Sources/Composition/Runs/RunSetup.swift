@@ -18,6 +18,7 @@ package struct RunSetup: Sendable {
     package let expected: RunCost.Seconds?
     package let composed: ComposedRun
     package let trained: TrainedPolicy
+    private let teacher: (any Policy)?
     private let ledger: StoredLedger
     private let clock: any WorldClock
 
@@ -37,11 +38,14 @@ package struct RunSetup: Sendable {
         let parent = try request.parentRun.map { try ParentRun($0, in: try openStore()) }
         let model = try parent?.model(requested: opened?.model.name ?? request.model, on: shelf) ?? request.model
         let vote = try request.vote()
-        let asked = try request.composed(
+        var asked = try request.composed(
             programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences, parent: parent?.manifest)
+        let named = try await RunTeacher(request.teacher, environment: environment)
+        asked.teacherPlace = named?.model.place
         trained = try await TrainedPolicy.of(
             asked, opened: opened, named: model ?? RunRequest.defaultModel, environment: environment, host: programs)
         try asked.check(trained.policy)
+        teacher = try await named?.policy(for: asked, host: programs)
         try await programs.prepare(judging: asked.task, backend: asked.backend)
         // Answers that a vote will find do not exist yet.
         if vote == nil { try await asked.task.trySolutions() }
@@ -79,7 +83,7 @@ package struct RunSetup: Sendable {
             model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
             versions: trained.versions(for: composed.family), createdAt: now, isGated: settings.gate.enabled, confinement: programs.recorded
         )
-        manifest.parentRun = parent?.manifest.runID
+        (manifest.parentRun, manifest.teacher) = (parent?.manifest.runID, named?.model.exactName)
         let offersTools =
             composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
         manifest.rows = offersTools ? .messagesAndTools : .messages
@@ -98,7 +102,10 @@ package struct RunSetup: Sendable {
         (manifest, self.store, clock, isResumed, expected) = (run.manifest, store, environment.world.clock, true, nil)
         if run.state == .finished { throw BadInput("run \(run.id) is already finished; start a new run") }
         try manifest.checkGateRules()
-        composed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
+        var resumed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
+        let named = try await RunTeacher(manifest.teacher, environment: environment)
+        resumed.teacherPlace = named?.model.place
+        composed = resumed
         let verifier = composed.family.verifier.version
         if let recorded = manifest.versions["verifier"], !ImprovementLoop.areVersionsOfOneVerifier(recorded, verifier) {
             // The version of a user's verifier is that of its file, which can be restored.
@@ -120,6 +127,7 @@ package struct RunSetup: Sendable {
                 "run \(manifest.runID) prompted model '\(trained.model.name)' with a chat template that has changed; put the old template "
                     + "back and resume, or start a new run")
         }
+        teacher = try await named?.policy(for: resumed, host: programs)
         try await programs.prepare(judging: composed.task, backend: composed.backend)
         ledger = try store.ledger(manifest.runID, keeping: composed.settings.store)
         guard manifest.parentRun == nil else {
@@ -170,10 +178,12 @@ package struct RunSetup: Sendable {
 
     /// The loop of this run.
     package func loop(events: @escaping @Sendable (LoopEvent) -> Void) -> ImprovementLoop {
-        ImprovementLoop(
+        var loop = ImprovementLoop(
             recipe: composed.recipe, family: composed.family, policy: trained.policy, settings: composed.settings,
             protecting: composed.protected, preferences: composed.preferences?.content.preferences ?? [], ledger: ledger, clock: clock,
             events: events)
+        loop.teacher = teacher
+        return loop
     }
 
     /// Runs to the end.

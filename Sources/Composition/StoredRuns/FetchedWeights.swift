@@ -16,7 +16,7 @@ package struct FetchedWeights: IncumbentWeights {
     ///
     /// - Parameter isMerged: Whether a model is to be written, for which the base model is read.
     package static func with<Result>(
-        _ run: RunOverview, in store: RunStore, from source: TrainingSource, merged isMerged: Bool,
+        _ run: RunOverview, companion: Companion? = nil, in store: RunStore, from source: TrainingSource, merged isMerged: Bool,
         notify: @escaping @Sendable (String) -> Void,
         _ work: (FetchedWeights) async throws -> Result
     ) async throws -> Result {
@@ -26,7 +26,7 @@ package struct FetchedWeights: IncumbentWeights {
         // A leftover in the temporary directory is no reason to fail.
         defer { try? FileManager.default.removeItem(at: folder) }
         try await TrainedAdapter.fetch(
-            try store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
+            try companion.map(store.snapshot) ?? store.incumbent(of: run.id), from: source.address, key: source.key, to: folder,
             pacing: source.settings.pacing(at: .service, tell: notify), keepsAdapters: source.settings.keepsAdapters)
         return try await work(FetchedWeights(adapter: folder, base: base))
     }

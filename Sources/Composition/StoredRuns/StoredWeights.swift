@@ -17,12 +17,16 @@ package struct StoredWeights: IncumbentWeights {
 
     /// Reads the model, and the run's weights against it.
     ///
-    /// - Parameter use: The use of the model's weights; fully trained ones are frozen only if 8 bits or the precision need that.
+    /// - Parameters:
+    ///   - companion: The companion whose weights are read in place of the incumbent's.
+    ///   - use: The use of the model's weights; fully trained ones are frozen only if 8 bits or the precision need that.
     package init(
-        of run: RunOverview, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing, precision: Precision = .exact
+        of run: RunOverview, companion: Companion? = nil, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing,
+        precision: Precision = .exact
     ) throws {
         baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
-        let weights = try SafetensorsFile(data: Data(try store.weights(of: run.id)), name: "the weights of run \(run.id)")
+        let bytes = try companion.map { try store.snapshot(of: $0).weights } ?? store.weights(of: run.id)
+        let weights = try SafetensorsFile(data: Data(bytes), name: "the weights of run \(run.id)")
         let place = try shelf.place(run.manifest.exactModel)
         switch (LowRankAdapter.isWritten(in: weights), use) {
         case (true, .frozenIn8Bits):
@@ -95,6 +99,26 @@ package struct WeightsRecord {
         let disk = SystemDisk()
         try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))
+    }
+
+    /// Writes the model card of one of the run's companions into a folder with its weights, and the file that states its role.
+    package func describe(_ companion: Companion, in folder: URL) throws {
+        let (manifest, record) = (dossier.manifest, dossier.generations[companion.generation - 1])
+        let figures = record.metrics.filter { $0.key.hasPrefix("critic/") }.sorted { $0.key < $1.key }
+        let question = companion.rating.map { $0.probe(of: "RESPONSE", to: Question(asking: "PROMPT")) }
+        let paragraphs = [
+            "# The \(companion.role) of run \(manifest.runID)",
+            "Generation \(companion.generation) of `\(manifest.recipe)` trained it from `\(manifest.model)` on task `\(manifest.task)`. "
+                + "The gate has not tested it; `autodidact eval --solver rerank --critic DIR` measures a critic on held-out problems.",
+            question.map {
+                "It rates a response by the probabilities of the answers \($0.labels.joined(separator: ", ")) to this question:\n\n"
+                    + "```text\n\($0.prompt)```"
+            },
+            figures.isEmpty ? nil : figures.map { "- `\($0.key)`: \(Figures.plain($0.value))" }.joined(separator: "\n"),
+        ]
+        let card = paragraphs.compactMap(\.self).joined(separator: "\n\n") + "\n"
+        try SystemDisk().writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
+        try CompanionFile.write(companion, in: folder)
     }
 
     static let lineageFile = "autodidact-lineage.json"

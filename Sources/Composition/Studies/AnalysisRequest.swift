@@ -59,32 +59,21 @@ public struct AnalysisRequest: Sendable, Hashable, Codable {
     ) async throws -> AnalysisReport {
         try validate()
         if let output { _ = try OutputPath.folder(output, for: "--output") }
-        try await environment.fetchJudge(of: task.verifier)
-        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-            let (asked, room) = endpointLimit
-            let opened = try OpenedTask(asked, programs: programs).with(maximumTokens: asked.maximumTokens ?? 0)
-            try opened.family.card.check(levels: levels)
-            try opened.checkHeldOut(levels: levels)
-            let shelf = try await environment.shelf(with: [model.name]), place = try ModelName(model.name, on: shelf)
-            let backend = try RemoteSettings.resolved(model.settings, for: [place], judge: opened.judgePlace)
-            let file = try AnswerFile.open(for: "\(name) \(taskName)", by: [place], isResumed: resumes, notify: environment.notify)
-            var measured = try await open(place, on: shelf, backend: backend, host: programs)
-            if let file { measured.keep(file.answers) }
-            try opened.checkPrompts(for: measured.policy, levels: levels)
-            try await programs.prepare(judging: opened, backend: backend)
-            if let note = opened.note { environment.notify(note) }
+        var evaluation = EvalRequest(model: model.name, task: task)
+        (evaluation.levels, evaluation.adapter, evaluation.conversation) = (levels, model.adapter, model.conversation)
+        (evaluation.precision, evaluation.uses8BitWeights, evaluation.settings) = (model.precision, uses8BitWeights, model.settings)
+        (evaluation.resumes, evaluation.isUnconfined) = (resumes, isUnconfined)
+        return try await evaluation.prepared(solvedBy: nil, for: name + " ", in: environment) { work, _ in
             let folder = try output.map { try OutputPath.madeFolder($0, for: "--output", on: environment.world.disk) }
-            return try await AnswerFile.keeping(file, notify: environment.notify) {
-                let report = try await environment.interruptible(notice: "stopping") { [measured] in
-                    try await self.report(on: measured, family: opened.family, maximumTokens: room, in: environment)
-                }
-                try receive(report)
-                if let path = folder?.appendingPathComponent("\(name).analysis.json") {
-                    try environment.world.disk.writeAtomically(Data((try jsonText(report) + "\n").utf8), to: path)
-                    environment.notify("wrote \(path.path)")
-                }
-                return report
+            let report = try await environment.interruptible(notice: "stopping") {
+                try await self.report(on: work.policies[0], family: work.task.family, maximumTokens: work.maximumTokens, in: environment)
             }
+            try receive(report)
+            if let path = folder?.appendingPathComponent("\(name).analysis.json") {
+                try environment.world.disk.writeAtomically(Data((try jsonText(report) + "\n").utf8), to: path)
+                environment.notify("wrote \(path.path)")
+            }
+            return report
         }
     }
 
@@ -100,6 +89,9 @@ public struct AnalysisRequest: Sendable, Hashable, Codable {
             ("k", samplesPerProblem, design.fewestSamples...CountLimits.samples), ("problems", problems, 1...CountLimits.items),
             task.tokenLimit,
         ])
+        if uses8BitWeights && ModelName.isRemote(model.name) {
+            throw BadInput("--weights 8bit is for local models, and '\(model.name)' is remote; leave it out")
+        }
         guard design.guidance != nil else {
             if guidance.isEmpty { return }
             throw BadInput("--guidance would have no effect: \(name) does not mix an adapter with its base")
@@ -126,31 +118,6 @@ public struct AnalysisRequest: Sendable, Hashable, Codable {
     }
 
     private var taskName: String { task.name ?? RunRequest.defaultTask }
-
-    /// The task, and separately the token limit if that is meant for an endpoint on a built-in task.
-    private var endpointLimit: (task: TaskRequest, room: Int?) {
-        guard model.name.hasPrefix(OpenAIAddress.prefix), !TaskName.isFile(taskName) else { return (task, nil) }
-        var unlimited = task
-        unlimited.maximumTokens = nil
-        return (unlimited, task.maximumTokens)
-    }
-
-    private func open(_ place: ModelName, on shelf: ModelShelf, backend: BackendSettings, host: ProgramHost) async throws -> MeasuredPolicy
-    {
-        if place.url != nil {
-            try model.precision?.checkIsExact(forRemote: place.name)
-            if uses8BitWeights { throw BadInput("--weights 8bit is for local models, and '\(place.name)' is remote; leave it out") }
-        }
-        let measured = try await MeasuredPolicy(
-            place, on: shelf, cores: host.environment.cores, conversation: model.conversation, adapter: model.adapter,
-            weights: uses8BitWeights ? .frozenIn8Bits : .frozen,
-            precision: try model.precision ?? Precision(testedWithAdapter: model.adapter),
-            key: try host.environment.key(for: [place]), settings: backend, host: host)
-        if let computed = PrecisionInForce(of: measured.policy), computed != .exact {
-            host.environment.notify("note: measuring at precision \(computed)")
-        }
-        return measured
-    }
 
     private func report(
         on measured: MeasuredPolicy, family: any TaskFamily, maximumTokens: Int?, in environment: RunEnvironment

@@ -1,4 +1,5 @@
 import Autodidact
+import Backends
 import LanguageModel
 import Reports
 public import Systems
@@ -17,7 +18,7 @@ public struct StudyRequest: Sendable, Hashable, Codable {
     public var seeds: Int?
     /// The full study, or a smoke test of a few seconds.
     public var scale: StudyScale
-    /// The local model from which every arm starts; nil for `seedling`.
+    /// The local model from which every arm starts; nil for each study's own, usually `seedling`.
     public var model: String?
 
     /// A request.
@@ -37,11 +38,15 @@ public struct StudyRequest: Sendable, Hashable, Codable {
         events: @escaping @Sendable (StudyCard, StudyEvent) -> Void = { _, _ in }
     ) async throws -> [StudyRecord] {
         try validate()
-        let (studies, name) = (try studies(), model ?? RunRequest.defaultModel)
-        let policy = try OpenedModel(name, on: try await environment.shelf(with: [name]))
-            .policy(environment.cores, conversation: ConversationFormat.automatic)
-        var records: [StudyRecord] = []
-        for study in studies {
+        var (records, policies) = ([StudyRecord](), [String: EmbeddedPolicy]())
+        for study in try studies() {
+            let name = model ?? study.baseModel ?? RunRequest.defaultModel
+            let policy =
+                if let known = policies[name] { known } else {
+                    try OpenedModel(name, on: try await environment.shelf(with: [name]))
+                        .policy(environment.cores, conversation: ConversationFormat.automatic)
+                }
+            policies[name] = policy
             let card = study.card, seeds = seeds ?? scale.pick(card.seeds, quick: StudyScale.quick.fewestSeeds)
             let runner = StudyRunner(
                 policy: policy, versions: try Versions.ofStudies(), clock: environment.world.clock, cores: environment.cores.count
@@ -85,7 +90,7 @@ public struct StudyRequest: Sendable, Hashable, Codable {
     /// The command that reproduces a study's record.
     private func command(for study: any Study) -> String {
         let seeds = seeds.map { " --seeds \($0)" } ?? ""
-        let model = CommandPlaces.option("--model", model == RunRequest.defaultModel ? nil : model)
+        let model = CommandPlaces.option("--model", model == study.baseModel ?? RunRequest.defaultModel ? nil : model)
         return "autodidact study \(study.card.slug)\(seeds)\(scale == .quick ? " --quick" : "")\(model)"
     }
 }

@@ -19,6 +19,8 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     public var model: String?
     /// The path of a new folder for the adapter, in the layout of PEFT.
     public var adapter: String?
+    /// The companion that `model` and `adapter` get in place of the incumbent, such as `critic`; nil for the incumbent.
+    public var role: String?
     /// The path of a new GGUF file; a Modelfile for Ollama is written beside it.
     public var gguf: String?
     /// The number format of the GGUF file; nil for Q8_0.
@@ -64,6 +66,9 @@ public struct ExportRequest: Sendable, Hashable, Codable {
         if form != nil && episodes == nil { throw BadInput("--form needs --episodes, the file to write the episodes to") }
         if isUnique && episodes == nil { throw BadInput("--unique needs --episodes, the file to write the episodes to") }
         if precision != nil && gguf == nil { throw BadInput("--gguf-type needs --gguf, the file to write") }
+        if role != nil, gguf != nil || model == nil && adapter == nil {
+            throw BadInput("--role is for --model DIR and --adapter DIR\(gguf == nil ? "; give one of them" : ", not for --gguf")")
+        }
         if options.isEmpty {
             throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --episodes FILE or --tensorboard DIR")
         }

@@ -28,6 +28,8 @@ public struct ExportSummary: Sendable, Encodable {
     public internal(set) var model: String?
     /// The folder of the adapter.
     public internal(set) var adapter: String?
+    /// The companion that `model` and `adapter` hold; nil if they hold the incumbent.
+    public internal(set) var companion: Companion?
     /// The defaults that the weights were exported with.
     public internal(set) var usage: Usage?
     /// The GGUF file.
@@ -76,7 +78,7 @@ public struct ExportSummary: Sendable, Encodable {
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
-        case caveats
+        case caveats, companion
         case tensorBoard = "tensorboard"
     }
 
@@ -94,6 +96,7 @@ public struct ExportSummary: Sendable, Encodable {
         try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
         try container.encodeIfPresent(model, forKey: .model)
         try container.encodeIfPresent(adapter, forKey: .adapter)
+        try container.encodeIfPresent(companion, forKey: .companion)
         try container.encodeIfPresent(usage, forKey: .usage)
         try container.encodeIfPresent(gguf, forKey: .gguf)
         try container.encodeIfPresent(tensorBoard, forKey: .tensorBoard)
@@ -102,8 +105,9 @@ public struct ExportSummary: Sendable, Encodable {
 
     /// The summary for people.
     public var text: String {
+        let owner = (companion.map { "the \($0.role) of " } ?? "") + "run \(runID)"
         let paths = [
-            model.map { "model of run \(runID): \($0)" }, adapter.map { "adapter of run \(runID): \($0)" },
+            model.map { "model of \(owner): \($0)" }, adapter.map { "adapter of \(owner): \($0)" },
             gguf.map { "GGUF file of run \(runID), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
             gguf.map { "Modelfile for Ollama\($0.modelfileHasTemplate ? "" : " 0.30 or newer"): \($0.modelfile)" },
             tensorBoard.map { "event file for TensorBoard: \($0)" },

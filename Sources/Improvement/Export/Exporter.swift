@@ -16,6 +16,8 @@ struct Exporter {
     private let run: RunOverview
     /// The improvement that the run is a stage of.
     private let improvement: ImprovementRecord?
+    /// The companion that is written in place of the incumbent.
+    private let companion: Companion?
     private let episodes: StagedOutput?
     private let adapter: StagedOutput?
     private let model: StagedOutput?
@@ -30,7 +32,8 @@ struct Exporter {
         model = try request.model.map { try StagedOutput(try OutputPath.newFolder($0, for: "--model")) }
         adapter = try request.adapter.map { try StagedOutput(try OutputPath.newFolder($0, for: "--adapter")) }
         tensorBoard = try request.tensorBoard.map { try TensorBoardFolder($0, clock: environment.world.clock) }
-        run = try store.run(try Self.runName(for: request.run, in: store))
+        let run = try store.run(try Self.runName(for: request.run, in: store))
+        (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
         improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
     }
 
@@ -49,11 +52,14 @@ struct Exporter {
             // The episodes come first: their content may cause a refusal.
             summary.data = try episodes.map { try writeEpisodes(to: $0, tokenizer: tokenizer) }
             if needsWeights, let source {
-                try await FetchedWeights.with(run, in: store, from: source, merged: needsModel, notify: environment.notify) {
+                try await FetchedWeights.with(
+                    run, companion: companion, in: store, from: source, merged: needsModel, notify: environment.notify
+                ) {
                     try await write($0, tokenizer: tokenizer, noting: &summary)
                 }
             } else if needsWeights {
-                try await write(try StoredWeights(of: run, in: store, on: shelf), tokenizer: tokenizer, noting: &summary)
+                try await write(
+                    try StoredWeights(of: run, companion: companion, in: store, on: shelf), tokenizer: tokenizer, noting: &summary)
             }
         } else if request.service != nil || !request.settings.isEmpty || environment.keyFile != nil {
             throw BadInput("--service, --set and --api-key-file would have no effect: --tensorboard reads the store alone")
@@ -103,11 +109,14 @@ struct Exporter {
         let usage = try MeasuredUsage(of: run, in: store, stageOf: improvement, base: weights.base, on: shelf, tokenizer: tokenizer)
         let result = try ImprovementFolder.result(ofRun: run, in: store)?.cardSection
         func describe(_ kind: RunCard.Kind, in folder: URL) throws {
+            if let companion { return try record.describe(companion, in: folder) }
             let sections = [result, usage.cardSection(of: kind)].compactMap(\.self)
             try record.describe(kind, in: folder, adding: sections.joined(separator: "\n\n"))
         }
-        (summary.isBase, summary.usage) = (record.isBase, usage.summary)
-        if !run.manifest.recordedInstruction.isEmpty { summary.instructionInTemplate = usage.summary.templateFault == nil }
+        (summary.isBase, summary.usage, summary.companion) = companion == nil ? (record.isBase, usage.summary, nil) : (nil, nil, companion)
+        if !run.manifest.recordedInstruction.isEmpty, companion == nil {
+            summary.instructionInTemplate = usage.summary.templateFault == nil
+        }
         if let adapter {
             try weights.saveAdapter(to: adapter.url)
             try usage.metadata?.saveTokenizerAndGeneration(to: adapter.url)

@@ -20,6 +20,8 @@ struct ServedModel {
     let fingerprint: String?
     /// Facts about its run that the server's owner should know.
     var notes: [String] = []
+    /// The run whose incumbent it is; nil for a model.
+    private(set) var run: RunManifest?
     /// The folder that its files came from.
     let origin: URL
     /// The name under which a run opens it; nil if no folder holds it exactly as it is served.
@@ -85,6 +87,7 @@ struct ServedModel {
             notes = ["no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")]
         }
         notes += run.caveats
+        self.run = run.manifest
         if let note = computed.note(answeringFor: run.manifest) { notes.append(note) }
     }
 

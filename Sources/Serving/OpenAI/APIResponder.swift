@@ -97,7 +97,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let work = journal?.answering()
         // The questions that the owner tries on the page are not those of users.
         let journal = head.isOfOwnPage && bearer.admitsOwner(head) ? nil : journal
-        let asked = try CompletionRequest(body: body, for: endpoint)
+        let asked = try CompletionRequest(body: body, for: endpoint, solver: options.solver)
         guard model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
         let root = entropy()
         var plan = try CompletionPlan(asked, for: engine, root: root)
@@ -108,7 +108,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             // The memory has its calls in one form, whatever the model's is.
             plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
             (solved, ticket) = (
-                asked.effort.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) }, known.ticket
+                asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) }, known.ticket
             )
         } else {
             if let journaled, !journaled.recalled.isEmpty { plan = try CompletionPlan(journaled.asked, for: engine, root: root) }
@@ -137,13 +137,13 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
 
     /// Starts generation: directly on the engine, or with the solver of the requested reasoning effort.
     private func answer(_ asked: CompletionRequest, _ plan: CompletionPlan) async throws(APIError) -> (SolvedAnswer?, GenerationTicket) {
-        guard let effort = asked.effort, effort != .low || !asked.isStreamed else {
+        guard let solver = asked.solver, asked.effort != .low || !asked.isStreamed else {
             do { return (nil, try engine.submit(plan.request)) } catch { throw error == .busy ? .busy : .stopping }
         }
         while true {
             let (answering, weights) = (engine.answering, engine.answering.weights)
             do {
-                let solved = try await SolvedAnswer(asked, effort: effort, plan: plan, by: answering, journal: journal)
+                let solved = try await SolvedAnswer(asked, solver: solver, plan: plan, by: answering, journal: journal)
                 return (solved, solved.ticket(weights: weights))
             } catch GenerationRefusal.stopped where answering.weights != engine.answering.weights {
                 // The weights were replaced meanwhile, so start again with the new ones.
@@ -155,8 +155,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             } catch is CancellationError {
                 throw .stopping
             } catch {
-                throw .invalid(
-                    "solving with reasoning effort \(effort.rawValue) failed: \("\(error)".shown)", parameter: "reasoning_effort")
+                let way = asked.effort == nil ? "solver" : "reasoning effort"
+                throw .invalid("solving with \(way) \(solver.name) failed: \("\(error)".shown)", parameter: "reasoning_effort")
             }
         }
     }

@@ -2,7 +2,7 @@ import Autodidact
 import Texts
 
 /// A parsed request for completions, not yet checked against a model.
-struct CompletionRequest: Sendable, Hashable {
+struct CompletionRequest: Sendable {
     /// The endpoints of the OpenAI API that generate text.
     enum Endpoint: Sendable, Hashable {
         case completions, chat, responses
@@ -61,6 +61,10 @@ struct CompletionRequest: Sendable, Hashable {
     var tools: RequestedTools?
     /// The reasoning effort; nil for plain sampling.
     var effort: Effort?
+    /// The solver that answers: that of the effort, else the server's own; nil for a direct answer.
+    var solver: ServedSolver?
+    /// Whether the client has chosen a temperature.
+    var statesTemperature = false
     /// Whether the response includes the solver's trace.
     var returnsTrace = false
     /// The end user, if the request names one; it selects the memory's entries and a partition of the prefix cache.
@@ -92,12 +96,13 @@ extension CompletionRequest {
     ///
     /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks. No parameter that would change the answer
     ///   is ignored.
-    init(body: [UInt8], for endpoint: Endpoint) throws(APIError) {
+    init(body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil) throws(APIError) {
         var fields = try RequestFields(body)
         guard let model = try fields.string("model") else {
             throw .invalid("'model' is missing: name the model, see /v1/models", parameter: "model", code: "missing_required_parameter")
         }
         self.init(endpoint, model: model)
+        if endpoint != .completions { self.solver = solver }
         try readSampling(&fields)
         switch endpoint {
         case .completions: try readCompletions(&fields)
@@ -113,11 +118,12 @@ extension CompletionRequest {
 
     private mutating func readSampling(_ fields: inout RequestFields) throws(APIError) {
         if endpoint != .responses { samples = try fields.integer("n", in: 1...Self.mostSamples) ?? 1 }
-        let degree = try fields.number("temperature", in: 0...2) ?? 1
+        let stated = try fields.number("temperature", in: 0...2), degree = stated ?? 1
+        statesTemperature = stated != nil
         temperature = degree < Self.leastTemperature ? 0 : Float(degree)
         topP = Float(try fields.number("top_p", in: 0...1) ?? 1)
         // A top-p of 0 leaves only the most probable token; that includes values that round to 0 as a Float.
-        if topP == 0 { (temperature, topP) = (0, 1) }
+        if topP == 0 { (temperature, topP, statesTemperature) = (0, 1, true) }
         topK = max(0, try fields.integer("top_k", in: -1...Int(Int32.max)) ?? 0)
         penalties.frequency = Float(try fields.number("frequency_penalty", in: -2...2) ?? 0)
         penalties.presence = Float(try fields.number("presence_penalty", in: -2...2) ?? 0)

@@ -12,29 +12,25 @@ struct SolvedAnswer: Sendable {
     let isCalibrated: Bool
     private let returnsTrace: Bool
 
-    /// Answers the question of a request with the effort that it asks for.
+    /// Answers the question of a request with a solver.
     ///
     /// - Parameters:
     ///   - engine: The engine that answers. Its weights produce the whole answer, even if newer ones are promoted meanwhile.
     ///   - journal: Extracts final answers and calibrates confidence, if there is one.
     /// - Throws: `GenerationRefusal` if the engine is full or stops; `CancellationError`; or an error of the solver.
     init(
-        _ asked: CompletionRequest, effort: Effort, plan: CompletionPlan, by engine: any GenerationEngine, journal: (any UseJournal)?
+        _ asked: CompletionRequest, solver: ServedSolver, plan: CompletionPlan, by engine: any GenerationEngine, journal: (any UseJournal)?
     ) async throws {
         guard case .conversation(var conversation)? = asked.prompts.first, let last = conversation.turns.popLast() else {
-            preconditionFailure("an effort was asked for without a conversation")
+            preconditionFailure("a solver was asked for without a conversation")
         }
         var policy = EnginePolicy(engine, name: asked.model, after: conversation)
         policy.cacheScopes = plan.request.cacheScopes
-        let means =
-            if let journal {
-                SolvingMeans(
-                    policy, samples: effort.samples, options: plan.request.options, key: plan.request.keys[0], answer: journal.answers)
-            } else {
-                SolvingMeans(policy, samples: effort.samples, options: plan.request.options, key: plan.request.keys[0])
-            }
-        solution = try await effort.solver.solutions(to: [Question(asking: last.text)], with: means)[0]
-        let chance = solution.confidence.flatMap { journal?.chance(of: $0, effort: effort) }
+        var way = solver.plan
+        if asked.statesTemperature { way.temperature = nil }
+        let means = way.means(policy, options: plan.request.options, key: plan.request.keys[0], answer: solver.answer ?? journal?.answers)
+        solution = try await way.solver.solutions(to: [Question(asking: last.text)], with: means)[0]
+        let chance = solution.confidence.flatMap { stated in asked.effort.flatMap { journal?.chance(of: stated, effort: $0) } }
         (confidence, isCalibrated, returnsTrace) = (chance ?? solution.confidence, chance != nil, asked.returnsTrace)
     }
 
@@ -110,13 +106,16 @@ extension CompletionRequest {
         if let stated, let reasoning, stated != reasoning {
             throw .invalid("'\(name)' is \(stated.shown) and 'reasoning.effort' \(reasoning.shown); send one of them", parameter: name)
         }
-        if let word = stated ?? reasoning, word != "none" {
-            guard let effort = Effort(rawValue: ["minimal": "low", "xhigh": "high"][word] ?? word) else {
-                throw .unsupported(name, "is '\(word.shown)'; it must be none, minimal, low, medium, high or xhigh")
+        if let word = stated ?? reasoning {
+            solver = nil
+            if word != "none" {
+                guard let effort = Effort(rawValue: ["minimal": "low", "xhigh": "high"][word] ?? word) else {
+                    throw .unsupported(name, "is '\(word.shown)'; it must be none, minimal, low, medium, high or xhigh")
+                }
+                (self.effort, solver) = (effort, ServedSolver(effort))
             }
-            self.effort = effort
         }
-        guard let effort else {
+        guard let solver else {
             if returnsTrace { throw .invalid("'return_trace' needs 'reasoning_effort'", parameter: "return_trace", code: "invalid_value") }
             return
         }
@@ -124,11 +123,13 @@ extension CompletionRequest {
             ("n", samples > 1), ("tools", tools != nil), ("response_format", format != .text), ("logprobs", alternatives != nil),
             ("frequency_penalty", penalties.frequency != 0), ("presence_penalty", penalties.presence != 0),
             ("repetition_penalty", penalties.repetition != 1),
-            ("temperature", temperature == 0 && effort != .low),
+            ("temperature", temperature == 0 && solver.resamples),
         ]
         if let (other, _) = others.first(where: \.1) {
-            let why = other == "temperature" ? "is 0, at which all candidates would be alike" : "cannot be combined with 'reasoning_effort'"
-            throw .unsupported(other, "\(why); leave one of them out")
+            let chosen = effort == nil ? "this server's solver \(solver.name)" : "'reasoning_effort'"
+            let why = other == "temperature" ? "is 0, at which all candidates would be alike" : "cannot be combined with \(chosen)"
+            let remedy = effort == nil ? "leave it out, or send \"reasoning_effort\": \"none\"" : "leave one of them out"
+            throw .unsupported(other, "\(why); \(remedy)")
         }
     }
 }

@@ -1,0 +1,169 @@
+package import Autodidact
+import Randomness
+package import RunStore
+import Synchronization
+package import Systems
+import TaskLibrary
+import Texts
+
+/// A named solver whose settings are valid, before it has a model.
+package struct ResolvedSolver: Sendable {
+    package let card: SolverCard
+    package let limits: SolverLimits
+    /// Every key of its settings.
+    package let lines: [SettingLine]
+    private let critic: String?
+    private let needs: @Sendable (_ offered: Set<SolverNeed>) -> Set<SolverNeed>
+    private let make: @Sendable (SolverContext) async throws -> any Solver
+
+    /// The held-out questions that are searched for tests.
+    private static let searchedQuestions = 200
+
+    init<Named: NamedSolver>(_ type: Named.Type, assignments: [String], critic: String?) throws {
+        let defaults = SettingsOfSolver(solver: .init(limits: Named.card.limits, own: Named.Settings()))
+        let tree = try SettingsChanges(assignments: assignments).applied(to: SettingsTree(defaults: defaults))
+        let settings = try tree.resolved().solver, own = settings.own
+        (card, limits, self.critic) = (Named.card, settings.limits, critic)
+        do throws(SettingsError) {
+            try limits.validate()
+            try own.validate()
+            try limits.check(for: card)
+        } catch {
+            throw error.inGroup(SolverRequest.prefix)
+        }
+        let help = SolverLimits.help.merging(Named.Settings.help) { $1 }
+        lines = tree.keys.map {
+            let line = help[String($0.key.dropFirst(SolverRequest.prefix.count))] ?? ""
+            return SettingLine(key: $0.key, value: $0.value, isDefault: $0.isDefault, help: line)
+        }
+        (needs, make) = ({ Named.needs(own, offered: $0) }, { try await Named.solver(own, in: $0) })
+        if critic != nil, !needs([.critic]).contains(.critic) {
+            throw BadInput("--critic would have no effect: solver '\(card.slug)' asks no critic with these settings")
+        }
+    }
+
+    /// Whether it cannot do without a resource.
+    package func requires(_ need: SolverNeed) -> Bool { needs([]).contains(need) }
+
+    /// Whether it uses a task if it gets one.
+    package var usesTask: Bool { !needs([.tests, .examples]).isDisjoint(with: [.tests, .examples]) }
+
+    /// Gives the solver its model and resources.
+    ///
+    /// - Parameters:
+    ///   - task: The task of the questions, for which `host` is prepared; without one, the tests are those of Python that questions show.
+    ///   - run: The run that answers; its critic is used unless another is named.
+    ///   - openStore: Called only if a critic may be a run's; it returns nil if there is no store.
+    /// - Throws: `BadInput` if a need is not met, before any sampling.
+    package func opened(
+        by policy: any Policy, on task: OpenedTask?, levels: [Int] = [], of run: String? = nil, host: ProgramHost,
+        store openStore: () throws -> RunStore?
+    ) async throws -> OpenedSolver {
+        var context = SolverContext(policy, family: task?.family, clock: host.environment.world.clock)
+        let (spent, notify) = (TokenCount(), host.environment.notify)
+        (context.levels, context.notify, context.spend) = (levels, notify, { tokens in spent.value.withLock { $0 += tokens } })
+        if let family = task?.family {
+            try check(family)
+            context.tests = usesTask ? try await shownTests(of: family, levels: levels, notify: notify) : nil
+        } else if requires(.tests) {
+            context.tests = try host.verifier(try VerifierName(word: "python-tests"), rubric: nil).questionCheck
+            try await host.prepare()
+        }
+        var identity = [card.slug] + lines.map { "\($0.key)=\($0.value)" }
+        if let name = critic ?? (requires(.critic) ? run : nil) {
+            let opened = try await OpenedCritic(name, host: host, store: openStore)
+            context.critic = (opened.policy, opened.rating)
+            identity.append(opened.identity)
+        }
+        if let need = SolverNeed.allCases.first(where: needs(context.offered).subtracting(context.offered).contains) {
+            throw BadInput("solver '\(card.slug)' needs " + lack(of: need, policy: policy, task: task?.family.card.slug))
+        }
+        let isFree = limits.temperature == 0 && !policy.drawsGreedily
+        if isFree { notify("note: model '\(policy.name)' takes no temperature, so it answers at its own") }
+        let plan = SolvingPlan(
+            try await make(context), attempts: limits.attempts, tokens: limits.tokens == 0 ? nil : limits.tokens,
+            temperature: isFree ? 1 : limits.temperature)
+        return OpenedSolver(
+            card: card, plan: plan, preparationTokens: spent.value.withLock { $0 }, identity: identity.joined(separator: " "))
+    }
+
+    /// Refuses a task whose responses a solver cannot give.
+    package func check(_ family: any TaskFamily) throws(BadInput) {
+        if family.card.maximumTurns > 1 {
+            throw BadInput("solver '\(card.slug)' is for tasks of one answer, and '\(family.card.slug)' takes several turns")
+        }
+        if family.responseSpace == .ranking {
+            throw BadInput("solver '\(card.slug)' writes answers, and task '\(family.card.slug)' ranks given ones; leave it out")
+        }
+    }
+
+    /// The task's check, unless it can judge none of the questions.
+    private func shownTests(of family: any TaskFamily, levels: [Int], notify: (String) -> Void) async throws
+        -> ResponseCheck<FromQuestion>?
+    {
+        guard let check = family.questionCheck else { return nil }
+        var (stream, tested) = (family.problems(.heldOut, levels: levels, key: SeedTree(root: 0)), 0)
+        let questions = stream.next(Self.searchedQuestions).map(\.question)
+        for question in questions where await check.verdict(on: "", to: question)?.reward != nil { tested += 1 }
+        try Task.checkCancellation()
+        if tested > 0 && tested < questions.count {
+            notify("note: \(questions.count - tested) of \(counted(questions.count, "held-out question")) show no tests to check by")
+        }
+        return tested > 0 ? check : nil
+    }
+
+    private func lack(of need: SolverNeed, policy: any Policy, task: String?) -> String {
+        let hasChoice = lines.contains { $0.key == SolverRequest.prefix + "check" }
+        return switch need {
+        case .tests:
+            "questions that show their tests, such as assertions or doctests in rows for python-tests, and "
+                + "those of '\(task ?? "")' show none; \(hasChoice ? "set solver.check=itself" : "choose another solver")"
+        case .critic: "a critic; name a run that kept one, or a model, with --critic"
+        case .examples: "training rows to learn from; name them with --task"
+        case .logprobs: "logprobs, which model '\(policy.name)' does not offer; choose another solver, such as vote"
+        }
+    }
+}
+
+/// A named solver that is ready to answer.
+package struct OpenedSolver: Sendable {
+    package let card: SolverCard
+    package var plan: SolvingPlan
+    /// The tokens that were sampled before the first question, such as for a library of cases.
+    package let preparationTokens: Int
+    /// A text that differs if the answers may.
+    package let identity: String
+}
+
+/// A count that closures share.
+private final class TokenCount: Sendable {
+    let value = Mutex(0)
+}
+
+/// The settings tree of a solver, with its limits and its own settings side by side under `solver.`.
+private struct SettingsOfSolver<Own: SettingsGroup>: Codable, Sendable {
+    struct Group: Codable, Sendable {
+        let limits: SolverLimits
+        let own: Own
+
+        init(limits: SolverLimits, own: Own) { (self.limits, self.own) = (limits, own) }
+
+        init(from decoder: any Decoder) throws { (limits, own) = (try SolverLimits(from: decoder), try Own(from: decoder)) }
+
+        func encode(to encoder: any Encoder) throws {
+            try limits.encode(to: encoder)
+            try own.encode(to: encoder)
+        }
+    }
+
+    let solver: Group
+}
+
+extension SolverLimits {
+    /// Refuses limits under which a solver cannot do its work.
+    fileprivate func check(for card: SolverCard) throws(SettingsError) {
+        try CountLimits.check(attempts, key: "attempts", from: card.attempts.lowerBound, upTo: card.attempts.upperBound)
+        guard temperature == 0, card.resamples else { return }
+        throw .outOfRange(key: "temperature", value: "0", allowed: "above 0, since all responses of \(card.slug) would be alike")
+    }
+}

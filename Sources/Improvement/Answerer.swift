@@ -1,0 +1,99 @@
+import Autodidact
+import Composition
+import Randomness
+import Reports
+import RunStore
+import Systems
+import TaskLibrary
+import Texts
+
+/// A run's incumbent, ready to answer prompts as its evaluation did.
+struct Answerer {
+    private let policy: any Policy
+    private let decoding: Decoding
+    private let maximumTokens: Int
+    /// The line break with which the prompts of the run ended, if any.
+    private let promptEnding: String
+    private let isFlat: Bool
+    private let calibration: Calibration?
+    /// The solver with its task; nil for the most probable response.
+    private let solving: (solver: OpenedSolver, family: any TaskFamily)?
+
+    /// The held-out problems on which a run without a recorded calibration is calibrated.
+    private static let calibrationProblems = 200
+
+    /// A text that differs if the solver's answers may; nil without a solver.
+    var solverIdentity: String? { solving?.solver.identity }
+
+    init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, store: RunStore, host: ProgramHost) async throws {
+        let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
+        self.policy = policy
+        isFlat = source.isFlat
+        let space: ResponseSpace
+        if let record = source.record, record.result?.weightsHash == source.run.weightsHash, solver == nil {
+            (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
+            let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
+            (promptEnding, solving) = (isFlat && isPlain ? "\n" : "", nil)
+        } else {
+            let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
+            guard task.family.card.maximumTurns == 1 else {
+                throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
+            }
+            try await host.prepare(judging: task, backend: settings.backend)
+            (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
+            let opened = try await solver?.opened(by: policy, on: task, levels: settings.run.levels, of: manifest.runID, host: host) {
+                store
+            }
+            solving = opened.map { ($0, task.family) }
+            let answers = GreedyAnswers(family: task.family, policy: policy)
+            // A solver's answers cost several responses each.
+            let count = opened?.plan.attempts ?? 1 > 1 ? Self.calibrationProblems / 2 : Self.calibrationProblems
+            let heldOut = space == .ranking ? [] : try answers.problems(.heldOut, atMost: count)
+            promptEnding = !heldOut.isEmpty && heldOut.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
+            if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
+            if let opened {
+                let meter = PhaseMeter(clock: host.environment.world.clock)
+                let solved = try await Evaluator(family: task.family, levels: [], settings: EvaluationSettings(), meter: meter)
+                    .solve(heldOut, as: opened.plan, by: policy).filter { $0.verdict.reward != nil && $0.solution.confidence != nil }
+                calibration = Calibration(
+                    Certainty(probabilities: solved.compactMap(\.solution.confidence), truths: solved.map(\.verdict.isCorrect)))
+            } else {
+                calibration = Calibration(of: try await answers.episodes(on: heldOut))
+            }
+        }
+        // A model that learned preferences writes freely.
+        decoding = Decoding(space == .ranking ? .open : space)
+        if calibration == nil { notify("note: confidence stays empty, because this run's task has no right answers to calibrate it on") }
+    }
+
+    /// The response to each prompt; nil for a prompt that is absent, or leaves no room for a response.
+    func answers(to prompts: [AskedConversation?]) async throws -> [(text: String, confidence: Double?)?] {
+        // Equal prompts are answered once.
+        var (places, questions, tokens_N) = ([AskedConversation: Int](), [Question](), [[TokenID]]())
+        for case let prompt? in prompts where places[prompt] == nil {
+            var asked = isFlat ? AskedConversation([ConversationTurn(.user, prompt.transcript)]) : prompt
+            if !asked.turns[asked.turns.count - 1].text.hasSuffix("\n") { asked.turns[asked.turns.count - 1].text += promptEnding }
+            let question = asked.unlessPlain.map(Question.init(asking:)) ?? Question(asking: asked.turns[0].text)
+            let tokens = try policy.prompt(asking: question)
+            guard tokens.count + maximumTokens <= policy.contextLength else { continue }
+            places[prompt] = questions.count
+            questions.append(question)
+            tokens_N.append(tokens)
+        }
+        let (options, key) = (SamplingOptions.greedy(maximumTokens: maximumTokens), SeedTree(root: 0))
+        let answers: [(text: String, confidence: Double?)]
+        if let (solver, family) = solving {
+            var means = solver.plan.means(policy, options: options, key: key) { family.answer(in: $0, to: $1) }
+            means.decoding = decoding
+            answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
+                (solution.response, solution.confidence.flatMap { calibration?.chance(of: $0) })
+            }
+        } else {
+            let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }
+            answers = zip(questions, try await decoding.completions(of: requests, asking: [], options: options, by: policy)).map {
+                (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
+            }
+        }
+        return prompts.map { prompt in prompt.flatMap { places[$0] }.map { (answers[$0].text.withoutOuterSpace, answers[$0].confidence) } }
+    }
+}
