@@ -16,6 +16,8 @@ public struct LabelProbe: Sendable, Hashable {
     public let prompt: String
     /// The answers that are compared, at least two, all different.
     public let labels: [String]
+    /// The messages of which `prompt` is the transcript; nil if it is the user's only message.
+    private var conversation: AskedConversation?
 
     /// A probe.
     public init(prompt: String, labels: [String]) {
@@ -24,9 +26,15 @@ public struct LabelProbe: Sendable, Hashable {
         self.labels = labels
     }
 
+    /// A probe that asks a question as rollouts do, with its system message and earlier turns.
+    public init(asking question: Question, labels: [String]) {
+        self.init(prompt: question.prompt, labels: labels)
+        conversation = question.conversation
+    }
+
     /// The sequences to score, one for each label: its text and the end of the turn, without which `10` would be a prefix of `100`.
     func sequences(for policy: any Policy) throws -> [ScoredSequence] {
-        let context = try policy.prompt(for: prompt)
+        let context = try conversation.map(policy.prompt(of:)) ?? policy.prompt(for: prompt)
         return try labels.map { ScoredSequence(context: context, targets: try policy.turn(saying: $0)) }
     }
 

@@ -55,12 +55,15 @@ public struct ImprovementLoop: Sendable {
 
     /// Runs from the policy's present state to the end; the policy is left at the final incumbent.
     ///
-    /// - Throws: `LoopError` or `SettingsError` before any work; `CancellationError` between units of work; `WorkshopError`,
+    /// - Throws: `LoopError`, `SettingsError` or `UnmetTaskNeed` before any work; `CancellationError` in it; `WorkshopError`,
     ///   `VerifierError` or `RolloutError` if a generation cannot be completed; or any error of the policy or ledger. Committed generations
     ///   are kept, and the run can be resumed.
     public func run(_ manifest: RunManifest) async throws -> RunSummary {
         let meter = PhaseMeter(clock: clock)
         try checkParts()
+        // A resumed run ends as it began, even if an earlier version accepted it with fewer checks.
+        try recipe.checkNeeds(of: family, levels: settings.levels)
+        try recipe.checkSettings(on: family, levels: settings.levels)
         try check(manifest)
         let course = try RunExecution(loop: self, meter: meter)
         precondition(timeBudget == nil || settings.evaluation.stopsEarly, "a time budget needs evaluation.stopsEarly")
@@ -111,7 +114,6 @@ public struct ImprovementLoop: Sendable {
         try settings.store.check(recipe.pool, generations: settings.generations)
         try checkProtected()
         try checkPreferences()
-        try recipe.checkNeeds(of: family, levels: settings.levels)
         if recipe.asksTeacher && teacher == nil { throw NoTeacher() }
     }
 

@@ -70,6 +70,12 @@ public protocol Recipe: Sendable {
     /// Advice for a task that does not meet a need, such as a setting that does without it; nil if there is none.
     func remedy(without need: TaskNeed) -> String?
 
+    /// The defaults that a new run takes on this task, such as one that turns off a part whose need the task does not meet.
+    func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault]
+
+    /// Refuses settings with which it cannot work on a task that meets its needs; it is called before the work.
+    func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError)
+
     /// The most that the first generation draws, scores and trains on if every episode has one step.
     var budget: GenerationBudget { get }
 
@@ -111,6 +117,12 @@ extension Recipe {
 
     /// None.
     public func remedy(without need: TaskNeed) -> String? { nil }
+
+    /// None.
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] { [] }
+
+    /// Accepts all settings.
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {}
 
     /// The same in every generation, however many steps episodes have.
     public func budget(ofGeneration number: Int, stepsPerEpisode: Int) -> GenerationBudget { budget }

@@ -16,6 +16,8 @@ import Texts
 public final class JudgeVerifier: Verifier {
     /// The version of the prompt format, with the judge's name and the digest of the default rubric.
     public let version: String
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
     private let rubric: String?
     private let questions: BatchQueue<String, Verdict>
     /// A cache of verdicts, keyed by the digest of the possibly long question; small policies often repeat themselves.

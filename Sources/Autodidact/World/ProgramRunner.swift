@@ -22,6 +22,8 @@ public struct ProgramTests: Sendable, Hashable, Codable {
     public let setup: String
     /// The tests themselves: statements that call the entry point by its name or as `candidate`, or a function `check(candidate)`.
     public let tests: String
+    /// True if the model sees these tests anyway, so that feedback may state arguments, results and the messages of exceptions.
+    public var areShown: Bool?
 
     /// Tests of the function `entryPoint`.
     public init(entryPoint: String, prelude: String = "", setup: String = "", tests: String) {
