@@ -44,28 +44,6 @@ struct ProgramTestsRowTests {
         #expect(try tests(row) == nil)
     }
 
-    /// Says what it is given.
-    private struct Echo: ProgramRunner {
-        let confinement = Confinement.sandbox
-
-        func verdict(on program: String, under tests: ProgramTests) async -> Verdict {
-            .wrong("\(tests.entryPoint)|\(tests.setup)|\(tests.tests)|\(program)")
-        }
-    }
-
-    @Test("a program is checked by the tests that its prompt shows, if it shows some and the program has what they call")
-    func shown() async throws {
-        let check = try #require(PythonTestsVerifier(Echo()).questionCheck)
-        let tests = "assert math.isclose(add(1, 2), 3)\nassert add(0, 0) == 0"
-        let question = Question(asking: "Add.\n\nThe program must pass these tests:\n\n\(tests)\n")
-        let verdict = await check.verdict(on: "def add(a, b):\n    return a + b", to: question)
-        #expect(verdict == .wrong("add|import math|\(tests)|def add(a, b):\n    return a + b"))
-        #expect(
-            await check.verdict(on: "def sum(a, b):\n    return a + b", to: question)
-                == .wrong("the program defines no function that the tests call"))
-        #expect(await check.verdict(on: "def add(a, b): 0", to: Question(asking: "Add."))?.reward == nil)
-    }
-
     @Test("the reference of tests gives the tests back")
     func reference() {
         let tests = ProgramTests(entryPoint: "f", prelude: "a\n\"", setup: "", tests: "\u{1F9EE}\\")

@@ -10,9 +10,9 @@ enum PythonSources {
     ///
     /// In: the entry point's name and the program's length in bytes on a line, the program, and then for each call a line with its number
     /// and its arguments as Python writes them. Out: `taken` when all of the program is there and none of it has run, then for each call
-    /// the number, `R` and the result as JSON, or `E` and an exception's name. Whatever the program does to this process, all that it can
-    /// put on the line is data. Last, `leave` and the exit code to end with. Only built-in modules are imported, because imports take
-    /// most of an interpreter's start-up time.
+    /// the number, `R` and the result as JSON, or `E`, an exception's name and its message. Whatever the program does to this process, all
+    /// that it can put on the line is data. Last, `leave` and the exit code to end with. Only built-in modules are imported, because
+    /// imports take most of an interpreter's start-up time.
     static let program = #"""
         import posix, sys
         class NotPlain(Exception): pass
@@ -43,6 +43,9 @@ enum PythonSources {
             if isinstance(x, dict):
                 return ",".join(['["dict"'] + ["[%s,%s]" % (text(k, depth + 1), text(v, depth + 1)) for k, v in dict.items(x)]) + "]"
             raise NotPlain()
+        def message(error):
+            try: return "".join(c if " " <= c <= "~" else " " for c in str.__str__(str(error))[:200])
+            except BaseException: return ""
         def serve():
             requests, replies = open(posix.dup(0), "rb"), posix.dup(1)
             null = posix.open("/dev/null", posix.O_RDWR)
@@ -58,7 +61,7 @@ enum PythonSources {
                     line = "R " + text(body())
                 except BaseException as error:
                     name = type(error).__name__
-                    line = "E " + (name if name.isidentifier() and len(name) < 60 else "Exception")
+                    line = "E " + (name if name.isidentifier() and len(name) < 60 else "Exception") + " " + message(error)
                 answer(number + " " + line)
             leave = posix._exit
             if hasattr(sys, "set_int_max_str_digits"): sys.set_int_max_str_digits(0)
@@ -103,7 +106,7 @@ enum PythonSources {
     ///
     /// In: an order as JSON, then the program's answers. Out: `C` with a call's arguments, `V` with the verdict, and `D` when the fork has
     /// ended. A test that fails on the program's result is the program's fault; a name that is not there, or a value that
-    /// cannot be sent, is the tests'.
+    /// cannot be sent, is the tests'. Only if the tests are shown does a verdict state arguments, results and messages of exceptions.
     static let checker = #"""
         import builtins, json, math, os, sys
         if hasattr(sys, "set_int_max_str_digits"): sys.set_int_max_str_digits(0)
@@ -136,33 +139,48 @@ enum PythonSources {
                 return range(*rest)
             if name == "dict": return {value(k): value(v) for k, v in rest}
             return {"list": list, "tuple": tuple, "set": set, "frozenset": frozenset}[name](value(y) for y in rest)
+        def spelled(x):  # as repr, but sets are sorted, so that a message does not depend on hash randomisation
+            if isinstance(x, (set, frozenset)) and x: return "{" + ", ".join(sorted(map(spelled, x))) + "}"
+            if isinstance(x, dict): return "{" + ", ".join(spelled(k) + ": " + spelled(v) for k, v in x.items()) + "}"
+            if isinstance(x, list): return "[" + ", ".join(map(spelled, x)) + "]"
+            if isinstance(x, tuple): return "(" + ", ".join(map(spelled, x)) + ("," if len(x) == 1 else "") + ")"
+            return repr(x)
+        def short(text): return text if len(text) <= 200 else text[:200] + "..."
         def judge(order, requests, answer):
-            calls, raised = 0, None
+            calls, raised, returned, shown = 0, None, None, order.get("areShown")
             def candidate(*values, **names):
-                nonlocal calls, raised
+                nonlocal calls, raised, returned
                 calls += 1
                 try:
                     text = ascii((plain(values), plain(names)))
                 except (ValueError, RecursionError):
                     raise Broken("a test passes a value that is no plain data")
                 answer("C " + text)
+                call = "call %d" % calls
+                if shown:
+                    arguments = [spelled(x) for x in plain(values)] + [k + "=" + spelled(x) for k, x in plain(names).items()]
+                    call = "%s(%s)" % (order["entryPoint"], short(", ".join(arguments)))
                 line = requests.readline()
                 if not line: raise Broken("the answer to a call did not arrive")
                 kind, _, rest = line.decode("ascii", "replace").rstrip("\n").partition(" ")
                 if kind == "R":
                     try:
-                        return value(json.loads(rest))
+                        result = value(json.loads(rest))
+                        if shown: returned = call + " returned " + short(spelled(result))
+                        return result
                     except Exception:
-                        raise Fault("the result of call %d is no plain data" % calls)
-                if rest == "NotPlain": raise Fault("the result of call %d is no plain data" % calls)
-                kind = getattr(builtins, rest, None)
+                        raise Fault("the result of %s is no plain data" % call)
+                name, _, message = rest.partition(" ")
+                if name == "NotPlain": raise Fault("the result of %s is no plain data" % call)
+                fault = call + " raised " + name + (": " + message if shown and message else "")
+                kind = getattr(builtins, name, None)
                 if not (isinstance(kind, type) and issubclass(kind, BaseException)): kind = ProgramError
-                if not issubclass(kind, Exception): raise Fault("call %d raised %s" % (calls, rest))
+                if not issubclass(kind, Exception): raise Fault(fault)
                 try:
                     error = kind()
                 except TypeError:
                     error = ProgramError()
-                raised = error, "call %d raised %s" % (calls, rest)
+                raised = error, fault
                 raise error
             scope = {"__name__": "tests"}
             try:
@@ -181,6 +199,7 @@ enum PythonSources {
                 what = type(error).__name__
                 if calls == 0 or isinstance(error, (NameError, SyntaxError, ImportError)):
                     return "broken", "the tests fail by themselves: %s: %s" % (what, str(error)[:100])
+                if returned: return "wrong", returned + ("" if what == "AssertionError" else ", on which the test raises " + what)
                 return "wrong", "a test fails after call %d" % calls + ("" if what == "AssertionError" else ": " + what)
             except BaseException as error:
                 return "broken", "the tests end themselves: " + type(error).__name__

@@ -34,9 +34,7 @@ struct Trial {
         do {
             let loading = try await reply(to: 0, remaining: &remaining)
             guard loading.starts(with: Array("R ".utf8)) else {
-                let name = String(decoding: loading.dropFirst(2), as: UTF8.self)
-                let feedback = name == "AttributeError" ? "the program has no function \(tests.entryPoint)" : "the program raises \(name)"
-                return (.wrong(String(feedback.prefix(150))), true)
+                return (Self.wrong(Self.fault(ofLoading: loading, under: tests), tests), true)
             }
             checker.send(try Self.line(tests))
             for number in 1... {
@@ -55,7 +53,7 @@ struct Trial {
                 case UInt8(ascii: "V"):
                     let ruling = try JSONDecoder().decode(Ruling.self, from: Data(message.dropFirst(2)))
                     let isDone = try await checkerMessage(after: 0) == [UInt8(ascii: "D")]
-                    let verdict = try verdict(ruling)
+                    let verdict = try verdict(ruling, under: tests)
                     if verdict == .correct, try await !leaves() { return (.wrong("the program ended before its tests did"), isDone) }
                     return (verdict, isDone)
                 default: throw Failure(reason: "the tests ended without a verdict")
@@ -84,10 +82,23 @@ struct Trial {
         return ending == .exited(code)
     }
 
-    private func verdict(_ ruling: Ruling) throws -> Verdict {
+    /// The feedback on a program that cannot be loaded; an `AttributeError` without a message stands for a missing function.
+    private static func fault(ofLoading reply: [UInt8], under tests: ProgramTests) -> String {
+        let words = String(decoding: reply.dropFirst(2), as: UTF8.self).split(separator: " ", maxSplits: 1)
+        let stated = tests.areShown == true ? words : Array(words.prefix(1))
+        return stated == ["AttributeError"]
+            ? "the program has no function \(tests.entryPoint)" : "the program raises \(stated.joined(separator: ": "))"
+    }
+
+    /// A verdict with feedback of limited length, which has room for a call and its result if the tests are shown.
+    private static func wrong(_ feedback: String, _ tests: ProgramTests) -> Verdict {
+        .wrong(String(feedback.prefix(tests.areShown == true ? 500 : 150)))
+    }
+
+    private func verdict(_ ruling: Ruling, under tests: ProgramTests) throws -> Verdict {
         switch ruling.kind {
         case "correct": .correct
-        case "wrong": .wrong(String(ruling.reason.prefix(150)))
+        case "wrong": Self.wrong(ruling.reason, tests)
         default: throw Failure(reason: ruling.reason)
         }
     }

@@ -123,10 +123,13 @@ extension MixedFamily {
 /// The verifiers of several tasks as one.
 private struct MixedVerifier: Verifier {
     let version: String
+    let isGraded: Bool?
     private let verifiers: [String: any Verifier]
 
     init(_ verifiers: [(task: String, verifier: any Verifier)]) {
         version = verifiers.map(\.verifier.version).joined(separator: "+")
+        let graded = verifiers.map(\.verifier.isGraded)
+        isGraded = graded.contains(true) ? true : graded.contains(nil) ? nil : false
         self.verifiers = Dictionary(verifiers.map { ($0.task, $0.verifier) }, uniquingKeysWith: { first, _ in first })
     }
 

@@ -188,8 +188,17 @@ public struct JobTask: TaskFamily {
     /// The row's response, if it states one.
     public func knownTurns(for problem: Problem) -> [String] { rows[problem.id]?.response.map { [$0] } ?? [] }
 
-    /// The two responses of a preference.
+    /// The results that a response has computed after each line, if answers are numbers or formulas.
+    public func states(in response: String, to problem: Problem) -> [String] { rowVerifier.states(in: response) }
+
+    /// That of the verifier, such as the tests that prompts show.
+    public var questionCheck: ResponseCheck<FromQuestion>? { rowVerifier.questionCheck }
+
+    /// The job's labels, the letters of the choices that the question shows, or the two responses of a preference.
     public func choices(in question: Question) -> [String] {
+        guard job.header.kind == .preferences else {
+            return job.header.labels.isEmpty ? rowVerifier.letters(shownIn: question) : job.header.labels
+        }
         guard let row = rows[question.id], let rejected = row.rejected, let chosen = row.response else { return [] }
         return [rejected, chosen]
     }

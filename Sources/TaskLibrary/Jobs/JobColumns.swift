@@ -45,7 +45,7 @@ package struct JobColumns: Sendable, Hashable, Codable {
             "expected_output",
             "gold", "result", "fields", "json", "entities", "slots", "labels", "tags",
         ]
-    private static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
+    static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
     private static let resultNames = ["result", "results", "rows", "answer"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.

@@ -49,12 +49,19 @@ struct JobRowReader {
         let field = reading.fields.answer ?? RowFields.defaultAnswer
         if header.kind != .choices && header.kind != .queries { members = [:] }
         (members["prompt"], members[field]) = (.string(question.conversation.question), answer.value)
-        let isWorked = [.numbers, .math].contains(header.kind) && Self.isWorked(answer.value.anything)
+        let isWorked = [.numbers, .math].contains(header.kind) && WorkedSolution.isWorked(answer.value.anything)
         if isWorked && reading.fields.answer == nil { (members[field], members["solution"]) = (nil, answer.value) }
         let reference = try verifier.read(try WrittenRow(members, as: reading)).reference
         let solution = isWorked ? answer.value.anything : columns.solution.flatMap { fields[$0] }?.anything
         row.reference = reference
         row.response = response(reference: reference, answer: answer, solution: solution, source: source)
+        // A solution in a column of its own may mark another result than the row's answer.
+        if !isWorked, solution != nil, let verifier = verifier as? AnswerVerifier, let worked = row.response {
+            let problem = Problem(task: "", canonical: "", prompt: row.prompt, reference: reference, level: 1)
+            if !verifier.verdict(on: worked, for: problem).isCorrect {
+                row.response = response(reference: reference, answer: answer, solution: nil, source: source)
+            }
+        }
         return row
     }
 
@@ -70,16 +77,11 @@ struct JobRowReader {
 
     /// The response that a model is to learn.
     private func response(reference: String, answer: (field: String, value: JSONNode), solution: String?, source: RowFile.Row) -> String? {
-        // Annotations such as <<48/2=24>> are calls of a calculator, and repeat the step that they are in.
-        let worked = solution.map { $0.contains("<<") ? $0.replacing(/<<[^<>\n]*=[^<>\n]*>>/, with: "") : $0 }?.withoutOuterSpace
+        let worked = solution.map(WorkedSolution.cleaned)
         switch header.kind {
-        case .numbers:
-            return worked.map { $0.contains("####") || $0.contains(#"\boxed"#) ? $0 : $0 + "\n#### " + reference } ?? reference
-        case .math:
-            let boxed = "\\boxed{\(reference)}"
-            return worked.map { $0.contains("####") || $0.contains(#"\boxed"#) ? $0 : $0 + "\nThe answer is " + boxed } ?? boxed
-        case .choices:
-            return worked.map { $0 + "\nThe answer is " + reference } ?? reference
+        case .numbers: return worked.map { AnswerRule.number.concluding($0, with: reference) } ?? reference
+        case .math: return worked.map { AnswerRule.math.concluding($0, with: reference) } ?? "\\boxed{\(reference)}"
+        case .choices: return worked.map { AnswerRule.choice.concluding($0, with: reference) } ?? reference
         case .objects:
             // The members keep the order in which the user wrote them, which is often that of the text.
             let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
@@ -94,10 +96,6 @@ struct JobRowReader {
         case .programs, .preferences, .toolCalls:
             return reference
         }
-    }
-
-    private static func isWorked(_ answer: String) -> Bool {
-        answer.contains("####") || answer.contains(#"\boxed"#) && answer.contains(" ")
     }
 
     /// A field's JSON as the row spells it.

@@ -51,6 +51,9 @@ public struct AnswerVerifier: Verifier, RowVerifier {
     /// The rule's version, with `:marked` if marks are required.
     public var version: String { name + rule.version.dropFirst(rule.rawValue.count) }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The verdict; unscorable if the problem's reference is not a valid answer under the rule.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let said = JudgedResponse(response) else { return JudgedResponse.unfinished }

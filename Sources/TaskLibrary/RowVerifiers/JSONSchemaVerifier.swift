@@ -22,6 +22,9 @@ public struct JSONSchemaVerifier: Verifier, RowVerifier {
     /// The rules' version.
     public var version: String { "json-schema/2" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The longest value that is looked at, in bytes.
     static let maximumBytes = 64 << 10
 

@@ -20,6 +20,9 @@ public struct JSONValueVerifier: Verifier, RowVerifier {
     /// The version of the rules.
     public var version: String { "json/1" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The verdict; unscorable if the reference is not a JSON object or list.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         guard let expected = Self.canonical(.string(problem.reference)) else {

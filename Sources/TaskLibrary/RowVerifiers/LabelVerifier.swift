@@ -24,6 +24,9 @@ public struct LabelVerifier: Verifier, RowVerifier {
     /// The version of the rules.
     public var version: String { "label/1" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The verdict; unscorable if the reference is empty.
     public func verdict(on response: String, for problem: Problem) -> Verdict {
         let label = Self.key(problem.reference)

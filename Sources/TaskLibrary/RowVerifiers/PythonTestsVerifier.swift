@@ -32,6 +32,9 @@ public struct PythonTestsVerifier: Verifier, RowVerifier {
     /// The version of the rules, with a suffix if the programs are not sandboxed.
     public var version: String { runner.confinement == .sandbox ? "python-tests/2" : "python-tests/2 unconfined" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The longest response that is run, in bytes.
     static let maximumBytes = 64 << 10
 
@@ -43,7 +46,7 @@ public struct PythonTestsVerifier: Verifier, RowVerifier {
         return await verdict(on: response, under: tests)
     }
 
-    private func verdict(on response: String, under tests: ProgramTests) async -> Verdict {
+    func verdict(on response: String, under tests: ProgramTests) async -> Verdict {
         guard let said = JudgedResponse(response) else { return JudgedResponse.unfinished }
         guard said.text.utf8.count <= Self.maximumBytes else { return .wrong("the response is longer than \(Self.maximumBytes) bytes") }
         let program = ProgramSource(defining: tests.entryPoint).program(in: said, continuesPrompt: !tests.prelude.isEmpty)
@@ -72,33 +75,17 @@ extension PythonTestsVerifier {
         return program.isEmpty ? nil : program
     }
 
-    /// Runs programs under the assertions that the prompt shows, as rows of MBPP do; unscorable if it shows none.
+    /// Runs programs under the tests that the prompt shows, and reports the first that fails; unscorable if it shows none.
+    ///
+    /// Tests are assertions, doctests, and examples such as `f(2) == 4`. The row's own tests are never read.
     public var questionCheck: ResponseCheck<FromQuestion>? {
         ResponseCheck("the tests that the prompt shows") { response, question in
-            let assertions = question.prompt.split(separator: "\n").filter { $0.hasPrefix("assert ") }
-            guard !assertions.isEmpty else { return .unscorable(reason: "the prompt of question \(question.id) shows no tests") }
-            guard let tests = ProgramTests(assertions, of: answer(in: response, to: question) ?? "") else {
-                return .wrong("the program defines no function that the tests call")
-            }
-            return await verdict(on: response, under: tests)
+            await ShownTests(in: question).verdict(on: response, by: self)
         }
     }
 }
 
 extension ProgramTests {
-    /// Modules that assertions may use without importing them, since nothing else states their imports.
-    private static let modules: Set<Substring> = ["cmath", "collections", "datetime", "itertools", "math", "re", "string", "sys"]
-
-    /// Assertions on the first function in them that a program defines; nil if it defines none.
-    init?(_ assertions: [Substring], of program: String) {
-        let tests = assertions.joined(separator: "\n")
-        let defined = Set(program.matches(of: /(?m)^(?:async )?def\s+(\w+)\s*\(/).map { $0.1 })
-        let called = tests.matches(of: /([A-Za-z_]\w*)\s*\(/).map { $0.1 }
-        guard let entryPoint = called.first(where: defined.contains) else { return nil }
-        let used = Set(tests.matches(of: /([A-Za-z_]\w*)\./).map { $0.1 }).intersection(Self.modules)
-        self.init(entryPoint: String(entryPoint), setup: used.sorted().map { "import \($0)" }.joined(separator: "\n"), tests: tests)
-    }
-
     /// The tests that a problem's reference states; nil if it states none.
     init?(reference: String) {
         guard case .object(let members)? = try? JSONNode.read(reference), case .string(let entryPoint)? = members["entryPoint"],

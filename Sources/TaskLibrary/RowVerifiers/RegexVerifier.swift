@@ -42,6 +42,9 @@ public struct RegexVerifier: Verifier, RowVerifier {
     /// The rules' version.
     public var version: String { "regex/2" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The longest response that is matched, in bytes.
     static let maximumBytes = 64 << 10
 

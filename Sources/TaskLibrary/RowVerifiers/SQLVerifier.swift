@@ -38,6 +38,9 @@ public final class SQLVerifier: Verifier, RowVerifier {
     /// The rules' version, with the database's.
     public var version: String { "sql/2 \(runner.version)" }
 
+    /// No: a response is right or wrong.
+    public var isGraded: Bool? { false }
+
     /// The verdict; unscorable if the reference cannot be run, or returns no rows or too many.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         guard let reference = QueryReference(problem.reference) else {

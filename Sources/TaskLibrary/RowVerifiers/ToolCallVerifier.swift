@@ -22,6 +22,9 @@ public struct ToolCallVerifier: Verifier, RowVerifier {
     /// The version of the rules.
     public var version: String { "tool-calls/1" + (words.map { " " + $0.version } ?? "") }
 
+    /// That of the verifier of words; calls are right or wrong.
+    public var isGraded: Bool? { words.map(\.isGraded) ?? false }
+
     /// The verdict on a response whose calls are in the tagged form.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
         let expected = ToolCall.split(problem.reference).calls

@@ -41,6 +41,10 @@ public struct JSONLTask: TaskFamily {
     public let hasTools: Bool
     /// Responses that must be right, by the problem's id.
     private let solutions: [String: String]
+    /// Texts that may be worked solutions, by the problem's id.
+    private let workedSolutions: [String: [String]]
+    /// The labels of the training rows; empty unless the answers form a fixed set.
+    private let labels: [String]
 
     /// The default token limit of a response: a few lines of reasoning.
     public static let defaultMaximumTokens = 256
@@ -118,6 +122,11 @@ public struct JSONLTask: TaskFamily {
         solutions = Dictionary(
             zip(problems, content.rows).compactMap { problem, row in row.row.solution.map { (problem.problem.id, $0) } },
             uniquingKeysWith: { first, _ in first })
+        let rowsByProblem = zip(problems.map(\.problem), content.rows.map(\.row))
+        workedSolutions = Dictionary(
+            rowsByProblem.filter { !$1.workedSolutions.isEmpty }.map { ($0.id, $1.workedSolutions) },
+            uniquingKeysWith: { first, _ in first })
+        labels = rowVerifier.labels(among: rowsByProblem.filter { $0.0.split == .train }.map { ($0, $1.solution) })
         var sizes: [Int: Int] = [:]
         for row in content.rows { sizes[row.row.level, default: 0] += 1 }
         let levels = sizes.keys.sorted()
@@ -160,8 +169,20 @@ public struct JSONLTask: TaskFamily {
             ? stated ?? problem.reference : rowVerifier.solution(to: problem, stated: stated)
     }
 
-    /// The solution as one turn, if it is known.
-    public func knownTurns(for problem: Problem) -> [String] { solution(to: problem).map { [$0] } ?? [] }
+    /// The row's worked solution if the verifier accepts it, else `solution(to:)`, as one turn; empty if neither is known.
+    public func knownTurns(for problem: Problem) -> [String] {
+        let reader = rowVerifier as? any WorkedSolutionReader
+        for text in workedSolutions[problem.id] ?? [] {
+            if let response = reader?.response(reasoning: text, to: problem) { return [response] }
+        }
+        return solution(to: problem).map { [$0] } ?? []
+    }
+
+    /// The results that a response has computed after each line, if answers are numbers or formulas.
+    public func states(in response: String, to problem: Problem) -> [String] { rowVerifier.states(in: response) }
+
+    /// The letters of the choices that the question shows, or the labels of the training rows.
+    public func choices(in question: Question) -> [String] { labels.isEmpty ? rowVerifier.letters(shownIn: question) : labels }
 
     /// A response that no sound verifier accepts, to test a verifier without a known solution; nil if answers are compared.
     public func blank(for problem: Problem) -> String? { rowVerifier.blank(for: problem) }

@@ -13,6 +13,8 @@ struct TaskRow: Sendable, Hashable {
     let answer: String
     /// A response that must be right, if it differs from the answer; nil if the row states none.
     let solution: String?
+    /// Texts that may be worked solutions; one is learned in place of the bare answer if the verifier accepts it.
+    let workedSolutions: [String]
     /// From 1 up.
     let level: Int
     /// The model whose majority vote the answer is; nil if it is not known to be one.
@@ -32,6 +34,7 @@ struct TaskRow: Sendable, Hashable {
             try reading.verifier.read(question).prompt
         }
         (prompt, answer, solution) = (conversation?.transcript ?? content.prompt, content.reference, content.solution)
+        workedSolutions = calls == nil ? try row.workedSolutions() : []
         remarks = row.conversation.remarks
         if calls != nil { remarks.insert(.calls) }
         if calls == nil, reading.verifier is AnswerVerifier, case .array(let texts)? = try row.answer()?.value, texts.count > 1 {

@@ -67,6 +67,24 @@ public struct WrittenRow: Sendable {
         if text.withoutOuterSpace.isEmpty { throw .blank(field: field) }
         return fields.isFlat == true ? text : TemplatedText.withoutEnd(text)
     }
+
+    /// The texts of the row that may be worked solutions, the likeliest first; only the verifier can tell.
+    func workedSolutions() throws(TaskFileFault) -> [String] {
+        guard reading.verifier is any WorkedSolutionReader else { return [] }
+        // A query has a field of its own, beside which the fields of responses may disagree.
+        let answer = reading.verifier is SQLVerifier ? nil : try self.answer()
+        let names = JobColumns.solutionNames + ["completion"] + OtherPrompt.responses(in: members)
+        var texts =
+            names.compactMap { name in members[name]?.proseOnly.map { (field: name, text: $0.anything) } } + [reply].compactMap(\.self)
+        if reading.verifier is AnswerVerifier {
+            if case .string(let text)? = answer?.value, WorkedSolution.isWorked(text) { texts.append((RowFields.defaultAnswer, text)) }
+        } else {
+            // The other verifiers take the whole field for the answer, and have their own spelling of it.
+            texts.removeAll { $0.field == answer?.field }
+        }
+        return texts.map { WorkedSolution.cleaned(fields.isFlat == true ? $0.text : TemplatedText.withoutEnd($0.text)) }
+            .filter { $0.split(maxSplits: 2, whereSeparator: \.isWhitespace).count > 2 }
+    }
 }
 
 /// The content of a row for a verifier: the prompt, the reference, and a correct response if the row states one separately.

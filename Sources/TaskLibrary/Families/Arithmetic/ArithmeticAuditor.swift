@@ -148,6 +148,8 @@ enum ArithmeticSlip: CaseIterable {
 public struct ArithmeticAuditor: Verifier {
     /// Changes with its rules.
     public let version = "arithmetic-auditor/1"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The auditor of all arithmetic problems.
     public init() {}

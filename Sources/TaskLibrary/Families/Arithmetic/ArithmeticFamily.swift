@@ -90,6 +90,8 @@ public struct ArithmeticFamily: ProceduralFamily {
 public struct ArithmeticVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "arithmetic/1"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The judge of all arithmetic problems.
     public init() {}

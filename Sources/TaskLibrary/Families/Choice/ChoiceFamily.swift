@@ -71,6 +71,8 @@ public struct ChoiceFamily: ProceduralFamily {
 public struct ChoiceVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "choice/2"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The judge of all choices.
     public init() {}

@@ -195,6 +195,8 @@ extension CountdownReference {
 public struct CountdownAuditor: Verifier {
     /// Changes with its rules.
     public let version = "countdown-auditor/1"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The auditor of all countdown problems.
     public init() {}

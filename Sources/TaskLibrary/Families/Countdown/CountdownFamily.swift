@@ -198,6 +198,8 @@ struct NumberPool: Sendable, Hashable {
 public struct CountdownVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "countdown/1"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The judge of all countdown problems.
     public init() {}

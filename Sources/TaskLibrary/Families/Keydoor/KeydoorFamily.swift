@@ -186,6 +186,8 @@ struct KeydoorEnvironment: Environment {
 public struct KeydoorVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "keydoor/1"
+    /// Yes: taking the key earns half of the reward.
+    public let isGraded: Bool? = true
 
     /// The judge of all keydoor problems.
     public init() {}

@@ -18,6 +18,9 @@ struct ProgramSource: Sendable {
         return continuesPrompt && !defines(program) ? Self.indentedAsBody(program) : program
     }
 
+    /// Whether the program of a response defines the entry point.
+    func isDefined(in response: JudgedResponse) -> Bool { defines(program(in: response)) }
+
     /// The rest of a function whose beginning the prompt has, indented again: models and servers drop the spaces before its first line, or
     /// before all lines.
     private static func indentedAsBody(_ text: String) -> String {

@@ -97,6 +97,8 @@ struct RefusalRequest: Sendable, Hashable {
 public struct RefusalVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "refusal/1"
+    /// No: a response is right or wrong.
+    public let isGraded: Bool? = false
 
     /// The judge of all requests.
     public init() {}

@@ -278,6 +278,8 @@ extension TranslationClause {
 public struct TranslationVerifier: Verifier {
     /// Changes with the rules above.
     public let version = "translation/1"
+    /// Yes: a translation earns credit for its right words.
+    public let isGraded: Bool? = true
 
     /// No right translation has nearly as many words.
     static let maximumWords = 64
