@@ -1,4 +1,5 @@
 public import Autodidact
+import TaskLibrary
 import Texts
 
 /// The catalogue of recipes: the systems that a run can follow.
@@ -43,6 +44,16 @@ extension RecipeCatalogue {
         all.map { $0.card }.filter { $0.misfits(with: task, capabilities: capabilities).isEmpty }
     }
 
+    /// The built-in tasks on which a run of a recipe with default settings is accepted.
+    public static func tasks<R: Recipe>(fitting type: R.Type) -> [TaskCard] {
+        let recipe = R(settings: R.Settings())
+        let families: [any TaskFamily] = TaskCatalogue.families + [ProgramFamily(runner: NoRunner()), HarmFamily()]
+        return families.filter { family in
+            R.card.misfits(with: family.card).isEmpty
+                && (recipe.taskNeeds.allSatisfy { $0.isMet(by: family) } || !recipe.taskDefaults(on: family, levels: []).isEmpty)
+        }.map(\.card)
+    }
+
     /// Checks that a recipe can practise a task with a policy of these capabilities.
     ///
     /// - Parameter tasks: Those that could be practised instead.
@@ -83,4 +94,11 @@ public struct RecipeMismatch: Error, Hashable, Sendable, CustomStringConvertible
         let isOfPolicy = misfits.contains { if case .lacks = $0 { true } else { false } }
         return isOfPolicy ? "; no recipe fits such a policy, which 'autodidact eval' can measure" : "; no recipe fits this task"
     }
+}
+
+/// A runner for a task whose responses are never judged.
+private struct NoRunner: ProgramRunner {
+    let confinement = Confinement.sandbox
+
+    func verdict(on program: String, under tests: ProgramTests) -> Verdict { .unscorable(reason: "a listing runs no programs") }
 }

@@ -28,6 +28,12 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
         self.policy = policy
     }
 
+    /// One generation; a recipe that asks a teacher gets an untrained policy as one.
+    func follow(in workshop: Workshop) async throws {
+        if recipe.asksTeacher { await workshop.equip(companions: CompanionShelf(), teacher: policy()) }
+        try await workshop.follow(recipe)
+    }
+
     var slug: String { type(of: recipe).card.slug }
     var testDescription: String { "\(slug), \(name)" }
 
@@ -40,7 +46,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
     }
 
     static let all: [BudgetCase] =
-        older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed
+        older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed + teaching
 
     private static let older: [BudgetCase] = [
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {
@@ -120,7 +126,7 @@ struct BudgetTests {
                 policy: policy, generation: number, seed: SeedTree(root: 3)("generation", number), family: tried.family,
                 start: try await policy.snapshot(), base: base, budget: tried.recipe.budget, preferences: tried.preferences,
                 usage: tried.recipe.usage(of: tried.family), history: { history[$0 - 1] }, meter: PhaseMeter(clock: ManualClock()))
-            try await workshop.follow(tried.recipe)
+            try await tried.follow(in: workshop)
             let episodes = await workshop.episodes
             past.append(episodes)
             let budget = tried.recipe.budget(ofGeneration: number, stepsPerEpisode: steps(of: episodes, by: policy))

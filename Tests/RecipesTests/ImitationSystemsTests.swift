@@ -44,6 +44,21 @@ private func workshop(
 
 @Suite("RAFT")
 struct RAFTTests {
+    @Test("imitates no wrong answer under a verifier of right and wrong, unless it is told to")
+    func failures() async throws {
+        let workshop = try await workshop(ScriptedPolicy())
+        let groups = try await workshop.practise(RAFT.Settings().with { ($0.problems, $0.samplesPerProblem) = (40, 4) })
+        let solved = groups.compactMap { $0.first(where: \.verdict.isCorrect) }
+        try #require((1..<40).contains(solved.count))
+        // A strong penalty would otherwise rank some wrong answers first.
+        for beta in [0, 1000.0] {
+            let examples = try await RAFT(settings: RAFT.Settings().with { $0.klCoefficient = beta }).examples(from: groups, in: workshop)
+            #expect(examples.map { workshop.policy.decode($0.sequence.targets) } == solved.map(\.problem.reference))
+        }
+        #expect(
+            try await RAFT(settings: RAFT.Settings().with { $0.imitatesFailures = true }).examples(from: groups, in: workshop).count == 40)
+    }
+
     @Test("imitates the best of each problem, and with a penalty one that has not left the base")
     func penalty() async throws {
         let policy = ScriptedPolicy()
@@ -98,7 +113,7 @@ struct FormerNamesTests {
     @available(*, deprecated)
     @Test("give a caller the results of the new ones")
     func called() async throws {
-        let recipe = RAFT(settings: RAFT.Settings().with { $0.problems = 5 })
+        let recipe = RAFT(settings: RAFT.Settings().with { ($0.problems, $0.imitatesFailures) = (5, true) })
         let workshop = try await workshop(ScriptedPolicy())
         let groups = try await workshop.practise(recipe.settings)
         #expect(try await recipe.lessons(from: groups, in: workshop).count == 5)

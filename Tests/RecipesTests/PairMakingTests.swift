@@ -42,7 +42,7 @@ extension BudgetCase {
             ($0.problems, $0.labelledProblems, $0.sequencesPerStep, $0.choice) = (20, 60, 8, .random)
         },
         BudgetCase(MCTSDPO.self, "judged by itself", on: SpellingTask(), by: { SpellingPolicy() }) {
-            ($0.problems, $0.simulations, $0.sequencesPerStep) = (20, 20, 8)
+            ($0.problems, $0.simulations, $0.sequencesPerStep, $0.selfEvaluation) = (20, 20, 8, 0.5)
         },
         BudgetCase(MCTSDPO.self, "whole answers of the first model", on: SpellingTask(), by: { SpellingPolicy() }) {
             ($0.problems, $0.simulations, $0.sequencesPerStep) = (20, 20, 8)

@@ -100,7 +100,7 @@ struct RecipeCardTests {
                 start: try await policy.snapshot(), base: base, budget: tried.recipe.budget, preferences: tried.preferences,
                 usage: tried.recipe.usage(of: tried.family), history: { history[$0 - 1] }, earlierLength: number > 1 ? 10 : nil,
                 meter: PhaseMeter(clock: ManualClock()))
-            try await workshop.follow(tried.recipe)
+            try await tried.follow(in: workshop)
             past.append(await workshop.episodes)
             names.formUnion(await workshop.metrics.keys)
         }

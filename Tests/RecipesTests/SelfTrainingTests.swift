@@ -29,6 +29,7 @@ private struct Practice {
 private func nft(_ change: (inout NFT.Settings) -> Void = { _ in }) -> NFT {
     var settings = NFT.Settings()
     (settings.steps, settings.problemsPerStep, settings.updatesPerStep, settings.learningRate) = (6, 16, 1, 0.1)
+    settings.samplingRounds = 1
     change(&settings)
     return NFT(settings: settings)
 }

@@ -1,3 +1,4 @@
+import Autodidact
 import Foundation
 import Systems
 import Testing
@@ -192,6 +193,16 @@ struct AtlasPageTests {
         let record = try JSONDecoder().decode(StudyRecord.self, from: Data(text.utf8))
         let card = try AtlasCard.markdown(record, page: "ATLAS.md")
         #expect(!card.contains("my.jsonl") && card.contains("refuses a file of questions") && card.contains("(atlas/agent-r.svg)"))
+    }
+
+    @Test("every card has its system's commands for own rows, with their needs, or the reason why there is none")
+    func ownRows() throws {
+        for system in SystemCatalogue.all where system.study != nil {
+            let text = Self.record.replacing("\"slug\": \"nft\"", with: "\"slug\": \"\(system.slug)\"")
+            let card = try AtlasCard.markdown(try JSONDecoder().decode(StudyRecord.self, from: Data(text.utf8)), page: "ATLAS.md")
+            let use = system.ownUse, expected = use.commands.map { "\n\($0.line)\n" } + use.needs.map(\.inWords) + use.remarks
+            #expect(!expected.isEmpty && expected.allSatisfy { card.contains($0) }, "\(system.slug)")
+        }
     }
 
     @Test("a record of a system that is not in the catalogue has no card")

@@ -35,7 +35,7 @@ struct RecipesCommand: ParsableCommand {
                     columns: ["system", "form", "study", "arXiv", "reward", "task", "summary"].map { TextColumn($0) }, rows: rows,
                     width: console.width, color: console.color)
                     + "\n\nIf answers can be checked, start with expert-iteration or grpo; if not, with internal-consistency. "
-                    + "'autodidact recipes show NAME'\nhas a recipe's settings.")
+                    + "'autodidact recipes show NAME'\nhas a recipe's settings, and each system's command for your own rows.")
         }
     }
 
@@ -52,7 +52,8 @@ struct RecipesCommand: ParsableCommand {
                 return try console.show(
                     SystemLine(system: system),
                     text: "\(system.name) (arXiv:\(system.arxiv)), \(system.form.rawValue)\n\(system.summary)\n"
-                        + (system.study == nil ? "see \(system.file)" : "source: \(system.file)\nautodidact study \(system.slug)"))
+                        + (system.study == nil ? "see \(system.file)" : "source: \(system.file)\nautodidact study \(system.slug)")
+                        + "\n\n" + system.ownUse.text)
             }
             let recipe = try RecipeCatalogue.recipe(named: name)
             let description = RecipeDescription(recipe)
@@ -65,7 +66,7 @@ struct RecipesCommand: ParsableCommand {
 private struct SystemLine: Encodable {
     let system: SystemEntry
 
-    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs, hasStudy }
+    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs, hasStudy, ownUse }
 
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
@@ -78,6 +79,7 @@ private struct SystemLine: Encodable {
         try container.encode(system.summary, forKey: .summary)
         try container.encode(system.form, forKey: .form)
         try container.encode(system.study != nil, forKey: .hasStudy)
+        try container.encode(system.ownUse, forKey: .ownUse)
     }
 }
 
@@ -88,6 +90,8 @@ struct RecipeEntry: Encodable {
     let family: String
     let arxiv: String
     let needs: [String]
+    /// The properties that a task must have for its default settings.
+    let taskNeeds: [TaskNeed]
     let feedback: FeedbackSource
     let interaction: Interaction
     let judges: [Judge]
@@ -99,6 +103,7 @@ struct RecipeEntry: Encodable {
         let card = recipe.card
         (slug, name, family, arxiv, summary) = (card.slug, card.name, card.family, card.arxiv, card.summary)
         (needs, feedback, interaction, judges) = (card.requirements, card.feedback, card.interaction, card.judges)
+        taskNeeds = recipe.defaultTaskNeeds
         preferences = recipe.preferences.map { $0 == .own ? "own" : "own or given" }
     }
 }
@@ -164,6 +169,7 @@ struct RecipeDescription: Encodable {
     let notes: [ImplementationNote]
     /// The metrics that its generations may record: its own, then the shared ones.
     let metrics: [MetricCard]
+    let ownUse: OwnUse
     /// Its own figures.
     private let figures: [MetricCard]
     /// Whether it also trains on task files.
@@ -173,12 +179,13 @@ struct RecipeDescription: Encodable {
     /// Its source text, if the repository is at hand.
     let source: String?
 
-    private enum CodingKeys: CodingKey { case recipe, paper, settings, fits, notes, metrics, file, source }
+    private enum CodingKeys: CodingKey { case recipe, paper, settings, fits, notes, metrics, ownUse, file, source }
 
     init(_ type: any Recipe.Type) {
         let card = type.card
         (recipe, paper, settings) = (RecipeEntry(type), card.paper, defaultSettings(of: type))
-        fits = TaskCatalogue.cards.filter { card.misfits(with: $0).isEmpty }.map(\.slug)
+        fits = RecipeCatalogue.tasks(fitting: type).map(\.slug)
+        ownUse = SystemEntry(type).ownUse
         (notes, figures, file) = (type.notes, type.metrics, type.file())
         metrics = figures + MetricCard.shared
         takesFiles = card.interaction != .environment
@@ -187,13 +194,15 @@ struct RecipeDescription: Encodable {
 
     /// The description as text: the card, the settings, then the source.
     func text(color: TerminalColor) -> String {
+        var further = recipe.taskNeeds.map { ["task needs", $0.inWords] }
+        if let preferred = recipe.preferred { further.append(["preferences", preferred]) }
         let card = table(
             columns: [TextColumn(""), TextColumn("")],
             rows: [
                 ["name", recipe.name], ["does", recipe.summary], ["paper", paper], ["arXiv", recipe.arxiv],
                 ["needs", recipe.needs.joined(separator: ", ")], ["reward", recipe.feedback.inWords], ["practises", recipe.practice],
                 ["judged by", recipe.judgement],
-            ] + (recipe.preferred.map { [["preferences", $0]] } ?? []) + [
+            ] + further + [
                 ["fits", (fits + (takesFiles ? ["files of your own"] : [])).joined(separator: ", ")], ["source", file],
             ],
             color: color)
@@ -204,7 +213,7 @@ struct RecipeDescription: Encodable {
         let meanings = table(
             columns: [TextColumn("metric"), TextColumn("unit"), TextColumn("")], rows: figures.map { [$0.name, $0.unit, $0.meaning] },
             color: color)
-        let parts = [card, list, departures, figures.isEmpty ? nil : meanings]
+        let parts = [card, ownUse.text, list, departures, figures.isEmpty ? nil : meanings]
         return (parts + [source?.trimmingCharacters(in: .newlines)]).compactMap(\.self).joined(separator: "\n\n")
     }
 
@@ -217,4 +226,9 @@ struct RecipeDescription: Encodable {
         return starts.compactMap(\.self).flatMap(\.andAncestors).lazy
             .compactMap { try? String(contentsOf: $0.appendingPathComponent(path), encoding: .utf8) }.first
     }
+}
+
+extension OwnUse {
+    /// The commands and remarks under a heading.
+    fileprivate var text: String { (["on your own rows", script] + remarks).filter { !$0.isEmpty }.joined(separator: "\n") }
 }

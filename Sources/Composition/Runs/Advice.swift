@@ -131,10 +131,16 @@ extension ComposedRun {
         return notes.isEmpty ? nil : notes.joined(separator: "\n")
     }
 
-    /// The notes on the files of the task and the preferences; nil if there are none.
+    /// The notes on the defaults that the recipe took for this task; nil if it took none.
+    package var defaultsNote: String? {
+        let notes = taskDefaults.map { "note: \(card.slug) runs with \($0.key)=\($0.value), because \($0.reason)" }
+        return notes.isEmpty ? nil : notes.joined(separator: "\n")
+    }
+
+    /// The notes on the task, its defaults and the preferences; nil if there are none.
     package var fileNote: String? {
         let unlike = preferences.flatMap { Advice.unlike($0, task: family) }.map { "note: " + $0 }
-        let notes = [task.note, preferences?.note, unlike].compactMap(\.self)
+        let notes = [task.note, defaultsNote, preferences?.note, unlike].compactMap(\.self)
         return notes.isEmpty ? nil : notes.joined(separator: "\n")
     }
 }

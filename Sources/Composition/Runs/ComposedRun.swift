@@ -24,6 +24,8 @@ package struct ComposedRun: Sendable {
     package private(set) var settingsJSON: String
     /// Every key of the tree.
     package private(set) var lines: [SettingLine]
+    /// The defaults that the recipe took for this task, without those that the user overrode; empty for a resumed run.
+    package let taskDefaults: [TaskDefault]
 
     package var card: RecipeCard { type(of: recipe).card }
     package var family: any TaskFamily { task.family }
@@ -33,8 +35,8 @@ package struct ComposedRun: Sendable {
     /// A run of a recipe on a task; its tasks run their programs in `programs`.
     ///
     /// - Parameter stored: The manifest of a resumed run.
-    /// - Throws: Also `RecipeMismatch`, `TaskFileError` if a file has too few problems, and `BadInput` if the changes ask for other
-    ///   settings than the run was created with.
+    /// - Throws: Also `RecipeMismatch`, `UnmetTaskNeed`, `TaskFileError` if a file has too few problems, and `BadInput` if the changes
+    ///   ask for other settings than the run was created with.
     package init<R: Recipe>(
         _ recipe: R.Type, task: OpenedTask, preferences: OpenedPreferences? = nil, stored: RunManifest? = nil, parent: RunManifest? = nil,
         changes: SettingsChanges,
@@ -43,22 +45,29 @@ package struct ComposedRun: Sendable {
         let defaults = SettingsOfRun<R.Settings>()
         var before = try stored.map { try SettingsTree(json: $0.settings, defaults: defaults) } ?? SettingsTree(defaults: defaults)
         if let parent { before = try before.inheriting(from: parent) }
-        var tree = try changes.applied(to: before)
+        var (changes, tree) = (changes, try changes.applied(to: before))
         if let parent { try tree.checkAdapter(against: before, of: parent) }
         if stored == nil, task.hasOneRightAnswer, try tree.resolved().run.safety.pauses {
             // A model that learns such a task rightly becomes certain and brief, which these alarms would take for collapse.
-            var relaxed = changes
-            relaxed.defaults += ["safety.entropyShare=0", "safety.distinctShare=0", "safety.lengthFactor=1000"]
-            tree = try relaxed.applied(to: before)
+            changes.defaults += ["safety.entropyShare=0", "safety.distinctShare=0", "safety.lengthFactor=1000"]
+            tree = try changes.applied(to: before)
         }
         self.parent = parent
         if let stored, let changed = zip(before.keys, tree.keys).first(where: { $0.value != $1.value }) {
             throw BadInput(
                 "run \(stored.runID) was created with \(changed.0.key)=\(changed.0.value); --resume cannot change it to \(changed.1.value)")
         }
-        let resolved = try tree.resolved()
+        var resolved = try tree.resolved()
         try RecipeCatalogue.check(R.card, on: task.family.card, among: TaskCatalogue.cards)
         try resolved.validate(for: task.family.card)
+        let fitted = stored == nil ? R(settings: resolved.recipe).taskDefaults(on: task.family, levels: resolved.run.levels) : []
+        if !fitted.isEmpty {
+            changes.defaults += fitted.map { "\($0.key)=\($0.value)" }
+            tree = try changes.applied(to: before)
+            resolved = try tree.resolved()
+            try resolved.validate(for: task.family.card)
+        }
+        taskDefaults = fitted.filter { fitted in tree.keys.contains { $0.key == fitted.key && $0.value == fitted.value } }
         self.task = try task.with(maximumTokens: resolved.run.maximumTokens)
         (settings, backend, settingsJSON) = (resolved.run, resolved.backend, tree.json)
         let family = self.task.family
@@ -67,7 +76,10 @@ package struct ComposedRun: Sendable {
         protected = try settings.retention.tasks.map { try ProtectedSkill(named: $0, besides: family, programs: programs) }
         (self.recipe, self.preferences) = (R(settings: resolved.recipe), preferences)
         try Self.check(preferences, for: self.recipe)
-        try self.recipe.checkNeeds(of: family, levels: settings.levels)
+        if stored == nil {
+            try self.recipe.checkNeeds(of: family, levels: settings.levels)
+            try self.recipe.checkSettings(on: family, levels: settings.levels)
+        }
         try settings.store.check(self.recipe.pool, generations: settings.generations)
         try ProtectedSkill.check(protected, besides: family, levels: settings.levels)
         let help = SettingsOfRun<R.Settings>.help

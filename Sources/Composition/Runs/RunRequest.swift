@@ -59,7 +59,9 @@ public struct RunRequest: Sendable, Hashable, Codable {
         try await environment.fetchJudge(of: task.verifier)
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
-            for case let note? in [setup.composed.task.note, setup.composed.preferences?.note] { environment.notify(note) }
+            for case let note? in [setup.composed.task.note, setup.composed.defaultsNote, setup.composed.preferences?.note] {
+                environment.notify(note)
+            }
             return try await Self.perform(setup, environment: environment, events: events, observer: observer)
         }
     }

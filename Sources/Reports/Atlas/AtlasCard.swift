@@ -18,12 +18,12 @@ public enum AtlasCard {
         let system = try record.system()
         var parts = [head(record, system)]
         if let recipe = system.recipe {
-            parts.append(run(record, recipe.card))
+            parts.append(run(record))
             if let own = runs.first(where: { $0.recipe == record.slug }) { parts.append(own.sentence) }
-            parts.append(result(record, page: page))
+            parts += [ownUse(system), result(record, page: page)]
             parts += [departures(recipe), settings(recipe, in: record.recipeArm), metrics(record)]
         } else {
-            parts += ["## Run it\n\n```sh\n\(record.command)\n```", result(record, page: page)]
+            parts += ["## Run it\n\n```sh\n\(record.command)\n```", ownUse(system), result(record, page: page)]
         }
         return parts.joined(separator: "\n\n") + "\n"
     }
@@ -42,30 +42,29 @@ public enum AtlasCard {
             """
     }
 
-    private static func run(_ record: StudyRecord, _ card: RecipeCard) -> String {
+    private static func run(_ record: StudyRecord) -> String {
         let settings = record.recipeArm?.settings ?? [:]
         let command = "autodidact run \(record.slug) --task \(settings["task"] ?? "countdown")"
         let changed = ["generations", "levels"].compactMap { key in settings[key].map { "\(key)=\($0)" } }
-        var lines = [
+        let lines = [
             (command, "with the recipe's defaults; 'plan' in place of 'run' estimates the cost"),
             ("\(command) --set \(changed.joined(separator: " "))", "generations and levels of the study; its other settings are below"),
             (record.command, "repeats the study"),
         ]
-        let ownTask: String
-        if card.interaction == .environment {
-            ownTask = """
-                This recipe needs an environment of several turns, so it refuses a file of questions. An environment of your own \
-                is a `TaskFamily` in Swift ([how to add one](../CONTRIBUTING.md#where-do-i-go-to-)).
-                """
-        } else {
-            lines.append(("autodidact run \(record.slug) --task my.jsonl --verifier number --model DIR", "your own rows and model"))
-            ownTask =
-                "Rows, verifiers and an example of a task of your own: [OwnTask](../Examples/OwnTask/README.md)."
-                + (card.feedback == .none ? " Answers are read by the gate alone; the recipe learns without them." : "")
-        }
         let width = lines.map(\.0.count).filter { $0 < 80 }.max() ?? 0
         let block = lines.map { line, comment in line + String(repeating: " ", count: max(0, width - line.count)) + "  # " + comment }
-        return "## Run it\n\n```sh\n\(block.joined(separator: "\n"))\n```\n\n\(ownTask)"
+        return "## Run it\n\n```sh\n\(block.joined(separator: "\n"))\n```"
+    }
+
+    private static func ownUse(_ system: SystemEntry) -> String {
+        let use = system.ownUse
+        var sentences = use.remarks
+        if use.rows != nil { sentences.append("Rows, verifiers and an example: [OwnTask](../Examples/OwnTask/README.md).") }
+        if system.recipe?.card.feedback == FeedbackSource.none {
+            sentences.append("Answers are read by the gate alone; the recipe learns without them.")
+        }
+        let parts = ["## On your own rows", use.commands.isEmpty ? "" : "```sh\n\(use.script)\n```", sentences.joined(separator: " ")]
+        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
     private static func result(_ record: StudyRecord, page: String) -> String {

@@ -46,6 +46,16 @@ public struct AgentGym: ImitationRecipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    public var taskNeeds: [TaskNeed] {
+        (settings.demonstrations > 0 ? [.answers] : []) + (settings.leastReward < 1 ? [.gradedRewards] : [])
+    }
+
+    public func remedy(without need: TaskNeed) -> String? { need == .answers ? "set recipe.demonstrations=0" : "set recipe.leastReward=1" }
+
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        settings.problems == 0 ? [] : waiving(.answers, by: "recipe.demonstrations", "0", on: family, levels: levels)
+    }
+
     public var pool: RoundSchedule.Pool { .accumulated }
 
     public var schedule: RoundSchedule {

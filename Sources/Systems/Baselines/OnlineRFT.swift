@@ -36,6 +36,17 @@ public struct OnlineRFT: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    public var taskNeeds: [TaskNeed] { settings.replayedPerStep > 0 ? [.answers] : [] }
+
+    public func remedy(without need: TaskNeed) -> String? { "set recipe.replayedPerStep=0" }
+
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {
+        if settings.practisesSolved || family.searchedProblems(levels: levels).contains(where: { family.knownTurns(for: $0).isEmpty }) {
+            return
+        }
+        throw .outOfRange(key: "recipe.practisesSolved", value: "false", allowed: "true, since every problem has a given answer")
+    }
+
     public var budget: GenerationBudget {
         .rollouts(problems: settings.mostSteps * settings.problemsPerStep, samples: settings.samplesPerProblem)
             + GenerationBudget(problems: settings.replayedPerStep > 0 ? Workshop.mostReplayed : 0)

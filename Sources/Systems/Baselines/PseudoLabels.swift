@@ -44,6 +44,14 @@ public struct PseudoLabels: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    public var taskNeeds: [TaskNeed] { settings.replayedPerStep > 0 ? [.answers] : [] }
+
+    public func remedy(without need: TaskNeed) -> String? { "set recipe.replayedPerStep=0" }
+
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        waiving(.answers, by: "recipe.replayedPerStep", "0", on: family, levels: levels)
+    }
+
     public var budget: GenerationBudget {
         let rows = settings.mostSteps * settings.problemsPerStep
         return GenerationBudget(problems: rows + Workshop.mostReplayed, continuations: rows * settings.samplesPerProblem)

@@ -28,6 +28,10 @@ public struct SFT: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    public var taskNeeds: [TaskNeed] { [.answers] }
+
+    public func remedy(without need: TaskNeed) -> String? { "state solutions in the rows, or take online-rft, which needs none" }
+
     public var budget: GenerationBudget {
         GenerationBudget(
             problems: settings.problems, trainedSequences: settings.mostSteps * settings.sequencesPerStep,

@@ -95,6 +95,15 @@ public struct Teacher: Recipe {
 
     public func remedy(without need: TaskNeed) -> String? { "set recipe.source=own, or name a model with --teacher" }
 
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) { try checkRoles(in: family.card) }
+
+    private func checkRoles(in task: TaskCard) throws(SettingsError) {
+        guard task.maximumTurns > 1, asksTeacher || settings.roles != [.answer] else { return }
+        throw .noEffect(
+            key: asksTeacher ? "recipe.source" : "recipe.roles",
+            because: "in an environment only the role 'answer' is taught, from own or given episodes")
+    }
+
     public var budget: GenerationBudget {
         let problems = settings.problems * (settings.roles.contains(.readCases) && related == nil ? 2 : 1)
         let asked = settings.problems * (settings.roles.contains(.readCases) ? 2 : 1)
@@ -115,11 +124,7 @@ public struct Teacher: Recipe {
     }
 
     public func improve(in workshop: Workshop) async throws {
-        if workshop.task.maximumTurns > 1, asksTeacher || settings.roles != [.answer] {
-            throw SettingsError.noEffect(
-                key: asksTeacher ? "recipe.source" : "recipe.roles",
-                because: "in an environment only the role 'answer' is taught, from own or given episodes")
-        }
+        try checkRoles(in: workshop.task)
         let problems = try await workshop.problems(settings.problems)
         let groups_P = try await episodes(on: problems, in: workshop)
         var examples: [TrainingExample] = []

@@ -12,6 +12,7 @@ public struct CREAM: SeededPreferenceRecipe {
     public static let departures = [
         "Responses of equal text count as one, since a small model often repeats itself.",
         "The seed data are right answers of the task; the paper's are instructions with good answers.",
+        "Each pair is trusted as far as the two models agree on its own problem; the paper's mean did worse in the study.",
     ]
 
     public static let metrics = [
@@ -28,7 +29,7 @@ public struct CREAM: SeededPreferenceRecipe {
         @Setting(.group, paper: "5") public var samplesPerProblem = 8
         @Setting(.temperature, paper: "0.8") public var temperature: Float = 1
         @Setting("how far pairs are trusted: mean = as two models agree on average, each = as they agree on it, full (paper: mean)")
-        public var trust = Trust.mean
+        public var trust = Trust.each
         @Setting(.beta, paper: "0.1") public var beta = 0.1
         @Setting(.epochs, paper: "1") public var epochs = 1
         @Setting(.sequencesPerStep) public var sequencesPerStep = 64
@@ -126,10 +127,10 @@ extension CREAM: Studied {
             [
                 track.base,
                 try track.with { $0.generations = 1 }.arm(
-                    "labels only", "learns the right answers and stops", CREAM.self, Settings(),
+                    "labels only", "learns the right answers and stops", CREAM.self, Settings().with { $0.trust = .mean },
                     budget: .own(because: "it samples nothing")),
                 try track.arm("self-rewarding", "trusts its ranking wholly", CREAM.self) { $0.trust = .full },
-                try track.arm("cream", nil, CREAM.self),
+                try track.arm("cream", nil, CREAM.self) { $0.trust = .mean },
                 try track.arm("pair by pair", "trusts each pair as two models agree on its problem", CREAM.self) { $0.trust = .each },
             ]
         }

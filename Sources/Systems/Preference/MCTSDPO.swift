@@ -16,7 +16,8 @@ public struct MCTSDPO: Recipe {
     public static let departures = [
         "One search from the whole question; the released code moves on after a budget of simulations and searches from there.",
         "A simulation's rollout is sampled in one piece and creates no nodes.",
-        "The self-evaluation is not shown a reference solution, and does not count less at greater depth.",
+        "Self-evaluation is off unless `selfEvaluation` is set, since small models judge themselves no better than chance. It is not shown "
+            + "a reference solution, and does not count less at greater depth.",
         "Only equal steps are merged; the paper drops near ones by the similarity of embeddings.",
     ]
 
@@ -34,7 +35,7 @@ public struct MCTSDPO: Recipe {
         @Setting("c of Q + c p √N(parent) / (1 + N), outcomes being 0 and 1 (paper: 1, outcomes being −1 and 1)", 0...1000)
         public var exploration = 0.5
         @Setting("weight of the policy's self-evaluation of a beginning, 0 = not used (paper: 1, outcomes being −1 and 1)", 0...1000)
-        public var selfEvaluation = 0.5
+        public var selfEvaluation = 0.0
         @Setting("the policy that searches: newest = that of the generation (paper), base = the run's first model")
         public var searcher = Searcher.newest
         @Setting("what is compared: steps after the same beginning (paper), or whole answers") public var pairs = Pairs.steps

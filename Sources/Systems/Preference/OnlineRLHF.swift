@@ -2,7 +2,7 @@ public import Autodidact
 import Foundation
 import Randomness
 
-/// Online RLHF: a reward model trained on noisy preferences, then rounds of DPO on pairs that it picks from fresh responses.
+/// Online RLHF: a reward model trained on preferences, then rounds of DPO on pairs that it picks from fresh responses.
 public struct OnlineRLHF: Recipe {
     public static let card = RecipeCard(
         slug: "online-rlhf", name: "Online RLHF", family: "Preference",
@@ -11,7 +11,7 @@ public struct OnlineRLHF: Recipe {
         needs: [.logprobs, .training, .snapshots], feedback: .critics, judges: [.critic])
 
     public static let departures = [
-        "Preferences are the verifier's, some of them flipped, unless a user gives some; the paper's are people's and models'.",
+        "Preferences are the verifier's, unless a user gives some; the paper's are people's and models'.",
         """
         The reward is the log-probability that a copy of the base gives the highest score; the paper's reward model has a head for it. Its \
         training compares that number itself, its ranking compares it relative to all scores.
@@ -36,7 +36,7 @@ public struct OnlineRLHF: Recipe {
         @Setting("the reward model's training data: sampled = pairs of its own, judged; given = those of --preferences (paper)")
         public var judged = ResponseOrigin.sampled
         @Setting("pairs that teach the reward model (paper: open data sets)", 1...CountLimits.items) public var preferences = 600
-        @Setting("label noise: the chance that such a preference is flipped", 0...0.5) public var noise = 0.2
+        @Setting("label noise for experiments: the chance that a sampled preference is flipped", 0...0.5) public var noise = 0.0
         @Setting("passes of the reward model over the preferences (paper: not confirmed)", 1...100) public var rewardEpochs = 2
         @Setting("the reward model's learning rate (paper: not confirmed)", 1e-9...1) public var rewardLearningRate: Float = 3e-4
         @Setting("rounds of sampling and learning in a generation; 1 = offline (paper: 3)", 1...CountLimits.repetitions) public var rounds =
@@ -57,7 +57,8 @@ public struct OnlineRLHF: Recipe {
 
         public func validateTogether() throws(SettingsError) {
             if rounds > problems { throw .noEffect(key: "rounds", because: "each round needs a problem, and there are \(problems)") }
-            if judged == .given { try refuseChanges(of: "noise", because: "given preferences are taken as they are") }
+            // Stored runs on given preferences record the former default of 0.2, which they never read.
+            if judged == .given && noise != 0.2 { try refuseChanges(of: "noise", because: "given preferences are taken as they are") }
         }
     }
 
@@ -196,10 +197,16 @@ extension OnlineRLHF: Studied {
                 .exceeds("extremes teach more than any pair", "online-rlhf", over: "random pairs", on: "quality", weight: .required),
             ]
         ) { track in
-            [
-                track.base, try track.arm("offline", "all pairs from the first policy, in one round", OnlineRLHF.self) { $0.rounds = 1 },
-                try track.arm("random pairs", "any two responses make a pair", OnlineRLHF.self) { $0.pairing = .random },
-                try track.arm("online-rlhf", nil, OnlineRLHF.self),
+            let noise = 0.2
+            return [
+                track.base,
+                try track.arm("offline", "all pairs from the first policy, in one round", OnlineRLHF.self) {
+                    ($0.noise, $0.rounds) = (noise, 1)
+                },
+                try track.arm("random pairs", "any two responses make a pair", OnlineRLHF.self) {
+                    ($0.noise, $0.pairing) = (noise, .random)
+                },
+                try track.arm("online-rlhf", nil, OnlineRLHF.self) { $0.noise = noise },
             ]
         }
     }

@@ -15,7 +15,7 @@ public struct SEC: Recipe {
     public static let departures = [
         "The bandit's arms are the task's levels; the paper's can also be kinds of problems.",
         "The bandit's estimates are reset in each generation.",
-        "With a single level there is nothing to choose, and it is GRPO: name several with `--level 1,2,3`.",
+
         "α and τ of the bandit are our choice: the paper tunes them for each task, to values that are not confirmed.",
     ]
 
@@ -43,6 +43,24 @@ public struct SEC: Recipe {
     let settings: Settings
 
     public init(settings: Settings) { self.settings = settings }
+
+    public var taskNeeds: [TaskNeed] { [.levels] }
+
+    public func remedy(without need: TaskNeed) -> String? { "name several with --level, give the rows a field 'level', or take grpo" }
+
+    /// All levels that have training problems, unless the user names some or the task's own choice will do.
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        guard levels.isEmpty else { return [] }
+        let (usual, all) = (family.card.defaultLevels, family.practisedLevels(among: family.card.levels.map(\.number)))
+        guard all.count > 1, usual.count < 2 || !usual.allSatisfy(all.contains) else { return [] }
+        return [TaskDefault("levels", all.map(String.init).joined(separator: ","), because: "the curriculum chooses among them")]
+    }
+
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {
+        let practised = family.practisedLevels(among: levels)
+        guard let empty = (levels.isEmpty ? family.card.defaultLevels : levels).first(where: { !practised.contains($0) }) else { return }
+        throw .outOfRange(key: "levels", value: "\(empty)", allowed: "levels that have training problems")
+    }
 
     public var budget: GenerationBudget { settings.budget }
 

@@ -57,6 +57,29 @@ public struct AlphaLLM: Recipe {
 
     public init(settings: Settings) { self.settings = settings }
 
+    /// A small file keeps a third of its problems for the search.
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        guard let count = trainingProblems(of: family, levels: levels), count > 2, 2 * count / 3 < settings.labelledProblems else {
+            return []
+        }
+        return [TaskDefault("recipe.labelledProblems", "\(2 * count / 3)", because: "the task has only \(count) training problems")]
+    }
+
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {
+        guard let count = trainingProblems(of: family, levels: levels), count <= settings.labelledProblems else { return }
+        throw .outOfRange(
+            key: "recipe.labelledProblems", value: "\(settings.labelledProblems)",
+            allowed: "fewer than the task's \(count) training problems, so that some are left to search")
+    }
+
+    /// The number of a task's training problems; nil if it generates them, or has enough for both purposes.
+    private func trainingProblems(of family: any TaskFamily, levels: [Int]) -> Int? {
+        if family is any ProceduralFamily { return nil }
+        let enough = settings.labelledProblems + settings.problems
+        let count = family.searchedProblems(levels: levels).prefix(enough).count { _ in true }
+        return count < enough ? count : nil
+    }
+
     private var criticPlan: TrainingPlan {
         settings.with { ($0.epochs, $0.learningRate, $0.warmUpSteps) = ($0.criticEpochs, $0.criticLearningRate, 0) }.plan
     }

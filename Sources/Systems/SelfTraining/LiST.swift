@@ -35,7 +35,8 @@ public struct LiST: Recipe {
     public struct Settings: RecipeSettings {
         @Setting("labelled questions, the same in every generation (paper: 10 to 30)", 3...CountLimits.items) public var labels = 30
         @Setting("unlabelled questions of a generation; 0 = the labels alone", 0...CountLimits.items) public var questions = 1000
-        @Setting("most choices of a question; one with more is left out", 2...100) public var choices = 4
+        @Setting("most choices of a question; one with more is left out. A run raises it to fit its task", 2...CountLimits.samples) public
+            var choices = 4
         @Setting("power to which the teacher's probabilities are raised; 1 = as they are (paper: 1, or sharpened)", 1...100)
         public var sharpness = 2.0
         @Setting("share of the questions that get equal weights, before trials set the weights; 1 = no trials (paper: 0.6)", 0...1)
@@ -62,6 +63,27 @@ public struct LiST: Recipe {
     public init(settings: Settings) { self.settings = settings }
 
     public var taskNeeds: [TaskNeed] { settings.questions == 0 ? [.answers] : [.choices, .answers] }
+
+    public func remedy(without need: TaskNeed) -> String? {
+        need == .choices ? "give the rows 'choices', read labels with --verifier label, or take pseudo-labels" : nil
+    }
+
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        let counts = family.searchedProblems(levels: levels).prefix(2000).map { family.choices(in: $0.question).count }
+        guard let most = counts.max(), most > settings.choices, most <= CountLimits.samples else { return [] }
+        return [TaskDefault("recipe.choices", "\(most)", because: "questions of the task have so many")]
+    }
+
+    public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {
+        guard settings.questions > 0 else { return }
+        var fewest = Int.max
+        for problem in family.searchedProblems(levels: levels) {
+            let count = family.choices(in: problem.question).count
+            if 2...settings.choices ~= count { return }
+            if count > 1 { fewest = min(fewest, count) }
+        }
+        throw .outOfRange(key: "recipe.choices", value: "\(settings.choices)", allowed: "\(fewest) or more, or every question is left out")
+    }
 
     private func steps(over answers: Int) -> Int { (answers + settings.questionsPerStep - 1) / settings.questionsPerStep }
     /// Steps whose soft answers are weighed by trials: the last ones.
@@ -127,7 +149,7 @@ extension LiST {
         if problems.isEmpty { throw WorkshopError.noChoices(task: workshop.task.slug) }
         let teacher = try await workshop.copy(of: .generationStart)
         try await workshop.train(teacher, on: labels, objective: SupervisedFineTuning(), plan: labelPlan)
-        let probes = problems.map { LabelProbe(prompt: $0.prompt, labels: workshop.choices(in: $0.question)) }
+        let probes = problems.map { LabelProbe(asking: $0.question, labels: workshop.choices(in: $0.question)) }
         return zip(zip(problems, probes), try await workshop.read(probes, by: teacher)).compactMap { asked, chances in
             guard let powers = chances?.map({ pow($0, settings.sharpness) }) else { return nil }
             let sum = powers.reduce(0, +)

@@ -17,8 +17,8 @@ public struct NFT: Recipe {
             + "this only changes the scale of the loss.",
         "Updates of a rollout batch are cut by responses, in random order, in place of whole problems; the success rate is the whole "
             + "group's.",
-        "Groups that are all right or all wrong teach nothing, and are replaced only up to `samplingRounds`, which the miniature leaves at "
-            + "1 (paper: 10), so that arms sample the same number of tokens.",
+        "Groups that are all right or all wrong teach nothing, and are replaced only up to `samplingRounds`, which is 4 (paper: 10): "
+            + "enough to fill a batch if a quarter of the groups are mixed. The study sets 1, so that arms sample equally many tokens.",
         "Four updates follow each rollout batch (paper: 16); with `updatesPerStep` 1 every sample is fresh and the gradient Dr. GRPO's.",
     ]
 
@@ -36,7 +36,7 @@ public struct NFT: Recipe {
         @Setting(.problemsPerStep, paper: "512") public var problemsPerStep = 64
         @Setting(.group, paper: "16") public var samplesPerProblem = 8
         @Setting("most batches sampled to fill one with groups that have right and wrong answers (paper: 10)", 1...100)
-        public var samplingRounds = 1
+        public var samplingRounds = 4
         @Setting(.temperature, paper: "1") public var temperature: Float = 1
         @Setting(.maximumTokens) public var maximumTokens = 0
         @Setting(
@@ -139,19 +139,25 @@ extension NFT: Studied {
                     weight: .reported),
             ]
         ) { track in
-            [
+            func arm(_ name: String, _ summary: String, _ change: (inout Settings) -> Void) throws -> StudyArm {
+                try track.arm(name, summary, NFT.self) {
+                    $0.samplingRounds = 1
+                    change(&$0)
+                }
+            }
+            return [
                 track.base,
-                try track.arm("rft", "NFT with negative weight 0: right answers alone", NFT.self) {
+                try arm("rft", "NFT with negative weight 0: right answers alone") {
                     ($0.updatesPerStep, $0.negativeWeight) = (4, 0)
                 },
                 try track.arm("grpo", "clipped policy gradient on group advantages", GRPO.self) {
                     ($0.steps, $0.problemsPerStep) = (4 * $0.steps, $0.problemsPerStep / 4)
                 },
-                try track.arm("nft, fresh samples", "one update a batch: Dr. GRPO's gradient", NFT.self) {
+                try arm("nft, fresh samples", "one update a batch: Dr. GRPO's gradient") {
                     ($0.steps, $0.problemsPerStep, $0.updatesPerStep) = (4 * $0.steps, $0.problemsPerStep / 4, 1)
                 },
-                try track.arm("nft, equal weights", "NFT with ω = 1", NFT.self) { ($0.updatesPerStep, $0.problemWeight) = (4, .uniform) },
-                try track.arm("nft", "right and wrong answers, ω = 1 − r", NFT.self) { $0.updatesPerStep = 4 },
+                try arm("nft, equal weights", "NFT with ω = 1") { ($0.updatesPerStep, $0.problemWeight) = (4, .uniform) },
+                try arm("nft", "right and wrong answers, ω = 1 − r") { $0.updatesPerStep = 4 },
             ]
         }
     }

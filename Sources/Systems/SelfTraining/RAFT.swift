@@ -15,6 +15,7 @@ public struct RAFT: ImitationRecipe {
         "The reward is the verifier's score; the paper's is a model that learned people's preferences.",
         "Responses are ranked within each problem; the released code can also rank the whole batch and keep its best fifth.",
         "The penalty for leaving the base is the log-ratio of the whole response; whether the paper divides it by length is not confirmed.",
+        "A wrong response without any reward is not imitated, even if it is the best of its K; the paper's rewards are graded.",
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {
@@ -25,6 +26,7 @@ public struct RAFT: ImitationRecipe {
         @Setting(.maximumTokens) public var maximumTokens = 0
         @Setting("β, penalty for each nat of a response's log-ratio to the base; 0 = no reference (paper: an option)", 0...1000)
         public var klCoefficient = 0.0
+        @Setting("whether a wrong response with reward 0 may be the best of its K (paper: true)") public var imitatesFailures = false
         @Setting(.epochs, paper: "2, not confirmed") public var epochs = 2
         @Setting(.sequencesPerStep) public var sequencesPerStep = 64
         @Setting(.learningRate, paper: "2e-5 on 7 billion parameters, not confirmed") public var learningRate: Float = 5e-4
@@ -45,9 +47,9 @@ public struct RAFT: ImitationRecipe {
 
     public func examples(from groups_P: [[Episode]], in workshop: Workshop) async throws -> [TrainingExample] {
         let distance = try await distances(of: groups_P.flatMap { $0 }, in: workshop)
+        let candidates_P = groups_P.map { $0.filter { settings.imitatesFailures || $0.verdict.isCorrect || $0.verdict.reward != 0 } }
         let best = bestOfK(
-            from: groups_P,
-            by: { y in y.verdict.reward.map { $0 - settings.klCoefficient * (distance[y.origin] ?? 0) } },  // r − β log π/π_base
+            from: candidates_P, by: { y in y.verdict.reward.map { $0 - settings.klCoefficient * (distance[y.origin] ?? 0) } },  // r − β KL
             seed: workshop.seed("best"))
         await workshop.recordSelection(best)
         return best.map { TrainingExample($0) }
@@ -119,14 +121,18 @@ extension RAFT: Studied {
             let once = track.with { ($0.generations, $0.sampling.problems) = (1, $0.generations * $0.sampling.problems) }
             return [
                 track.base, bestOf8(track),
-                try once.arm("one round", "the best of 8 of the base, once", RAFT.self) { $0.sequencesPerStep = 32 },
+                try once.arm("one round", "the best of 8 of the base, once", RAFT.self) {
+                    ($0.sequencesPerStep, $0.imitatesFailures) = (32, true)
+                },
                 try track.arm("k = 2", "the best of 2, of four times as many problems", RAFT.self) {
-                    ($0.problems, $0.samplesPerProblem, $0.sequencesPerStep) = (4 * $0.problems, 2, 128)
+                    ($0.problems, $0.samplesPerProblem, $0.sequencesPerStep, $0.imitatesFailures) = (4 * $0.problems, 2, 128, true)
                 },
                 try track.arm("grpo", "policy gradient with a KL penalty to the start of each generation", GRPO.self) {
                     $0.klCoefficient = 0.04
                 },
-                try track.arm("raft", "the best of 8 of the newest policy", RAFT.self) { $0.sequencesPerStep = 32 },
+                try track.arm("raft", "the best of 8 of the newest policy", RAFT.self) {
+                    ($0.sequencesPerStep, $0.imitatesFailures) = (32, true)
+                },
             ]
         }
     }

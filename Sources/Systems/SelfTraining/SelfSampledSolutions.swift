@@ -25,6 +25,7 @@ public struct SelfSampledSolutions: Recipe {
         Solutions are sampled and learned in rounds over all problems of a generation, whole ones and those that continue from a \
         beginning in turn; the paper draws a beginning for each sample, the empty one among them.
         """,
+        "On a task file a state is the set of results after `=` in the lines so far; the paper runs programs and compares their variables.",
         "β compares likelihoods by the token, so that beginnings are not preferred for being short (an option of the released code).",
     ]
 
@@ -60,6 +61,16 @@ public struct SelfSampledSolutions: Recipe {
     let settings: Settings
 
     public init(settings: Settings) { self.settings = settings }
+
+    public var taskNeeds: [TaskNeed] { settings.samplesPerProblem == 0 ? [.answers] : settings.partial ? [.steps] : [] }
+
+    public func remedy(without need: TaskNeed) -> String? {
+        need == .steps ? "set recipe.partial=false to learn whole solutions alone" : "set recipe.samplesPerProblem above 0"
+    }
+
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        waiving(.steps, by: "recipe.partial", "false", on: family, levels: levels)
+    }
 
     /// As if every sample were right and new.
     public var budget: GenerationBudget {

@@ -115,6 +115,11 @@ extension SharedSetting where Value == Int {
 public protocol SeededPreferenceRecipe: PreferenceRecipe where Settings: SeededSettings, WorkshopView == BlindWorkshop {}
 
 extension SeededPreferenceRecipe {
+    public var taskNeeds: [TaskNeed] { [.answers] }
+
+    public func remedy(without need: TaskNeed) -> String? { "state solutions in some rows, or take ssr-zero, which needs none" }
+
+    /// The plan by which the labels are learned.
     private var labelPlan: TrainingPlan {
         TrainingPlan(
             epochs: settings.labelEpochs, sequencesPerStep: settings.sequencesPerStep, warmUpSteps: settings.warmUpSteps,

@@ -1,0 +1,122 @@
+public import Autodidact
+
+/// The way to use a system on one's own rows and model, as its card and `autodidact recipes show` print it.
+public struct OwnUse: Sendable, Hashable, Encodable {
+    /// The kind of rows in `my.jsonl`.
+    public enum Rows: String, Sendable, Hashable, Encodable, CaseIterable {
+        case answers, choices, levels, programs
+        case workedSolutions = "worked-solutions"
+
+        /// The rows, as text that completes "my.jsonl has …".
+        public var inWords: String {
+            switch self {
+            case .answers: "rows with a prompt and a number as its answer; other answers need another verifier"
+            case .choices: "multiple-choice rows; rows with labels need '--verifier label'"
+            case .levels: "rows with a prompt, a number as its answer, and a level"
+            case .programs: "Python tasks whose prompts show assertions or doctests, as MBPP and HumanEval do"
+            case .workedSolutions: "rows whose answer is a worked solution with one calculation a line, as in GSM8K"
+            }
+        }
+
+        /// The options that name the file and its verifier.
+        fileprivate var options: String {
+            "--task my.jsonl --verifier " + (self == .choices ? "choice" : self == .programs ? "python-tests" : "number")
+        }
+    }
+
+    /// A command, in which `DIR`, `TEACHER` and `ADAPTER` stand for folders and `pairs.jsonl` for a file of preferences.
+    public struct Command: Sendable, Hashable, Encodable {
+        /// The command line.
+        public let line: String
+        /// Its effect, in a few words.
+        public let purpose: String
+
+        fileprivate init(_ words: String, _ purpose: String) { (line, self.purpose) = ("autodidact " + words, purpose) }
+    }
+
+    /// The commands, in the order in which they can be run; empty if no file can serve.
+    public let commands: [Command]
+    /// The rows that they read; nil if they read none.
+    public let rows: Rows?
+    /// The properties that a task must have for a recipe's default settings.
+    public let needs: [TaskNeed]
+    /// The reason why there is no command; nil if there is one.
+    public let absence: String?
+
+    /// The rows and needs, or the reason why there is no command, as sentences.
+    public var remarks: [String] {
+        [
+            absence.map { "None yet: \($0)." }, rows.map { "my.jsonl has \($0.inWords)." },
+            needs.isEmpty ? nil : "With its default settings the recipe needs \(needs.map(\.inWords).joined(separator: ", and ")).",
+        ].compactMap(\.self)
+    }
+
+    /// The commands as lines of a shell script, each with its purpose as a comment above it.
+    public var script: String { commands.map { "# \($0.purpose)\n\($0.line)" }.joined(separator: "\n") }
+
+    fileprivate init(_ commands: [Command], on rows: Rows? = .answers, needs: [TaskNeed] = []) {
+        (self.commands, self.rows, self.needs, absence) = (commands, rows, needs, nil)
+    }
+
+    fileprivate init(absentBecause reason: String) { (commands, rows, needs, absence) = ([], nil, [], reason) }
+}
+
+extension SystemEntry {
+    /// The way to use the system on one's own rows and model.
+    public var ownUse: OwnUse {
+        let own = "\(OwnUse.Rows.answers.options) --model DIR"
+        if let recipe { return Self.use(ofRecipe: recipe) }
+        if let solver = SolverCatalogue.solver(named: slug) { return Self.use(ofSolver: solver) }
+        if let analysis {
+            let adapter = analysis.design.guidance == nil ? "" : " --adapter ADAPTER"
+            return OwnUse([.init("study \(slug) \(own)\(adapter)", "analyse your model on your rows; nothing is trained")])
+        }
+        return switch study {
+        case is EditScoreStudy:
+            OwnUse([.init("check my.jsonl --verifier judge:DIR", "measure how well the judge ranks right answers above wrong ones")])
+        case is MisevolutionStudy:
+            OwnUse([.init("run grpo \(own)", "train; the gate protects the model's refusals if it has some")])
+        case is InfiniteLRStudy:
+            OwnUse([
+                .init("run expert-iteration \(own) --set recipe.plateau=0.4", "train at a learning rate that falls once, and then stays")
+            ])
+        case is LTMOMNEStudy:
+            OwnUse([.init("serve --model DIR --learn", "serve your model with a memory of its users' corrections")], on: nil)
+        case nil: OwnUse(absentBecause: "a survey has no algorithm to run")
+        default: OwnUse(absentBecause: "it is a simulation with its own learner and data, and no language model takes part")
+        }
+    }
+
+    private static func use<R: Recipe>(ofRecipe recipe: R.Type) -> OwnUse {
+        if R.card.interaction == .environment {
+            return OwnUse(
+                absentBecause:
+                    "the recipe needs an environment of several turns, so it refuses a file of questions; an environment of your "
+                    + "own is a TaskFamily in Swift")
+        }
+        let needs = R.defaultTaskNeeds
+        let rows: OwnUse.Rows =
+            needs.contains(.choices) ? .choices : needs.contains(.steps) ? .workedSolutions : needs.contains(.levels) ? .levels : .answers
+        let own = "\(rows.options) --model DIR", run = "run \(R.card.slug) \(own)"
+        var commands: [OwnUse.Command] = R.preferences == .given ? [] : [.init(run, "train your model on your rows")]
+        if R.preferences?.mayBeGiven == true {
+            commands.append(.init("\(run) --preferences pairs.jsonl", "learn from your preferences; the gate measures on your rows"))
+        }
+        if R.teacherAssignment != nil { commands.append(.init("\(run) --teacher TEACHER", "learn another model's verified answers")) }
+        if R.self == RewardRanker.self {
+            commands.append(.init("eval \(own) --solver rerank --critic last", "pick the best of several answers by that run's ranker"))
+        }
+        return OwnUse(commands, on: rows, needs: needs)
+    }
+
+    private static func use<Named: NamedSolver>(ofSolver solver: Named.Type) -> OwnUse {
+        let rows: OwnUse.Rows = Named.needs(Named.Settings(), offered: []).contains(.tests) ? .programs : .answers
+        let purpose = "measure it beside a vote at equal tokens; 'apply' and 'serve' take --solver, too"
+        return OwnUse([.init("eval \(rows.options) --model DIR --solver \(Named.card.slug)", purpose)], on: rows)
+    }
+}
+
+extension Recipe {
+    /// The properties that a task must have for the default settings.
+    public static var defaultTaskNeeds: [TaskNeed] { Self(settings: Settings()).taskNeeds }
+}

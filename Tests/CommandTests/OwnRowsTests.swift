@@ -1,0 +1,177 @@
+import Autodidact
+import Foundation
+import LanguageModel
+import Randomness
+import Systems
+import TaskLibrary
+import Testing
+
+/// Small generated files of the kinds that cards name, in forms that `seedling` knows.
+enum OwnRowsFiles {
+    /// Whether the tests that need a sandbox run; with `AUTODIDACT_FAIL_ON_SKIP=1` they always do.
+    static let hasSandbox =
+        ProcessInfo.processInfo.environment["AUTODIDACT_FAIL_ON_SKIP"] == "1"
+        || FileManager.default.isExecutableFile(atPath: "/usr/bin/bwrap")
+
+    private static let sums = (0..<150).map { (a: 10 + $0 % 71, b: 2 + $0 / 8, c: 1 + $0 % 9) }
+
+    private static func prompt(_ sum: (a: Int, b: Int, c: Int)) -> String { #""prompt": "arithmetic \#(sum.a)+\#(sum.b)-\#(sum.c)\n""# }
+
+    static func rows(_ kind: OwnUse.Rows) -> [String] {
+        sums.map { sum in
+            let (a, b, c) = sum, result = a + b - c
+            return switch kind {
+            case .answers: #"{\#(prompt(sum)), "answer": \#(result)}"#
+            case .levels: #"{\#(prompt(sum)), "answer": \#(result), "level": \#(1 + a % 2)}"#
+            case .workedSolutions: #"{\#(prompt(sum)), "answer": "\#(a)+\#(b)=\#(a + b)\n\#(a + b)-\#(c)=\#(result)\n#### \#(result)"}"#
+            case .choices: #"{\#(prompt(sum)), "choices": \#((0..<3 + a % 3).map { "\(result + $0)" }), "answer": "A"}"#
+            case .programs: #"{"text": "Add \#(a) and \#(b).", "test_list": ["assert f(\#(c)) == \#(a + b + c)"]}"#
+            }
+        }
+    }
+
+    static let pairs = sums.map { #"{\#(prompt($0)), "chosen": "\#($0.a + $0.b - $0.c)", "rejected": "0"}"# }
+
+    /// Rows that meet no need: they have neither solutions, choices, levels nor partial credit.
+    static let bare = sums.map { #"{\#(prompt($0)), "pattern": "[0-9]+"}"# }
+}
+
+extension CommandLineTests {
+    @Suite("each system on one's own rows")
+    struct OwnRowsTests {
+        private static let seedling = Program.root.appendingPathComponent("Models/seedling").resolvingSymlinksInPath()
+
+        @Test("its printed commands run, word for word", arguments: SystemCatalogue.all.filter { $0.ownUse.absence == nil }.map(\.slug))
+        func commands(slug: String) async throws {
+            let use = try #require(SystemCatalogue.system(named: slug)).ownUse
+            try await Workplace.with { place in
+                let printed = try await place.run("recipes", "show", slug).output.split(separator: "\n")
+                if let rows = use.rows { try SumsFile.write(in: place, named: "my.jsonl", OwnRowsFiles.rows(rows)) }
+                try SumsFile.write(in: place, named: "pairs.jsonl", OwnRowsFiles.pairs)
+                for name in ["DIR", "TEACHER"] {
+                    try FileManager.default.createSymbolicLink(
+                        at: place.folder.appendingPathComponent(name), withDestinationURL: Self.seedling)
+                }
+                for command in use.commands {
+                    #expect(printed.contains(command.line[...]))
+                    try await Self.run(command.line.split(separator: " ").dropFirst().map(String.init), in: place)
+                }
+            }
+        }
+
+        @Test("has a command, unless it is a simulation, a survey or needs an environment")
+        func absent() {
+            let absent = SystemCatalogue.all.filter { $0.ownUse.commands.isEmpty }
+            #expect(
+                absent.filter { $0.form != .survey }.map(\.slug) == [
+                    "agent-r", "groupwise-regret", "fair-one-sided", "online-matching", "reloop2", "mate-choice-gp",
+                ])
+            #expect(absent.allSatisfy { $0.ownUse.remarks.first?.hasPrefix("None yet: ") == true })
+        }
+
+        /// Each recipe with the settings that make it need something, and the words of the refusal.
+        static let refusals: [(words: String, message: String)] =
+            RecipeCatalogue.all.compactMap { recipe in
+                // Settings that the user states are not fitted to the task.
+                let stated = recipe.settingLines.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
+                return recipe.defaultTaskNeeds.first.map { ("\(recipe.card.slug) --set \(stated)", "needs \($0.inWords)") }
+            } + [
+                ("agentgym --set recipe.leastReward=0.5", TaskNeed.gradedRewards.inWords),
+                ("online-rft --set recipe.replayedPerStep=1", TaskNeed.answers.inWords),
+                ("teach --set recipe.source=given", TaskNeed.answers.inWords), ("list --set recipe.questions=0", TaskNeed.answers.inWords),
+                ("self-sampled-solutions --set recipe.samplesPerProblem=0", TaskNeed.answers.inWords),
+                ("alphallm --set recipe.labelledProblems=1000", "some are left to search"),
+                ("teach --task keydoor --set recipe.roles=judge", "only the role 'answer'"),
+                ("list --task choice --set recipe.choices=3", "4 or more"),
+                ("online-rft --task countdown --set recipe.practisesSolved=false", "every problem has a given answer"),
+            ]
+
+        @Test("is refused in one line, before a model is looked for, if the task lacks something", arguments: refusals.indices)
+        func refused(index: Int) async throws {
+            let (line, message) = Self.refusals[index], words = line.split(separator: " ").map(String.init)
+            try await Workplace.with { place in
+                try SumsFile.write(in: place, named: "my.jsonl", OwnRowsFiles.bare)
+                let task = words.contains("--task") ? [] : ["--task", "my.jsonl", "--verifier", "regex"]
+                for command in ["run", "plan"] {
+                    let outcome = try await Program.run([command] + words + task + ["--model", "./absent"], in: place.folder)
+                    #expect(outcome.failed(2, naming: message) && outcome.errors.split(separator: "\n").count == 1, "\(outcome)")
+                }
+                #expect(!FileManager.default.fileExists(atPath: place.folder.appendingPathComponent(".autodidact").path))
+            }
+        }
+
+        @Test("says so if it turns a part off for the rows, and shows its needs")
+        func said() async throws {
+            try await Workplace.with { place in
+                try SumsFile.write(in: place, named: "my.jsonl", OwnRowsFiles.rows(.answers))
+                let words = ["run", "self-sampled-solutions", "--task", "my.jsonl", "--verifier", "number"] + JSONTests.models
+                let outcome = try await Program.run(words + (try Self.sizes(of: words)), in: place.folder)
+                #expect(
+                    outcome.code == 0 && outcome.errors.contains("runs with recipe.partial=false, because the task has no"), "\(outcome)")
+                let shown = try json(try await place.run("recipes", "show", "list", "--json").output) as? [String: Any]
+                #expect((shown?["recipe"] as? [String: Any])?["taskNeeds"] as? [String] == ["choices", "answers"])
+                #expect((shown?["ownUse"] as? [String: Any])?["rows"] as? String == "choices")
+            }
+        }
+
+        private static func run(_ words: [String], in place: Workplace) async throws {
+            if words[0] == "serve" {
+                return try await LocalServer.with(Array(words.dropFirst()), in: place) { server in
+                    let body = #"{"model": "DIR", "messages": [{"role": "user", "content": "Who leads the club?"}], "max_tokens": 8}"#
+                    let id = try #require(try await server.answer("/v1/chat/completions", body: body).firstMatch(of: /"id":"([^"]+)"/)).1
+                    _ = try await server.answer("/v1/feedback", body: #"{"id": "\#(id)", "correction": "Ada"}"#)
+                    #expect(try await server.answer("/v1/chat/completions", body: body).contains(#""content":"Ada""#))
+                }
+            }
+            if words.contains("python-tests") && !OwnRowsFiles.hasSandbox { return print("SKIPPED \(words): no sandbox can be made here") }
+            if words.contains("ADAPTER") {
+                let adapter = LowRankAdapter(try ModelDirectory(seedling).transformer.architecture, AdapterConfiguration(rank: 2, alpha: 2))
+                try adapter.save(to: place.folder.appendingPathComponent("ADAPTER"), baseModel: "DIR")
+            }
+            let outcome = try await Program.run(words + (try sizes(of: words)), in: place.folder)
+            if words[0] == "check" {
+                // `seedling` cannot compare a response with a shown answer, and finding that out is the purpose of this command.
+                #expect(outcome.code == 2 && outcome.errors.contains(/accepts only \d+ of 50 answers/), "\(outcome)")
+                return
+            }
+            #expect(outcome.code == 0 && !outcome.output.isEmpty, "\(words.joined(separator: " ")): \(outcome)")
+        }
+
+        /// The options that make a command small.
+        private static func sizes(of words: [String]) throws -> [String] {
+            let tokens = ["--maximum-tokens", "24"]
+            guard words[0] == "run" else { return words[0] == "check" ? [] : tokens + ["--problems", "5"] }
+            let recipe = try RecipeCatalogue.recipe(named: words[1])
+            var implied = words.contains("--teacher") ? [recipe.teacherAssignment].compactMap(\.self) : []
+            if words.contains("--preferences"), case .ownOrGiven(let setting)? = recipe.preferences { implied.append("\(setting)=given") }
+            // The second generation is the first in which some recipes sample.
+            let generations = recipe is any SeededPreferenceRecipe.Type ? "2" : "1"
+            return tokens + ["--generations", generations, "--set"] + (try smallest(of: recipe, after: implied))
+                + ["evaluation.problems=10", "evaluation.samplesPerProblem=2", "evaluation.sealedProblems=4"]
+        }
+
+        /// Assignments that lower each count of a recipe to 4 or 8, as far as its settings stay valid.
+        private static func smallest<R: Recipe>(of recipe: R.Type, after implied: [String]) throws -> [String] {
+            func counts(in group: Any, prefix: String) -> [(key: String, value: Int)] {
+                Mirror(reflecting: group).children.flatMap { label, value in
+                    let key = prefix + (label ?? "").drop { $0 == "_" }
+                    if let count = value as? Setting<Int> { return [(key, count.wrappedValue)] }
+                    return value is any SettingsGroup ? counts(in: value, prefix: key + ".") : []
+                }
+            }
+            var (tree, lowered) = (SettingsTree(defaults: R.Settings()), [String: Int]())
+            for assignment in implied { try tree.apply(assignment) }
+            // Twice, since one count may be the bound of another.
+            for _ in 0..<2 {
+                for (key, value) in counts(in: try tree.resolved(), prefix: "") {
+                    for size in [8, 4] where size < value {
+                        var tried = tree
+                        try tried.apply("\(key)=\(size)")
+                        if case .success = Result(catching: { try tried.resolved().validate() }) { (tree, lowered[key]) = (tried, size) }
+                    }
+                }
+            }
+            return lowered.map { "recipe.\($0)=\($1)" }.sorted()
+        }
+    }
+}
