@@ -14,7 +14,7 @@ extension ServeRequest {
         let task: OpenedTask?
         if let named = solverTask ?? learning.flatMap({ $0.task.name == nil ? nil : $0.task }) {
             task = try OpenedTask(named, programs: host).with(maximumTokens: named.maximumTokens ?? 0)
-        } else if let manifest = model.run, resolved.usesTask {
+        } else if let manifest = model.run, learning == nil || resolved.usesTask {
             task = try OpenedTask(of: manifest, movedTo: nil, programs: host)
         } else {
             task = nil

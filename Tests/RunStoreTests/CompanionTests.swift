@@ -86,6 +86,27 @@ struct CompanionTests {
         }
     }
 
+    @Test("a store of format 5 resumes with the companions that it holds")
+    func golden() async throws {
+        let golden = GoldenStoreTests.fixtures.appendingPathComponent("companions-5")
+        if !FileManager.default.fileExists(atPath: golden.path) {
+            Issue.record("\(golden.lastPathComponent) was missing and has been written; commit it")
+            let run = Self.ungated(Self.recipe(stoppingIn: 2))
+            await #expect(throws: Stop.self) {
+                try await run.loop(ScriptedPolicy(), try RunStore(folder: golden).ledger("run-1")).run(run.manifest)
+            }
+            try FileManager.default.removeItem(at: golden.appendingPathComponent("locks"))
+        }
+        try await withFolder { folder in
+            let copy = folder.appendingPathComponent("store")
+            try FileManager.default.copyItem(at: golden, to: copy)
+            let store = try RunStore(folder: copy)
+            #expect(try store.companions(of: "run-1").map(\.rating) == [.verdict, nil])
+            _ = try await Self.ungated(Self.recipe()).loop(ScriptedPolicy(), try store.ledger("run-1")).resume()
+            #expect(try Self.seen(in: store) == [1, 2, 3] && store.verify().findings.isEmpty)
+        }
+    }
+
     @Test("a ledger that keeps none says so if a recipe asks for one")
     func otherLedger() async throws {
         let run = Self.ungated(Self.recipe())

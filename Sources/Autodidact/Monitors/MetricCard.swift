@@ -61,6 +61,7 @@ extension MetricCard {
     public static let clipped = [
         MetricCard("clip_ratio/low_mean", "share of tokens", "tokens clipped at the lower bound; 0 with one update a batch"),
         MetricCard("clip_ratio/high_mean", "share of tokens", "tokens clipped at the upper bound"),
+        MetricCard("clip_ratio/region_mean", "share of tokens", "tokens clipped at either bound of their own range"),
     ]
 
     /// The metrics of objectives with a KL penalty.

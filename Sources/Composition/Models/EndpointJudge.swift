@@ -36,6 +36,8 @@ extension ProgramHost {
 /// A judge model at an endpoint; it is created when a task is opened, and connected before the work.
 package final class EndpointJudge: Verifier {
     package let version: String
+    /// No: a response is right or wrong.
+    package let isGraded: Bool? = false
     private let address: OpenAIAddress
     private let key: Secret?
     private let rubric: TaskRubric?

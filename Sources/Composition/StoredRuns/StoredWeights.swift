@@ -109,7 +109,7 @@ package struct WeightsRecord {
         let paragraphs = [
             "# The \(companion.role) of run \(manifest.runID)",
             "Generation \(companion.generation) of `\(manifest.recipe)` trained it from `\(manifest.model)` on task `\(manifest.task)`. "
-                + "The gate has not tested it; `autodidact eval --solver rerank --critic DIR` measures a critic on held-out problems.",
+                + "The gate has not tested it; `eval` with `--solver rerank --critic DIR` measures it on held-out problems.",
             question.map {
                 "It rates a response by the probabilities of the answers \($0.labels.joined(separator: ", ")) to this question:\n\n"
                     + "```text\n\($0.prompt)```"
