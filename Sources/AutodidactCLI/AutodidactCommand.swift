@@ -17,7 +17,8 @@ struct AutodidactCommand: AsyncParsableCommand {
             """,
         version: Versions.engine,
         subcommands: [
-            ImproveCommand.self, ApplyCommand.self, RunCommand.self, PlanCommand.self, CheckCommand.self, VoteCommand.self,
+            ImproveCommand.self, ApplyCommand.self, CompareCommand.self, RunCommand.self, PlanCommand.self, CheckCommand.self,
+            VoteCommand.self,
             EvalCommand.self, RecipesCommand.self, SolversCommand.self, TasksCommand.self,
             ModelsCommand.self, RunsCommand.self, RollbackCommand.self, ReportCommand.self, ExportCommand.self, ServeCommand.self,
             StudyCommand.self, PretrainCommand.self, BenchCommand.self, DoctorCommand.self,

@@ -11,10 +11,12 @@ struct GreedyAnswers {
     let policy: any Policy
     /// Whether responses may be any text, as they are in `serve` and in exports.
     var isUnconstrained = false
+    /// How the policy meets the problems; nil for the task's own environments.
+    var usage: PolicyUsage?
 
     /// The judged answer to each problem.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
-        let usage = PolicyUsage(of: family)
+        let usage = usage ?? PolicyUsage(of: family)
         let rollouts = Rollouts(
             policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
             decoding: isUnconstrained ? Decoding() : Decoding(of: family))

@@ -75,9 +75,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
-        guard seconds > 0 && seconds <= Self.mostSeconds else {
-            throw BadInput("--time must be above zero and at most 30 days, such as 20m")
-        }
+        try Self.check(seconds: seconds)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
             let improver = try await Improver(starting: self, host: host, store: store)
             began(improver.id)
@@ -86,6 +84,16 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     }
 
     private static let mostSeconds = 30 * 86_400.0
+
+    /// Refuses a time limit that is out of range.
+    static func check(seconds: Double) throws(BadInput) {
+        guard seconds > 0 && seconds <= mostSeconds else { throw BadInput("--time must be above zero and at most 30 days, such as 20m") }
+    }
+
+    /// A value of `--time` above the least seconds, since the next measurement may come out a little slower.
+    static func advisedTime(least: Double) -> String {
+        least < 75 ? "\(Int((1.3 * least / 5).rounded(.up)) * 5)s" : "\(Int((1.3 * least / 60).rounded(.up)))m"
+    }
 
     /// The model for a time limit on this many cores: the largest of a family that can train on about 300,000 tokens in that time.
     ///

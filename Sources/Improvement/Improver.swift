@@ -40,7 +40,7 @@ final class Improver {
         try StageModel.check(request.settings)
         _ = try environment.tensorBoard()
         var prepared = try await PreparedJob(request, host: host)
-        environment.notify(prepared.job.summary)
+        environment.notify(prepared.job.summary())
         var request = request
         let name = request.model ?? ImprovementRequest.defaultModel(seconds: request.seconds, cores: environment.cores.count)
         if request.model == nil {
@@ -62,8 +62,7 @@ final class Improver {
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         let least = planner.leastLimit(spent: watch.seconds)
         guard request.seconds >= least else {
-            // The next measurement may come out a little slower.
-            let enough = least < 75 ? "\(Int((1.3 * least / 5).rounded(.up)) * 5)s" : "\(Int((1.3 * least / 60).rounded(.up)))m"
+            let enough = ImprovementRequest.advisedTime(least: least)
             throw BadInput(
                 "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or take a smaller --model")
@@ -146,12 +145,11 @@ final class Improver {
 
     /// The request of the next stage; `counts` are those that a time budget has decided.
     private func request(for plan: StagePlan, counts: [String: Int] = [:]) throws -> RunRequest {
-        var settings = model.defaults.settings.merging(plan.settings) { $1 }.merging([
+        var settings = model.settings(instruction: record.instruction).merging(plan.settings) { $1 }.merging([
             "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
             "evaluation.stopsEarly": "true", "retention.tasks": "",
         ]) { $1 }
-        if model.precision != .exact { settings["precision"] = model.precision.rawValue }
-        if !record.instruction.isEmpty { settings["instruction"] = record.instruction }
+
         let own = try RecipeCatalogue.recipe(named: plan.recipe).settingLines.map(\.key)
         settings.merge(model.overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
         settings.merge(counts.mapValues { "\($0)" }) { $1 }
@@ -224,7 +222,7 @@ final class Improver {
         var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
             beside: baselines, isChanged: stages.contains(where: \.isPromoted))
         (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
-        (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary)
+        (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
@@ -246,87 +244,9 @@ struct Stopwatch: Sendable {
     var seconds: Double { (clock.monotonic() - start) / .seconds(1) }
 }
 
-/// The model that all stages train, opened once.
-private struct StageModel {
-    let trained: TrainedPolicy
-    let backend: BackendSettings
-    let defaults: TrainingDefaults
-    let precision: Precision
-    /// The user's own settings.
-    let overrides: [String: String]
-    /// The state before any stage.
-    let base: PolicySnapshot
-
-    /// Settings on which the plan, the time limit or the honesty of the result rest.
-    private static let reserved = [
-        "generations", "seed", "instruction", "maximumTokens", "levels", "evaluation.", "gate.enabled", "recipe.steps",
-    ]
-
-    /// Refuses assignments that no stage could take, before any work.
-    static func check(_ assignments: [String]) throws {
-        let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
-        for assignment in assignments {
-            let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
-            if key == "precision" { throw BadInput("--set precision would not reach the final test; name it with --precision") }
-            if reserved.contains(where: key.hasPrefix) {
-                throw BadInput(
-                    "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
-            }
-            let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? SFT.self
-            _ = try ResolvedSettings(of: owner, changes: SettingsChanges(assignments: [assignment]), validating: key.hasPrefix("recipe."))
-        }
-    }
-
-    /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
-    ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
-    init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
-        let pairs = request.settings.map {
-            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
-        }
-        var overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
-        if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
-        func precision(withAdapter: Bool) throws(BadInput) -> Precision {
-            if request.precision == .fastest && !withAdapter {
-                throw BadInput(
-                    "--precision fastest needs an adapter, and all weights of model '\(name)' would be trained; "
-                        + "use --set adapter.rank=16, or leave --precision out")
-            }
-            return request.precision ?? (withAdapter ? .fastest : .exact)
-        }
-        func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
-            var own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
-            own["precision"] = try precision(withAdapter: withAdapter).rawValue
-            let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
-            let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
-            let policy = try await TrainedPolicy(
-                name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host
-            ) {
-                if $0.place != .endpoint { try settings.backend.validate(for: [$0.place]) }
-            }
-            return (policy, settings.backend)
-        }
-        var hasAdapter = !ModelName.isRemote(name) && overrides["adapter.rank"] != "0"
-        var model = try await opened(withAdapter: hasAdapter)
-        if hasAdapter, overrides["adapter.rank"] == nil, let embedded = model.policy.policy as? EmbeddedPolicy,
-            embedded.model.transformer.parameters.count < TrainingDefaults.smallestAdapted
-        {
-            hasAdapter = false
-            model = try await opened(withAdapter: false)
-        }
-        if endsLines, overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
-            overrides["conversation"] = ConversationFormat.lines.name
-            model = try await opened(withAdapter: hasAdapter)
-        }
-        (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
-        self.precision = try precision(withAdapter: hasAdapter)
-        defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
-        base = try await trained.policy.snapshot()
-    }
-}
-
 extension JobTask {
     /// Refuses a job of programs whose own solutions fail their tests: then the tests cannot run here, or are read wrongly.
-    fileprivate func trySolutions(files: JobFiles) async throws {
+    func trySolutions(files: JobFiles) async throws {
         guard job.header.kind == .programs else { return }
         var failures: [(row: Job.Row, feedback: String)] = []
         let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)

@@ -97,10 +97,23 @@ struct PreparedJob {
         }
     }
 
+    /// Puts the system message into the rows and lifts the constraint to labels, since a model at an endpoint takes neither otherwise.
+    mutating func prepareForEndpoint() {
+        if !job.header.labels.isEmpty { notes.append("a model at an endpoint is not held to the labels; describe them in --instruction") }
+        job.header.labels = []
+        for index in job.rows.indices where !instruction.isEmpty {
+            var conversation = job.rows[index].conversation ?? AskedConversation([ConversationTurn(.user, job.rows[index].prompt)])
+            if conversation.turns.contains(where: { $0.speaker == .system }) { continue }
+            conversation.turns.insert(ConversationTurn(.system, instruction), at: 0)
+            job.rows[index].conversation = conversation
+        }
+    }
+
     /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that exceed its context.
     ///
+    /// - Parameter maximumTokens: The user's own limit.
     /// - Returns: The most tokens of a response.
-    mutating func fit(to policy: any Policy) throws -> Int {
+    mutating func fit(to policy: any Policy, maximumTokens: Int? = nil) throws -> Int {
         var check = ConversationCheck(policy)
         for row in job.rows {
             guard let fault = try check.fault(of: row.conversation) else { continue }
@@ -115,7 +128,8 @@ struct PreparedJob {
             // A few outliers are not worth the time that a rambling base model would take up to their length.
             limit = header.labels.isEmpty ? lengths[(lengths.count - 1) * 99 / 100] * 5 / 4 + 8 : longest
         }
-        limit = max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
+        limit = maximumTokens ?? max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
+        if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count
         let tooLong = try job.rows.filter { row in
             let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
@@ -146,8 +160,8 @@ extension Job {
         [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
     }
 
-    /// The job as it was recognised, in one sentence.
-    var summary: String {
+    /// The job as it was recognised, in one sentence; the sizes of the measured splits are stated if a gate reads one.
+    func summary(hasGate: Bool = true) -> String {
         let (train, columns) = (answered(.train), header.columns)
 
         let kind =
@@ -170,8 +184,8 @@ extension Job {
         let counts = [
             "\(counted(train.count - unsolved, header.kind == .preferences ? "pair" : "answer")) to learn from",
             unsolved > 0 ? "\(counted(unsolved, "row")) with only \(header.kind == .programs ? "tests" : "a result")" : nil,
-            unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil, "\(answered(.heldOut).count) held out for the gate",
-            "\(answered(.sealed).count) for the test",
+            unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil,
+            hasGate ? "\(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test" : nil,
         ]
         return "The rows were taken for "
             + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")

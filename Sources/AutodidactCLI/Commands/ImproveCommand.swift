@@ -19,7 +19,9 @@ struct ImproveCommand: AsyncParsableCommand {
     var file: String?
     @Option(help: "\(ModelName.help). (default: a SmolLM2 whose size suits the time and the cores)")
     var model: String?
-    @Option(help: ArgumentHelp("The time for everything, such as 90s, 20m or 1h30m. (default: 20m)", valueName: "time"), transform: seconds)
+    @Option(
+        help: ArgumentHelp("The time for everything, such as 90s, 20m or 1h30m. (default: 20m)", valueName: "time"),
+        transform: ImprovementOption.seconds)
     var time: Double?
     @Option(help: ArgumentHelp("Rows for the final test, in place of a part of the file.", valueName: "file"))
     var test: String?
@@ -27,7 +29,9 @@ struct ImproveCommand: AsyncParsableCommand {
     var database: String?
     @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
     var instruction: String?
-    @Option(help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(kinds).", valueName: "kind"), transform: kind)
+    @Option(
+        help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(ImprovementOption.kinds).", valueName: "kind"),
+        transform: ImprovementOption.kind)
     var kind: JobKind?
     @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
     var promptField: String?
@@ -51,20 +55,6 @@ struct ImproveCommand: AsyncParsableCommand {
     @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
-
-    private static var kinds: String { JobKind.allCases.map(\.rawValue).joined(separator: ", ") }
-
-    private static func kind(_ text: String) throws -> JobKind {
-        guard let kind = JobKind(rawValue: text) else { throw ValidationError("allowed: \(kinds)") }
-        return kind
-    }
-
-    private static func seconds(_ text: String) throws -> Double {
-        guard let seconds = ImprovementRequest.seconds(in: text) else {
-            throw ValidationError("write a number with its unit, such as 90s, 20m or 1h30m")
-        }
-        return seconds
-    }
 
     func validate() throws {
         guard resume != nil else {

@@ -1,6 +1,6 @@
-import Autodidact
+package import Autodidact
 import LanguageModel
-import Remote
+package import Remote
 import Systems
 
 /// The model that teaches in a run: local, at a training service, or behind an API.
@@ -20,20 +20,24 @@ package struct RunTeacher: Sendable {
         }
     }
 
-    /// Reads the model or connects to it, and refuses prompts that it has no room for.
-    func policy(for run: ComposedRun, host: ProgramHost) async throws -> any Policy {
+    /// Reads the model or connects to it, and refuses prompts of the task that it has no room for.
+    package func policy(for task: OpenedTask, levels: [Int], settings: BackendSettings, host: ProgramHost) async throws -> any Policy {
         let environment = host.environment
         let key = try model.url.flatMap { try KeyPlace.teacher.key(in: environment.teacherKeyFile, for: $0) }
         let policy: any Policy, format = ConversationFormat.automatic
         if case .endpoint(let address) = model {
-            policy = try await host.endpoint(address, key: key, from: .teacher, conversation: format, settings: run.backend)
+            policy = try await host.endpoint(address, key: key, from: .teacher, conversation: format, settings: settings)
         } else {
             policy = try await MeasuredPolicy(
-                model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: run.backend,
-                host: host
+                model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: settings, host: host
             ).policy
         }
-        try run.task.checkPrompts(for: policy, levels: run.settings.levels)
+        try task.checkPrompts(for: policy, levels: levels)
         return policy
+    }
+
+    /// The same with the task and the settings of a run.
+    func policy(for run: ComposedRun, host: ProgramHost) async throws -> any Policy {
+        try await policy(for: run.task, levels: run.settings.levels, settings: run.backend, host: host)
     }
 }

@@ -1,0 +1,223 @@
+import Autodidact
+import Backends
+import Composition
+import Foundation
+import LanguageModel
+import Remote
+import Reports
+import TaskLibrary
+import Tensors
+import Texts
+
+/// The task, the model and the test rows that all contestants share.
+struct Arena {
+    let request: CompareRequest
+    let host: ProgramHost
+    let task: OpenedTask
+    /// The model as it was named or chosen, and by a name that pins its commit.
+    let modelName: String, exactModel: String
+    /// The model that recipes train; nil at an endpoint.
+    let model: StageModel?
+    let policy: any Policy
+    let teacher: (any Policy)?
+    let preferences: OpenedPreferences?
+    /// The rows that can be tested on, in a random order; no recipe is given any of them.
+    let testRows: [Problem]
+    /// The tokens with which all prompts begin.
+    let sharedPrefix: [TokenID]
+    /// The files of a task that was recognised as `improve` does; nil for other tasks.
+    let job: (rows: [UInt8], preferences: [UInt8]?)?
+    /// The settings that all recipes have.
+    let runSettings: [String: String]
+    let backendSettings: [String]
+    /// The seconds that a model's download took.
+    let downloadSeconds: Double
+
+    var family: any TaskFamily { task.family }
+    var clock: any WorldClock { host.environment.world.clock }
+
+    /// Reads the task and opens the models.
+    init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost) async throws {
+        (self.request, self.host, backendSettings) = (request, host, lineUp.backendSettings)
+        let environment = host.environment, path = request.task.name ?? RunRequest.defaultTask
+        var improvement = ImprovementRequest(file: path)
+        (improvement.test, improvement.database, improvement.kind) = (request.test, request.database, request.kind)
+        (improvement.instruction, improvement.fields) = (request.instruction, request.task.fields)
+        (improvement.seed, improvement.precision) = (request.seed, request.precision)
+        var source = try await Source(request, as: improvement, host: host)
+
+        let share = (request.timeLimit ?? 0) / Double(lineUp.entries.count)
+        let usual = TaskName.isFile(path) ? ImprovementRequest.defaultModel(seconds: share, cores: environment.cores.count) : nil
+        modelName = request.model ?? usual ?? RunRequest.defaultModel
+        if request.model == nil { environment.notify("The model is \(modelName).") }
+        let download = Stopwatch(clock: environment.world.clock), shelf = try await environment.shelf(with: [modelName])
+        let (name, taught) = (try ModelName(modelName, on: shelf), try await RunTeacher(request.teacher, environment: environment))
+        (exactModel, downloadSeconds) = (name.exactName, download.seconds)
+        let backend = try RemoteSettings.resolved(
+            lineUp.backendSettings, for: [name, taught?.model].compactMap(\.self), judge: request.task.judgePlace)
+
+        if name.place == .endpoint {
+            try request.precision?.checkIsExact(forRemote: modelName)
+            if let adapter = lineUp.modelSettings.first(where: { $0.hasPrefix("adapter.") }) {
+                throw BadInput("--set \(adapter.shown) would have no effect: the model is at an endpoint")
+            }
+            try source.prepareForEndpoint()
+            let format = lineUp.modelSettings.first?.split(separator: "=").last.map { String($0).withoutOuterSpace }
+            policy = try await MeasuredPolicy(
+                name, on: shelf, cores: environment.cores, conversation: format ?? ConversationFormat.automatic,
+                key: try environment.key(for: [name]), settings: backend, host: host
+            ).policy
+            (model, runSettings) = (nil, [:])
+        } else {
+            improvement.settings = lineUp.modelSettings + (name.place == .here ? [] : lineUp.backendSettings)
+            let opened = try await StageModel(
+                modelName, request: improvement, instruction: source.instruction, endsLines: source.isJob, host: host)
+            var settings = opened.settings(instruction: source.instruction).merging(opened.overrides) { $1 }
+            settings.merge(["seed": "\(request.seed)", "gate.enabled": "false"]) { $1 }
+            if !request.levels.isEmpty { settings["levels"] = request.levels.map(String.init).joined(separator: ",") }
+            (model, policy, runSettings) = (opened, opened.trained.policy, settings)
+        }
+
+        let (task, job) = try await source.task(for: policy, maximumTokens: request.task.maximumTokens, backend: backend, host: host)
+        (self.task, self.job) = (task, job)
+        if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
+            let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
+            throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")
+        }
+        try task.checkPrompts(for: policy, levels: request.levels)
+        preferences = try Self.preferences(of: request, for: lineUp, job: job?.preferences)
+        teacher = try await taught?.policy(for: task, levels: request.levels, settings: backend, host: host)
+        testRows = try Self.testRows(of: task, for: request, hasTestFile: source.hasTestFile, clock: environment.world.clock)
+        let prompts = try testRows.prefix(ComparisonBudget.fewestRows).map { [policy] in try policy.prompt(asking: $0.question) }
+        sharedPrefix = prompts.dropFirst().reduce(prompts[0]) { zip($0, $1).prefix { $0 == $1 }.map(\.0) }
+    }
+
+    /// Undoes all training.
+    func restoreBase() async throws {
+        if let model { try await model.trained.policy.restore(model.base) }
+    }
+
+    /// The greedy answers of the policy in its present state.
+    func greedyAnswers(to rows: [Problem], as name: String, usage: PolicyUsage? = nil) async throws -> TestAnswers {
+        let work = LongWork(
+            "testing \(name.shown)", of: rows.count, "rows", isCountedBelow: (usage ?? PolicyUsage(of: family)).maximumTurns == 1)
+        defer { work.end() }
+        let episodes = try await GreedyAnswers(family: family, policy: policy, usage: usage).episodes(on: rows)
+        var limit = UnscorableLimit()
+        try limit.count(episodes)
+        try limit.finishEvaluation()
+        return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens })
+    }
+
+    /// The task as other commands name it.
+    func taskRequest(in files: ComparisonFolder) -> TaskRequest {
+        job == nil ? request.task : TaskRequest(files.jobFile.path, maximumTokens: family.card.maximumResponseTokens)
+    }
+
+    /// A command line with the options that find the models and their keys.
+    func command(_ name: String, _ arguments: [String], hasTeacher: Bool = false) -> String {
+        let environment = host.environment
+        let places = [
+            ("--models", environment.modelsFolder), ("--api-key-file", environment.keyFile),
+            ("--judge-key-file", arguments.contains("--verifier") ? environment.judgeKeyFile : nil),
+            ("--teacher-key-file", hasTeacher ? environment.teacherKeyFile : nil),
+        ]
+        return (["autodidact", name] + arguments.map(\.shellWord)).joined(separator: " ") + places.map(CommandPlaces.option).joined()
+    }
+
+    /// The user's file of preferences, else the pairs of a job.
+    private static func preferences(of request: CompareRequest, for lineUp: LineUp, job: [UInt8]?) throws -> OpenedPreferences? {
+        guard let recipe = lineUp.entries.first(where: \.takesPreferences)?.recipe else { return nil }
+        if let path = request.preferences { return try OpenedPreferences(path, for: recipe) }
+        let path = request.task.name ?? ""
+        return try job.map { OpenedPreferences(try PreferenceFile($0, named: path), path: path) }
+    }
+
+    /// The sealed rows and, since no gate reads them, the held-out ones, unless the user has named the test rows.
+    private static func testRows(of task: OpenedTask, for request: CompareRequest, hasTestFile: Bool, clock: any WorldClock) throws
+        -> [Problem]
+    {
+        let most = max(ComparisonBudget.mostRows, request.rows ?? 0)
+        let evaluator = Evaluator(
+            family: task.family, levels: request.levels, settings: EvaluationSettings(problems: most, sealedProblems: most),
+            meter: PhaseMeter(clock: clock))
+        var rows: [Problem] = []
+        for split in hasTestFile ? [Split.sealed] : [.sealed, .heldOut] {
+            if rows.count < most && task.count(split, levels: request.levels) != 0 { rows += try evaluator.problems(split) }
+        }
+        let (slug, needed) = (task.family.card.slug, request.rows ?? ComparisonBudget.fewestRows)
+        guard rows.count >= needed else {
+            let remedy = rows.count < ComparisonBudget.fewestRows ? "add rows, or name a file with --test" : "lower --rows"
+            throw BadInput("task '\(slug)' has \(counted(rows.count, "test row")), and \(needed) are needed; \(remedy)")
+        }
+        return Array(rows.prefix(request.rows ?? most))
+    }
+}
+
+/// The task of a request before it meets the model.
+private enum Source {
+    /// A file that is read as `improve` reads it.
+    case job(PreparedJob)
+    /// A built-in task, or a file that is read as `eval` reads it.
+    case task(OpenedTask, instruction: String)
+
+    init(_ request: CompareRequest, as improvement: ImprovementRequest, host: ProgramHost) async throws {
+        var own = request.task
+        own.maximumTokens = nil
+        own.fields = RowFields(setup: own.fields.setup, choices: own.fields.choices, level: own.fields.level)
+        let option = own.firstGiven(judgeKeyFile: host.environment.judgeKeyFile) ?? (request.levels.isEmpty ? nil : "--level")
+        let isRows = TaskName.isFile(improvement.file) && !improvement.file.hasSuffix(".job")
+        if isRows && option == nil {
+            self = .job(try await PreparedJob(improvement, host: host))
+            return
+        }
+        let opened = try OpenedTask(request.task, programs: host)
+        for case (let name, _?) in [("--test", request.test), ("--database", request.database), ("--kind", request.kind?.rawValue)] {
+            throw BadInput(
+                "\(name) is for a file of rows whose kind is recognised, "
+                    + (isRows ? "and \(option ?? "") turns that off; leave one of them out" : "and '\(improvement.file)' is none"))
+        }
+        self = .task(opened, instruction: request.instruction ?? "")
+    }
+
+    var isJob: Bool { if case .job = self { true } else { false } }
+    var hasTestFile: Bool { if case .job(let prepared) = self { prepared.files.test != nil } else { false } }
+
+    var instruction: String {
+        switch self {
+        case .job(let prepared): prepared.instruction
+        case .task(_, let instruction): instruction
+        }
+    }
+
+    mutating func prepareForEndpoint() throws(BadInput) {
+        if case .job(var prepared) = self {
+            prepared.prepareForEndpoint()
+            self = .job(prepared)
+        } else if !instruction.isEmpty {
+            throw BadInput("--instruction reaches a model at an endpoint only with a file whose kind is recognised; leave it out")
+        }
+    }
+
+    /// The task with its token limit, whose verifier is ready and has been tried.
+    func task(for policy: any Policy, maximumTokens: Int?, backend: BackendSettings, host: ProgramHost) async throws
+        -> (task: OpenedTask, job: (rows: [UInt8], preferences: [UInt8]?)?)
+    {
+        switch self {
+        case .job(var prepared):
+            let limit = try prepared.fit(to: policy, maximumTokens: maximumTokens), bytes = try prepared.job.file()
+            host.environment.notify(prepared.job.summary(hasGate: false))
+            for note in prepared.notes { host.environment.notify("note: " + note) }
+            let job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
+            try await host.prepare(backend: backend)
+            try await job.trySolutions(files: prepared.files)
+            return (OpenedTask(job, path: prepared.files.rows, bytes: bytes), (bytes, prepared.preferences))
+        case .task(let opened, _):
+            let task = try opened.with(maximumTokens: maximumTokens ?? 0)
+            if let note = task.note { host.environment.notify(note) }
+            try await host.prepare(judging: task, backend: backend)
+            try await task.trySolutions()
+            return (task, nil)
+        }
+    }
+}

@@ -1,0 +1,63 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import RunStore
+
+/// The state of an unfinished comparison.
+struct ComparisonRecord: Sendable, Codable {
+    /// The tokens of each contestant.
+    let tokens: Int
+    /// The base on all test rows.
+    let base: ContestantOutcome
+    /// The contestants that have finished.
+    var outcomes: [ContestantOutcome] = []
+    /// The seconds spent up to this record.
+    var seconds = 0.0
+}
+
+/// The folder of a comparison in a store: the rows of its job, its plot, and its record until it is finished.
+///
+/// Its name is a digest of everything that decides the result, so an equal request finds the record.
+struct ComparisonFolder {
+    let store: RunStore
+    private let url: URL
+    private var disk: SystemDisk { SystemDisk() }
+
+    var id: String { url.lastPathComponent }
+    var jobFile: URL { url.appendingPathComponent("task.job") }
+    var preferencesFile: URL { url.appendingPathComponent("preferences.jsonl") }
+    var plotFile: URL { url.appendingPathComponent("plot.svg") }
+    private var recordFile: URL { url.appendingPathComponent("unfinished.json") }
+
+    init(of arena: Arena, in store: RunStore) {
+        var request = arena.request
+        request.output = nil
+        let parts = [
+            Versions.engine, arena.exactModel, arena.family.verifier.version, arena.task.file?.contentHash ?? "",
+            arena.preferences?.file.contentHash ?? "",
+        ]
+        let digest = ContentHash.hexadecimal(of: (parts + request.arguments).joined(separator: "\n"))
+        (self.store, url) = (store, store.folder.appendingPathComponent("comparisons/compare-\(digest.prefix(12))"))
+    }
+
+    /// Creates the folder, with the files of a job.
+    func create(for arena: Arena) throws {
+        try disk.createDirectory(url)
+        for case (let file, let bytes?) in [(jobFile, arena.job?.rows), (preferencesFile, arena.job?.preferences)] {
+            try disk.writeAtomically(Data(bytes), to: file)
+        }
+    }
+
+    /// The record of an interrupted comparison; nil if there is none.
+    func record() throws -> ComparisonRecord? {
+        guard disk.exists(recordFile) else { return nil }
+        do { return try JSONDecoder().decode(ComparisonRecord.self, from: try disk.read(recordFile)) } catch is DecodingError {
+            throw BadInput("\(recordFile.path) is damaged; remove it to start the comparison anew")
+        }
+    }
+
+    func save(_ record: ComparisonRecord) throws { try disk.writeAtomically(try JSONEncoder().encode(record), to: recordFile) }
+
+    func removeRecord() throws { try disk.remove(recordFile) }
+}

@@ -1,0 +1,164 @@
+import Autodidact
+import Composition
+import Foundation
+import Randomness
+import Reports
+import TaskLibrary
+import Texts
+
+/// A recipe that trains the base without a gate until its tokens are spent, and then answers greedily.
+struct RecipeContestant: Contestant {
+    let name: String
+    private let arena: Arena
+    private let model: StageModel
+    private let entry: LineUp.Entry
+    private let composed: ComposedRun
+    private let sizing: RecipeSizing
+    private let smallestSize: Double
+    let pilotSequences: Double
+    private let teacher: (any Policy)?
+    /// The tokens of the pilot, and their ratio to the most sequences that it could have had.
+    private var pilotTokens = 0, pilotTokensPerSequence = 0.0
+
+    /// The shares of the budget from which no generation begins, and beyond which none continues.
+    private static let enough = 0.95, most = 1.04
+    /// The least budget, and the least tokens of a planned generation, in pilots.
+    private static let leastPilots = 2, pilotsPerGeneration = 4
+
+    /// - Throws: The errors of a run that is refused before its work.
+    init(_ entry: LineUp.Entry, of type: any Recipe.Type, in arena: Arena) throws {
+        guard let model = arena.model else {
+            throw BadInput(
+                "recipe '\(type.card.slug)' trains its model, and '\(arena.policy.name)' is at an endpoint; compare solvers there")
+        }
+        (name, self.entry, self.arena, self.model) = (entry.name, entry, arena, model)
+        teacher = entry.takesTeacher ? arena.teacher : nil
+        var run = RunRequest(recipe: type.card.slug, settings: arena.runSettings.merging(entry.settings) { $1 }.assignments)
+        run.teacher = entry.takesTeacher ? arena.request.teacher : nil
+        composed = try run.composed(programs: arena.host, task: arena.task, preferences: entry.takesPreferences ? arena.preferences : nil)
+        try composed.check(model.trained.policy)
+        let given = composed.lines.filter { $0.key.hasPrefix(LineUp.recipePrefix) && (!$0.isDefault || entry.settings[$0.key] != nil) }
+        sizing = RecipeSizing(
+            type, given: Dictionary(given.map { ($0.key, $0.value) }) { $1 }, defaults: model.defaults, isAdapted: model.isAdapted)
+        smallestSize = sizing.smallestSize
+        pilotSequences = try sizing.recipe(at: smallestSize).sequences(ofGeneration: 1)
+    }
+
+    mutating func pilot(on rows: [Problem]) async throws -> ComparisonBudget.Demand {
+        let (recipe, meter) = (try sizing.recipe(at: smallestSize), TokenMeter(prefix: arena.sharedPrefix))
+        var course = try await Course(of: self, meter: meter, reserving: rows)
+        let watch = Stopwatch(clock: arena.clock)
+        _ = try await course.follow(recipe)
+        pilotTokens = max(1, meter.tokens)
+        pilotTokensPerSequence = Double(pilotTokens) / pilotSequences
+        return ComparisonBudget.Demand(
+            tokens: Double(Self.leastPilots * pilotTokens), secondsPerToken: watch.seconds / Double(pilotTokens),
+            responsesPerRow: Double(recipe.usage(of: arena.family).maximumTurns) / Double(arena.family.card.maximumTurns))
+    }
+
+    func compete(on rows: [Problem], tokens: Int, files: ComparisonFolder, isLate: @escaping @Sendable () -> Bool) async throws
+        -> ContestantOutcome
+    {
+        let training = try await train(tokens: tokens, reserving: rows, isLate: isLate)
+        let answers = try await arena.greedyAnswers(to: rows, as: name, usage: composed.recipe.usage(of: arena.family))
+        var outcome = ContestantOutcome(name: name, kind: .recipe, answers: answers)
+        var settings = sizing.settings(at: training.largest.size)
+        settings[LineUp.generations] = "\(max(1, Int((Double(training.tokens) / Double(max(1, training.largest.tokens))).rounded())))"
+        (outcome.tokens, outcome.settings, outcome.isCutShort) = (training.tokens, settings.assignments, training.isCutShort)
+        outcome.optimizerSteps = training.steps
+        // The run is the training that was measured, with a short evaluation after each generation and a final test.
+        settings.merge(arena.runSettings) { $1 }
+        settings.merge([
+            "evaluation.problems": "\(ComparisonBudget.fewestRows)", "evaluation.samplesPerProblem": "1",
+            "evaluation.sealedProblems": "\(rows.count)",
+        ]) { $1 }
+        var run = RunRequest(
+            recipe: composed.card.slug, model: arena.modelName, task: arena.taskRequest(in: files),
+            preferences: composed.preferences.map { _ in arena.request.preferences ?? files.preferencesFile.path },
+            settings: settings.assignments, isUnconfined: arena.request.isUnconfined)
+        run.teacher = teacher.flatMap { _ in arena.request.teacher }
+        outcome.command = arena.command("run", run.arguments, hasTeacher: teacher != nil)
+        return outcome
+    }
+
+    private struct Training {
+        var tokens = 0, steps = 0
+        /// The generation with the most tokens.
+        var largest: (size: Double, tokens: Int)
+        var isCutShort = false
+    }
+
+    /// Follows the recipe in generations, each sized by the tokens that are left and by the cost of the one before.
+    private func train(tokens budget: Int, reserving rows: [Problem], isLate: @escaping @Sendable () -> Bool) async throws -> Training {
+        let work = LongWork("training \(name.shown)", of: budget, "tokens", isCountedBelow: false)
+        defer { work.end() }
+        let meter = TokenMeter(prefix: arena.sharedPrefix, limit: Int(Self.most * Double(budget)), progress: work, isLate: isLate)
+        let planned =
+            entry.settings[LineUp.generations] == nil
+            ? min(sizing.type.usualGenerations, budget / (Self.pilotsPerGeneration * pilotTokens)) : composed.settings.generations
+        var course = try await Course(of: self, meter: meter, reserving: rows)
+        var (training, tokensPerSequence) = (Training(largest: (smallestSize, 0)), pilotTokensPerSequence)
+        for number in 1...CountLimits.generations where Double(meter.tokens) < Self.enough * Double(budget) {
+            let wanted = Double(budget - meter.tokens) / Double(max(1, planned - number + 1)) / tokensPerSequence
+            let size = sizing.size(forSequences: wanted, generation: number, from: smallestSize)
+            let recipe = try sizing.recipe(at: size), stop = try await course.follow(recipe), used = meter.tokens - training.tokens
+            if used > training.largest.tokens { training.largest = (size, used) }
+            (training.tokens, training.steps, training.isCutShort) = (meter.tokens, course.steps, stop == .time)
+            if stop == .time || (stop == nil ? used == 0 : sizing.settings(at: size) == sizing.settings(at: smallestSize)) { break }
+            // A generation that did not fit has cost more than was assumed, by an unknown factor.
+            tokensPerSequence = stop == nil ? Double(used) / recipe.sequences(ofGeneration: number) : 2 * tokensPerSequence
+        }
+        return training
+    }
+
+    /// A succession of generations from the base, with the state that one passes to the next.
+    private struct Course {
+        /// The optimiser steps that lie between the base and the policy.
+        private(set) var steps = 0
+        private let contestant: RecipeContestant
+        private let policy: any TrainablePolicy
+        private let teacher: (any Policy)?
+        private let reserved: [Problem]
+        private let restarts: RestartDetector
+        private var history: [[Episode]] = []
+        private var previous: PolicySnapshot?
+        private var companions: [String: CompanionState] = [:]
+
+        /// The least share of the policy's steps that a generation which begins at the base must take to replace it.
+        private static let leastRestart = 0.75
+
+        init(of contestant: RecipeContestant, meter: TokenMeter, reserving rows: [Problem]) async throws {
+            (self.contestant, reserved) = (contestant, rows)
+            restarts = RestartDetector(base: contestant.model.base)
+            policy = meter.metering(learner: contestant.model.trained.policy, restarts: restarts)
+            teacher = contestant.teacher.map { meter.metering($0) }
+            try await policy.restore(contestant.model.base)
+        }
+
+        /// Runs one generation, and returns the reason if the meter ended it early.
+        mutating func follow(_ recipe: any Recipe) async throws -> TokenMeter.Stop? {
+            let (arena, number, start) = (contestant.arena, history.count + 1, try await policy.snapshot())
+            let seed = SeedTree(root: arena.request.seed)
+            let workshop = try Workshop(
+                policy: policy, generation: number, seed: seed("generation", number), run: seed, family: arena.family,
+                levels: arena.request.levels, start: start, base: contestant.model.base,
+                budget: recipe.budget(ofGeneration: number, stepsPerEpisode: 1), evaluationProblems: reserved,
+                preferences: contestant.composed.preferences?.content.preferences ?? [], usage: recipe.usage(of: arena.family),
+                history: { [history] in history[$0 - 1] }, previous: { [previous] in previous }, meter: PhaseMeter(clock: arena.clock))
+            await workshop.equip(companions: CompanionShelf(Array(companions.values)), teacher: teacher)
+            restarts.reset()
+            var stop: TokenMeter.Stop?
+            do { try await workshop.follow(recipe) } catch let error as TokenMeter.Stop { stop = error }
+            // Recipes without a pool never read earlier episodes.
+            history.append(recipe.pool == .thisRound ? [] : await workshop.episodes)
+            for state in await workshop.keptCompanions { companions[state.companion.role] = state }
+            let taken = await workshop.spent.optimizerSteps
+            if restarts.hasRestarted && Double(taken) < Self.leastRestart * Double(steps) {
+                try await policy.restore(start)
+            } else if taken > 0 {
+                (previous, steps) = (start, restarts.hasRestarted ? taken : steps + taken)
+            }
+            return stop
+        }
+    }
+}

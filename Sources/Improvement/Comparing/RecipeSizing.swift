@@ -1,0 +1,118 @@
+import Autodidact
+import Foundation
+import Systems
+
+/// The settings of any recipe at any size, by rules that know keys and no recipe.
+///
+/// Size 1 is the recipe's default. The user's settings are never changed.
+struct RecipeSizing: Sendable {
+    let type: any Recipe.Type
+    /// The settings that are the same at all sizes: the user's, batches and learning rates.
+    private let constant: [String: String]
+    /// The defaults of the counts that grow with the size.
+    private let counts: [String: Int]
+
+    /// The keys that count steps, problems, and given answers; the last belong to the method, and never exceed their defaults.
+    private static let stepKeys = keys("steps", "stageOneSteps"), givenKeys = keys("labels", "demonstrations")
+    private static let problemKeys = keys(
+        "problems", "questions", "criticProblems", "labelledProblems", "probeProblems", "preferences", "given", "pairs", "beginnings")
+    private static let sequenceKey = LineUp.recipePrefix + "sequencesPerStep", rolloutKeys = keys("problemsPerStep", "questionsPerStep")
+    private static let replayKey = LineUp.recipePrefix + "replayedPerStep"
+    /// The fewest problems of a generation or a rollout batch, and the fewest sequences of a generation.
+    private static let fewestProblems = 4, fewestSequences = 32.0
+    private static let largestSize = 64.0
+
+    /// - Parameters:
+    ///   - given: The user's settings, by keys that begin with `recipe.`.
+    ///   - isAdapted: Whether an adapter is trained, which takes higher learning rates than all weights do.
+    init(_ type: any Recipe.Type, given: [String: String], defaults: TrainingDefaults, isAdapted: Bool) {
+        let usual = Dictionary(type.settingLines.compactMap { line in Double(line.value).map { (line.key, $0) } }) { $1 }
+        // The defaults are for a model of a few million weights; a real one can afford few of such batches.
+        var batches: [String: Double] = [:]
+        for (key, count) in usual {
+            if key == Self.sequenceKey { batches[key] = min(count, max(Double(defaults.batch), (count / 8).rounded())) }
+            if Self.rolloutKeys.contains(key) { batches[key] = min(count, max(Double(Self.fewestProblems), (count / 16).rounded())) }
+            if key == Self.replayKey { batches[key] = (count / 16).rounded(.up) }
+        }
+        // Adam's learning rate goes with the root of the batch size (arXiv:2205.10287).
+        let shrinking = ([Self.sequenceKey] + Self.rolloutKeys).lazy.compactMap { key in
+            usual[key].map { (given[key].flatMap(Double.init) ?? batches[key, default: $0]) / $0 }
+        }
+        let factor = (shrinking.first ?? 1).squareRoot() * (isAdapted ? defaults.rate / Double(SFT.Settings().learningRate) : 1)
+        let rates = usual.filter { $0.key.lowercased().hasSuffix("learningrate") }
+            .mapValues { String(format: "%.2g", min(defaults.rate, $0 * factor)) }
+
+        func isFree(_ key: String, to value: String) -> Bool {
+            guard given[key] == nil else { return false }
+            guard case .failure(.noEffect) = type.configured(given.merging([key: value]) { $1 }) else { return true }
+            return false
+        }
+        self.type = type
+        constant = batches.filter { $1 != usual[$0] }.mapValues { "\(Int($0))" }.merging(rates) { $1 }.filter { isFree($0, to: $1) }
+            .merging(given) { $1 }
+        counts = usual.filter { (Self.stepKeys + Self.problemKeys + Self.givenKeys).contains($0.key) }.mapValues { Int($0) }
+            .filter { $1 > 0 && isFree($0, to: "\($1 + 1)") }
+    }
+
+    /// The settings at a size.
+    func settings(at size: Double) -> [String: String] {
+        counts.reduce(into: constant) { settings, usual in
+            let scaled = Int((Double(usual.value) * (Self.givenKeys.contains(usual.key) ? min(1, size) : size)).rounded())
+            settings[usual.key] = "\(max(scaled, Self.stepKeys.contains(usual.key) ? 1 : min(usual.value, Self.fewestProblems)))"
+        }
+    }
+
+    /// The recipe at a size.
+    func recipe(at size: Double) throws(SettingsError) -> any Recipe { try type.configured(settings(at: size)).get() }
+
+    /// The smallest size whose settings are valid, and whose generation is long enough to be measured.
+    var smallestSize: Double {
+        (-14..<0).lazy.map { pow(2, Double($0)) }.first { sequences(at: $0, generation: 1) ?? 0 >= Self.fewestSequences } ?? 1
+    }
+
+    /// The valid size, from `smallest` up, at which a generation's number of sequences is nearest to `wanted`.
+    func size(forSequences wanted: Double, generation: Int, from smallest: Double) -> Double {
+        var (low, high) = (smallest, Self.largestSize)
+        while high / low > 1.002 {
+            let middle = (low * high).squareRoot()
+            if sequences(at: middle, generation: generation) ?? .infinity <= wanted { low = middle } else { high = middle }
+        }
+        func miss(_ size: Double) -> Double { abs((sequences(at: size, generation: generation) ?? .infinity) - wanted) }
+        let nearest = miss(high) < miss(low) ? high : low
+        // A generation that learns only given answers does not grow beyond the default, and must not inflate the other counts.
+        return nearest > 1 && miss(nearest) == miss(1) ? max(1, smallest) : nearest
+    }
+
+    /// The most sequences of a generation; nil if the settings are invalid at this size.
+    private func sequences(at size: Double, generation: Int) -> Double? {
+        guard case .success(let recipe) = type.configured(settings(at: size)) else { return nil }
+        return recipe.sequences(ofGeneration: generation)
+    }
+
+    private static func keys(_ names: String...) -> [String] { names.map { LineUp.recipePrefix + $0 } }
+}
+
+extension Recipe {
+    /// The most sequences that a generation samples, scores and trains on.
+    func sequences(ofGeneration number: Int) -> Double {
+        let most = budget(ofGeneration: number, stepsPerEpisode: 1)
+        let sampled = most.episodes - most.searchedEpisodes + most.continuations + most.writtenScores
+        return Double(max(1, sampled + most.referenceSequences + most.probeSequences + most.trainedSequences + most.criticSequences))
+    }
+
+    /// The default number of generations of a run.
+    static var usualGenerations: Int { Settings.run.generations }
+
+    /// The recipe with settings whose keys begin with `recipe.`, or the reason why they are invalid.
+    fileprivate static func configured(_ settings: [String: String]) -> Result<any Recipe, SettingsError> {
+        do throws(SettingsError) {
+            var tree = SettingsTree(defaults: Settings())
+            for assignment in settings.assignments { try tree.apply(String(assignment.dropFirst(LineUp.recipePrefix.count))) }
+            let resolved = try tree.resolved()
+            try resolved.validate()
+            return .success(Self(settings: resolved))
+        } catch {
+            return .failure(error)
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import Autodidact
+import Backends
+import Composition
+import LanguageModel
+import Remote
+import Systems
+import Tensors
+import Texts
+
+/// The model that all stages of an improvement, or all recipes of a comparison, train; it is opened once.
+struct StageModel {
+    let trained: TrainedPolicy
+    let backend: BackendSettings
+    let defaults: TrainingDefaults
+    let precision: Precision
+    /// Whether an adapter is trained, here or at a service.
+    let isAdapted: Bool
+    /// The user's own settings.
+    let overrides: [String: String]
+    /// The state before any stage.
+    let base: PolicySnapshot
+
+    /// Settings on which the plan, the time limit or the honesty of the result rest.
+    private static let reserved = [
+        "generations", "seed", "instruction", "maximumTokens", "levels", "evaluation.", "gate.enabled", "recipe.steps",
+    ]
+
+    /// Refuses assignments that no stage could take, before any work.
+    static func check(_ assignments: [String]) throws {
+        let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
+        for assignment in assignments {
+            let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
+            if key == "precision" { throw BadInput("--set precision would not reach the final test; name it with --precision") }
+            if reserved.contains(where: key.hasPrefix) {
+                throw BadInput(
+                    "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
+            }
+            let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? SFT.self
+            _ = try ResolvedSettings(of: owner, changes: SettingsChanges(assignments: [assignment]), validating: key.hasPrefix("recipe."))
+        }
+    }
+
+    /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
+    ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
+    init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
+        let pairs = request.settings.map {
+            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
+        }
+        var overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+        if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
+        func precision(withAdapter: Bool) throws(BadInput) -> Precision {
+            if request.precision == .fastest && !withAdapter {
+                throw BadInput(
+                    "--precision fastest needs an adapter, and all weights of model '\(name)' would be trained; "
+                        + "use --set adapter.rank=16, or leave --precision out")
+            }
+            return request.precision ?? (withAdapter ? .fastest : .exact)
+        }
+        func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
+            var own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
+            own["precision"] = try precision(withAdapter: withAdapter).rawValue
+            let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
+            let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
+            let policy = try await TrainedPolicy(
+                name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host
+            ) {
+                if $0.place != .endpoint { try settings.backend.validate(for: [$0.place]) }
+            }
+            return (policy, settings.backend)
+        }
+        var hasAdapter = !ModelName.isRemote(name) && overrides["adapter.rank"] != "0"
+        var model = try await opened(withAdapter: hasAdapter)
+        if hasAdapter, overrides["adapter.rank"] == nil, let embedded = model.policy.policy as? EmbeddedPolicy,
+            embedded.model.transformer.parameters.count < TrainingDefaults.smallestAdapted
+        {
+            hasAdapter = false
+            model = try await opened(withAdapter: false)
+        }
+        if endsLines, overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
+            overrides["conversation"] = ConversationFormat.lines.name
+            model = try await opened(withAdapter: hasAdapter)
+        }
+        (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
+        self.precision = try precision(withAdapter: hasAdapter)
+        defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
+        isAdapted = hasAdapter || ModelName.isRemote(name)
+        base = try await trained.policy.snapshot()
+    }
+
+    /// The settings by which a run opens the model in the same way, before `overrides`.
+    func settings(instruction: String) -> [String: String] {
+        var settings = defaults.settings
+        if precision != .exact { settings["precision"] = precision.rawValue }
+        if !instruction.isEmpty { settings["instruction"] = instruction }
+        return settings
+    }
+}

@@ -1,0 +1,98 @@
+import Autodidact
+
+extension CompareResult {
+    /// The conclusion, in one sentence.
+    public var headline: String {
+        if let winner { return "\(winner) wins: it beats the base model and every other contestant" }
+        guard leaders.count > 1 else { return "No winner: the base model beats every contestant" }
+        return "No winner: \(Self.list(leaders)) cannot be told apart on \(n) rows"
+    }
+
+    /// The limits of the result, a sentence or two each.
+    public var caveats: [String] {
+        let contestants = standings.filter { $0.kind != .base }, kinds = Set(contestants.map(\.kind))
+        var caveats = failures.map { "\($0.name) failed, and is left out: \($0.reason)" }
+        if winner == nil {
+            caveats.append(
+                detectableDifference < 1
+                    ? "These rows can show a difference of about \(Figures.fixed(100 * detectableDifference, 0)) points; half of that "
+                        + "takes four times as many." : "These rows are too few to show any difference reliably.")
+        }
+        if unjudged > 0 { caveats.append("Left out because a verdict is missing: \(counted(unjudged, "row")).") }
+        let spent = contestants.map { Double($0.tokens) }
+        if let least = spent.min(), let most = spent.max(), most > 1.1 * least {
+            let isFrugal = contestants.contains { $0.kind == .solver && !$0.isCutShort && Double($0.tokens) < 0.95 * Double(tokens) }
+            caveats.append(
+                "The tokens differ by more than 10 %, from \(Figures.count(least)) to \(Figures.count(most))."
+                    + (isFrugal ? " A solver that stops early, or has a fixed number of attempts, needs fewer." : ""))
+        }
+        let late = contestants.filter(\.isCutShort).map(\.name), idle = contestants.filter { $0.optimizerSteps == 0 }.map(\.name)
+        if !late.isEmpty { caveats.append("The time limit cut \(Self.list(late)) short; the command that repeats this has no limit.") }
+        if !idle.isEmpty {
+            caveats.append(
+                "\(Self.list(idle)) took no optimiser step. A recipe that learns from its own samples needs a model that is sometimes right."
+            )
+        }
+        if kinds == [.recipe, .solver] {
+            caveats.append(
+                "A recipe spent its tokens once, on training. A solver spent them on these rows, and pays again for each later one.")
+        }
+        if kinds.contains(.recipe) {
+            caveats.append("Each recipe was trained once, with seed \(seed); the intervals cover the choice of rows, not that of the seed.")
+        }
+        return caveats
+    }
+
+    /// The plot, as the content of an SVG file.
+    public var svg: String { ComparePlot(self).picture.source + "\n" }
+
+    /// The result for a terminal.
+    public func text(color: TerminalColor = .none) -> String {
+        func columns(_ names: String..., figures: Set<Int> = []) -> [TextColumn] {
+            names.enumerated().map { TextColumn($1, isRightAligned: figures.contains($0)) }
+        }
+        func points(_ difference: Estimate) -> [String] { [Figures.signed(difference.value), Figures.interval(difference)] }
+        let ranking = standings.map { standing in
+            [standing.name, Figures.percent(standing.accuracy.value), Figures.interval(standing.accuracy)]
+                + (standing.gain.map(points) ?? ["", ""])
+                + [standing.kind == .base ? "" : Figures.count(standing.tokens), Figures.count(standing.tokensPerAnswer.rounded())]
+                + [Figures.seconds(standing.seconds)]
+        }
+        let tests = pairs.map { pair in
+            ["\(pair.first) − \(pair.second)"] + points(pair.difference)
+                + [Figures.pValue(pair.pValue), Figures.pValue(pair.adjustedPValue), pair.isSignificant ? "better" : ""]
+        }
+        let settings = standings.filter { !$0.settings.isEmpty }.map { standing in
+            [standing.name, standing.settings.map { $0.replacing(/^(recipe|solver)\./, with: "") }.joined(separator: " ")]
+        }
+        let time = Figures.seconds(seconds) + (timeLimit.map { " of \(Figures.seconds($0))" } ?? "")
+        let use = standings[0].command.map { [winner == nil ? "use the first" : "use it", $0] }
+        let facts = [["time", time], ["plot", plot], ["repeat it", command], use ?? ["next", Self.advice]]
+        let blocks = [
+            visibleLine(headline) + "\n" + visibleLine(basis),
+            table(
+                columns: columns("", "accuracy", "interval", "gain", "interval", "tokens", "per answer", "time", figures: [1, 3, 5, 6, 7]),
+                rows: ranking,
+                color: color),
+            table(columns: columns("pair", "lead", "interval", "p", "Holm's p", "", figures: [1, 3, 4]), rows: tests, color: color),
+            ([Self.legend] + caveats.map(visibleLine))
+                .joined(separator: "\n"),
+            settings.isEmpty ? "" : table(columns: columns("", "settings"), rows: settings, color: color),
+            table(columns: columns("", ""), rows: facts, color: color),
+        ]
+        return blocks.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    /// The model, the task and the sizes, in one line.
+    var basis: String { "\(shortName(model)) on \(shortName(task)): \(n) test rows, \(Figures.count(tokens)) tokens for each contestant" }
+
+    private static let legend = """
+        Gain (over the base model) and lead are in points, and intervals are 95 %. A pair is marked 'better' if Holm's p, which allows \
+        for the number of pairs, is below 0.05.
+        """
+    private static let advice = "no contestant is ahead of the base model; give it more --time, or compare others"
+
+    private static func list(_ names: [String]) -> String {
+        names.count == 1 ? names[0] : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
+    }
+}

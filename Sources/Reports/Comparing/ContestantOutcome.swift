@@ -1,0 +1,37 @@
+package import Autodidact
+
+/// The verdicts on a contestant's answers to the test rows, with their tokens.
+package struct TestAnswers: Sendable, Hashable, Codable {
+    /// Whether each answer was right; nil if it could not be judged.
+    package private(set) var verdicts: [Bool?]
+    package private(set) var tokens: Int
+
+    package init(_ verdicts: [Verdict] = [], tokens: Int = 0) {
+        (self.verdicts, self.tokens) = (verdicts.map { $0.reward == nil ? nil : $0.isCorrect }, tokens)
+    }
+
+    /// The share of the judged answers that were right; 0 if there are none.
+    package var accuracy: Double { Double(verdicts.count { $0 == true }) / Double(max(1, verdicts.count { $0 != nil })) }
+
+    /// Adds the answers to further rows.
+    package mutating func append(_ more: TestAnswers) { (verdicts, tokens) = (verdicts + more.verdicts, tokens + more.tokens) }
+}
+
+/// The measurements of one contestant, before it is compared with others.
+///
+/// The properties are those of `CompareResult.Standing`.
+package struct ContestantOutcome: Sendable, Hashable, Codable {
+    package let name: String
+    package let kind: CompareResult.Kind
+    package var answers: TestAnswers
+    package var tokens = 0
+    package var optimizerSteps: Int?
+    package var seconds = 0.0
+    package var isCutShort = false
+    package var settings: [String] = []
+    package var command: String?
+
+    package init(name: String, kind: CompareResult.Kind, answers: TestAnswers) {
+        (self.name, self.kind, self.answers) = (name, kind, answers)
+    }
+}
