@@ -30,6 +30,7 @@ extension CommandLineTests {
                 #expect(try await running.end().code == 130)
                 let resumed = try await Program.run(words, in: place.folder), result = try Self.result(resumed)
                 #expect(resumed.errors.contains("1 of 2 have finished") && result.all["winner"] as? String == "sft:learningRate=1e-3")
+                #expect((result.all["instruction"] as? String)?.hasPrefix("it's") == true)
                 #expect(try String(contentsOf: place.folder.appendingPathComponent("plot.svg"), encoding: .utf8).hasPrefix("<svg"))
 
                 let again = try await place.run(through: Self.shell + (try #require(result.all["command"] as? String)) + " --json")

@@ -27,6 +27,8 @@ struct Arena {
     let sharedPrefix: [TokenID]
     /// The files of a task that was recognised as `improve` does; nil for other tasks.
     let job: (rows: [UInt8], preferences: [UInt8]?)?
+    /// The system message; empty if there is none.
+    let instruction: String
     /// The settings that all recipes have.
     let runSettings: [String: String]
     let backendSettings: [String]
@@ -79,7 +81,7 @@ struct Arena {
         }
 
         let (task, job) = try await source.task(for: policy, maximumTokens: request.task.maximumTokens, backend: backend, host: host)
-        (self.task, self.job) = (task, job)
+        (self.task, self.job, instruction) = (task, job, source.instruction)
         if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")

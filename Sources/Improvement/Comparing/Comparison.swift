@@ -90,6 +90,7 @@ final class Comparison {
         (result.model, result.task) = (arena.modelName, arena.request.task.name ?? arena.family.card.slug)
         (result.seed, result.precision) = (arena.request.seed, PrecisionInForce(of: arena.policy)?.precision.rawValue)
         (result.seconds, result.timeLimit, result.plot) = (watch.seconds, arena.request.timeLimit, (plot ?? folder.plotFile).path)
+        result.instruction = arena.instruction.isEmpty ? nil : arena.instruction
         result.command = arena.command("compare", again.arguments, hasTeacher: arena.teacher != nil)
         try arena.host.environment.world.disk.writeAtomically(Data(result.svg.utf8), to: plot ?? folder.plotFile)
         try withExtendedLifetime(lock) { try folder.removeRecord() }

@@ -30,12 +30,15 @@ extension CompareResult {
         if !late.isEmpty { caveats.append("The time limit cut \(Self.list(late)) short; the command that repeats this has no limit.") }
         if !idle.isEmpty {
             caveats.append(
-                "\(Self.list(idle)) took no optimiser step. A recipe that learns from its own samples needs a model that is sometimes right."
-            )
+                "\(Self.list(idle)) took no optimiser step: there was nothing to learn from, as with a model that is never right, or the "
+                    + "tokens ran out first.")
         }
         if kinds == [.recipe, .solver] {
             caveats.append(
                 "A recipe spent its tokens once, on training. A solver spent them on these rows, and pays again for each later one.")
+        }
+        if standings[0].kind == .solver, let instruction {
+            caveats.append("For the same answers, clients must send this system message: \(instruction)")
         }
         if kinds.contains(.recipe) {
             caveats.append("Each recipe was trained once, with seed \(seed); the intervals cover the choice of rows, not that of the seed.")

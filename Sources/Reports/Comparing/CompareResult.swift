@@ -90,6 +90,8 @@ public struct CompareResult: Sendable, Hashable, Codable {
     public var model = ""
     /// The task as it was named.
     public var task = ""
+    /// The system message before each row; nil if there is none.
+    public var instruction: String?
     /// The seed of all training.
     public var seed: UInt64 = 1
     /// The precision, `exact` or `fastest`; nil for a remote model.
