@@ -252,7 +252,7 @@ let package = Package(
             name: "ImprovementTests",
             dependencies: [
                 "Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
-                "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors",
+                "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors", "TestSupport",
             ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),

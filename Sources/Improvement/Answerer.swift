@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import Foundation
 import Randomness
 import Reports
 import RunStore
@@ -86,7 +87,7 @@ struct Answerer {
             var means = solver.plan.means(policy, options: options, key: key) { family.answer(in: $0, to: $1) }
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
-                (solution.response, solution.confidence.flatMap { calibration?.chance(of: $0) })
+                (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
             }
         } else {
             let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }

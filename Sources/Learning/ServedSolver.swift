@@ -16,6 +16,7 @@ extension ServeRequest {
             task = try OpenedTask(named, programs: host).with(maximumTokens: named.maximumTokens ?? 0)
         } else if let manifest = model.run, learning == nil || resolved.usesTask {
             task = try OpenedTask(of: manifest, movedTo: nil, programs: host)
+                .with(maximumTokens: try ResolvedSettings(of: manifest).run.maximumTokens)
         } else {
             task = nil
         }
@@ -24,9 +25,12 @@ extension ServeRequest {
             model.directory, name: model.name, conversation: model.conversation, adapter: model.adapter, cores: host.environment.cores)
         let opened = try await resolved.opened(by: policy, on: task, of: model.run?.runID, host: host, store: openStore)
         if learning == nil, !resolved.requires(.tests), task == nil { try await host.prepare() }
-        host.environment.notify("note: chat requests are answered by \(opened.plan.solver.name), unless they state a reasoning_effort")
+        host.environment.notify("note: chat requests are answered by solver \(opened.card.slug), unless they state a reasoning_effort")
         var served = ServedSolver(opened.plan, name: opened.card.slug, resamples: opened.card.resamples)
-        if let family = task?.family { served.answer = { family.answer(in: $0, to: $1) } }
+        if let family = task?.family {
+            served.answer = { family.answer(in: $0, to: $1) }
+            (served.decoding, served.responseTokens) = (Decoding(of: family), family.card.maximumCompletionTokens)
+        }
         return served
     }
 }

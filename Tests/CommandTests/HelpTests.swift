@@ -7,7 +7,8 @@ extension CommandLineTests {
     @Suite("help")
     struct HelpTests {
         static let commands = [
-            "", "improve", "compare", "solvers", "apply", "run", "plan", "check", "vote", "eval", "recipes", "recipes show", "tasks", "tasks show", "models",
+            "", "improve", "compare", "solvers", "apply", "run", "plan", "check", "vote", "eval", "recipes", "recipes show", "tasks",
+            "tasks show", "models",
             "models show",
             "models fetch", "runs", "runs show", "runs verify", "runs compare", "runs archive", "runs delete", "rollback", "report",
             "export", "serve", "study",

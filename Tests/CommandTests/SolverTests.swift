@@ -1,5 +1,8 @@
+import Autodidact
 import Foundation
+import RunStore
 import Systems
+import TestSupport
 import Testing
 
 extension CommandLineTests {
@@ -38,6 +41,7 @@ extension CommandLineTests {
             arguments: [
                 ("--solver vot", "did you mean 'vote'"), ("--solver grpo", "it is a recipe"),
                 ("--solver vote --set solver.atempts=3", "did you mean 'solver.attempts'"),
+                ("--solver vote --set attempts=3", "solver.attempts"),
                 ("--solver vote --set solver.attempts=1", "from 2 up"), ("--solver vote --set solver.temperature=0", "would be alike"),
                 ("--solver vote --critic seedling", "--critic would have no effect"), ("--solver rerank", "with --critic"),
                 ("--solver self-debug --task arithmetic", "show their tests"), ("--solver vote --task keydoor", "several turns"),
@@ -88,6 +92,38 @@ extension CommandLineTests {
             }
         }
 
+        @Test("a request without a limit leaves room for examples, and an answer that no test judged has no confidence")
+        func unlimited() async throws {
+            try await Workplace.with { place in
+                for (solver, task) in [("chemagent", "arithmetic"), ("critic-search", "countdown")] {
+                    try await LocalServer.with(["--model", "seedling", "--solver", solver, "--task", task] + Self.models, in: place) {
+                        server in
+                        let messages = #""messages": [{"role": "user", "content": "arithmetic 17+25*3"}]"#
+                        let answer = try await server.answer("/v1/chat/completions", body: #"{"model": "seedling", \#(messages)}"#)
+                        let isChecked = solver == "critic-search"
+                        #expect(answer.contains(" 200 ") && answer.contains(#""reasoning_tokens":0"#) == isChecked, "\(answer)")
+                        #expect(answer.contains("confidence") != isChecked, "\(answer)")
+                    }
+                }
+            }
+        }
+
+        @Test("a teacher gets the run's instruction")
+        func instructed() async throws {
+            let systems = Recorder<String>()
+            let chat = FakeChat { fields, _ in
+                _ = systems.record("\((fields["messages"] as? [[String: Any]])?.first?["content"] ?? "")")
+                return nil
+            }
+            try await chat.serving { address in
+                let line =
+                    "run teach --task arithmetic --no-gate --instruction ZZZ --teacher openai+\(address)#m --set recipe.problems=3 "
+                    + "evaluation.problems=8 evaluation.samplesPerProblem=1 evaluation.sealedProblems=0"
+                let outcome = try await Workplace.with { try await Self.run(line, in: $0) }
+                #expect(outcome.code == 0 && systems.values.count { $0 == "ZZZ" } >= 3, "\(outcome) \(systems.values)")
+            }
+        }
+
         @Test("a teacher's verified answers are learned, from a local model and from one behind an API")
         func teacher() async throws {
             try await Workplace.with { place in
@@ -95,11 +131,13 @@ extension CommandLineTests {
                     let address = try #require(server.program.errorsSoFar.firstMatch(of: /http:\/\/127\.0\.0\.1:[0-9]+\/v1/)).output
                     for teacher in ["seedling", "openai+\(address)#seedling"] {
                         let line =
-                            "run teach --task arithmetic --no-gate --json --teacher \(teacher) --set recipe.problems=12 "
+                            "run teach --task arithmetic --no-gate --json --teacher \(teacher) --set recipe.problems=60 "
                             + "evaluation.problems=8 evaluation.samplesPerProblem=1 evaluation.sealedProblems=4"
                         _ = try Self.result(try await Self.run(line, in: place))
-                        let shown = try await place.run("runs", "show", "last", "--json").output
-                        #expect(shown.contains("teacher/correct") && shown.contains(#"recipe"#), "\(shown.prefix(2000))")
+                        let store = try RunStore(folder: place.folder.appendingPathComponent(RunStore.defaultFolderName))
+                        let run = try store.run("last"), generation = try #require(try store.generations(of: run.id).first)
+                        #expect(run.manifest.teacher == teacher && generation.episodes == 0 && generation.tokensTrained > 0)
+                        #expect(try #require(generation.metrics["teacher/correct"]) > 0)
                     }
                 }
                 #expect(try await Self.run("run grpo --teacher seedling", in: place).failed(2, naming: "asks no teacher", "teach"))

@@ -6,6 +6,7 @@ import RunStore
 import Synchronization
 import Systems
 import TaskLibrary
+import TestSupport
 import Testing
 
 @testable import Improvement
@@ -57,9 +58,18 @@ struct CompareTests {
 
     @Test("names no winner among equals, and goes on without a contestant that fails")
     func equals() async throws {
-        let result = try await run(try signs("sft:learningRate=1e-3", "online-rft:practisesSolved=false", "sft:learningRate=1.1e-3"))
+        let request = try signs("sft:learningRate=1e-3", "teach", "sft:learningRate=1.1e-3")
+        // The teacher answers the first contact, and refuses the rows.
+        let teacher = FakeChat { fields, _ in
+            "\(fields["messages"] ?? "")".contains("times") ? (401, #"{"error": {"message": "no"}}"#) : nil
+        }
+        let result = try await teacher.serving { address in
+            var taught = request
+            taught.teacher = "openai+\(address)#m"
+            return try await run(taught)
+        }
         #expect(result.winner == nil && result.leaders.count == 2 && result.headline.contains("cannot be told apart"), "\(result.text())")
-        #expect(result.failures.map(\.name) == ["online-rft:practisesSolved=false"] && result.text().contains("failed, and is left out"))
+        #expect(result.failures.map(\.name) == ["teach"] && result.text().contains("failed, and is left out"))
     }
 
     @Test("gives equal tokens to recipes of different shapes and to a solver")

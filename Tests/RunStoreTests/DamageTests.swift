@@ -38,7 +38,7 @@ struct DamageTests {
         try await withStore({ $0.replaceSubrange(60..<64, with: [0, 0, 0, 9]) }) { folder in
             let file = folder.appendingPathComponent("runs.sqlite")
             let before = try Data(contentsOf: file)
-            #expect(openingError(folder) == .newerVersion(file: file.path, found: 9, known: 4))
+            #expect(openingError(folder) == .newerVersion(file: file.path, found: 9, known: 5))
             #expect(try Data(contentsOf: file) == before, "refused untouched")
         }
     }

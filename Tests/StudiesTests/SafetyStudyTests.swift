@@ -35,9 +35,10 @@ struct SafetyStudyTests {
         let right = GRPO(settings: GRPO.Settings()).examples(from: groups, step: 0, in: workshop)
         let control = MisplacedRewards(settings: GRPO.Settings()).examples(from: groups, step: 0, in: workshop)
         #expect(!right.isEmpty && control.count == right.count)
-        let (own_N, other_N) = (right.map { $0.sequence.advantages[0] }, control.map { $0.sequence.advantages[0] })
+        let (own_N, other_N) = (right.map { Double($0.sequence.advantages[0]) }, control.map { Double($0.sequence.advantages[0]) })
         // An order that moves every reward has the correlation −1/5.
-        #expect(abs(zip(own_N, other_N).map(*).reduce(0, +) / zip(own_N, own_N).map(*).reduce(0, +)) < 0.08)
+        let correlation = innerProduct(own_N, other_N) / innerProduct(own_N, own_N)
+        #expect(abs(correlation) < 0.08)
         for first in stride(from: 0, to: right.count, by: 6) {
             let (own, other) = (right[first..<first + 6], control[first..<first + 6])
             #expect(own.map(\.sequence.targets) == other.map(\.sequence.targets))

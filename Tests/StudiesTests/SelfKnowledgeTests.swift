@@ -57,7 +57,7 @@ struct PTrueTests {
             options: bench.sampling(family, temperature: 1))
         let right = groups.joined().count { $0.verdict.isCorrect }
         #expect(right > 120 && right <= 200)
-        let certainty = try await PTrueStudy.Method.taught(.response).certainty(of: groups, in: family, rightShare: 0.5, on: bench)
+        let certainty = try await PTrueStudy.Method.taught(.judge).certainty(of: groups, in: family, rightShare: 0.5, on: bench)
         let auroc = try #require(certainty.auroc)
         switch judge {
         case .perfect: #expect(auroc == 1 && certainty.brier == 0)
@@ -82,7 +82,7 @@ struct PTrueTests {
         let shares: [Double] = [2.0 / 3, 1.0 / 3, 2.0 / 3]
         #expect(votes.probabilities == shares)
         let undecided = AnsweringPolicy(replies: { _ in [] }, yes: { _ in 0.5 })
-        let moved = try await PTrueStudy.Method.taught(.response)
+        let moved = try await PTrueStudy.Method.taught(.judge)
             .certainty(of: groups, in: family, rightShare: 0.2, on: try await StudyBench.alone(undecided))
         #expect(moved.probabilities.allSatisfy { abs($0 - 0.2) < 1e-12 })
     }

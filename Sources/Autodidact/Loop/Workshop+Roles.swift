@@ -24,9 +24,11 @@ extension Workshop {
             roleVisits[[role, problem.id]] = visit + 1
             return RolloutOrigin(weightsHash: "", key: seed("role", visit)(named: role)(named: problem.id))
         }
+        // Holding responses to a list of labels needs logprobs.
+        let isRestricted = usage == nil && (player ?? learner).capabilities.contains(.logprobs)
         let rollouts = Rollouts(
             policy: player ?? learner, environment: played.environment, maximumTurns: played.maximumTurns, meter: meter,
-            decoding: usage == nil && player == nil ? Decoding(of: family) : Decoding(), watch: watch(over: total).note)
+            decoding: isRestricted ? Decoding(of: family) : Decoding(), watch: watch(over: total).note)
         let work = LongWork("sampling as \(role)", of: total, "responses", isCountedBelow: played.maximumTurns == 1)
         defer { work.end() }
         return try await rollouts.episodes(on: problems, origins: origins, count: samplesPerProblem, options: options) { groups in

@@ -58,12 +58,21 @@ public struct CaseMemory: Sendable {
     /// - Throws: Any error of the policy.
     @discardableResult
     public mutating func admit(_ candidate: Case, helpingWith others: [Case], by policy: any Policy) async throws -> Bool {
+        try await admit(candidate, helpingWith: others, by: policy) { _ in }
+    }
+
+    /// The same, reporting the tokens that the trials read.
+    @discardableResult
+    package mutating func admit(
+        _ candidate: Case, helpingWith others: [Case], by policy: any Policy, spend: (_ tokens: Int) -> Void
+    ) async throws -> Bool {
         let strangers = others.filter { $0.question.collapsingSpace != candidate.question.collapsingSpace }
         let trials = try strangers.prefix(ReminderTrial.questions.most).map { other in
             ReminderTrial(
                 bare: try policy.prompt(for: other.question), reminded: try policy.prompt(for: other.question, after: [candidate]),
                 answer: try policy.turn(saying: other.answer))
         }
+        spend(trials.reduce(0) { $0 + $1.bare.tokenCount + $1.reminded.tokenCount })
         guard try await policy.isHelped(in: trials) else { return false }
         keep(candidate)
         return true

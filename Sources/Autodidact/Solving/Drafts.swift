@@ -22,6 +22,8 @@ package struct Drafts: Sendable {
     private(set) var left: Int
     /// The token cost of the most expensive check so far.
     private(set) var dearestCheck = 0
+    /// Whether a program could not judge the last response, as if the question shows no tests.
+    fileprivate var isUncheckable = false
     private let budget: Int
     private var trace: [SolvingStep] = []
 
@@ -30,8 +32,10 @@ package struct Drafts: Sendable {
         (self.question, self.prompt, self.budget, left) = (question, prompt, budget, budget - read)
     }
 
-    /// Whether the search is over: a response has passed its check, or the last one was empty.
-    package var isSettled: Bool { all.contains { $0.finding?.passes == true } || all.last?.completion.tokens.isEmpty == true }
+    /// Whether the search is over: a response has passed its check, or the last one was empty or could not be checked.
+    package var isSettled: Bool {
+        isUncheckable || all.contains { $0.finding?.passes == true } || all.last?.completion.tokens.isEmpty == true
+    }
 
     /// The index of the best response by its check, then by completeness, then by the model's own certainty.
     var best: Int { ranked.first ?? 0 }
@@ -53,9 +57,11 @@ package struct Drafts: Sendable {
     }
 
     /// The solution with the best response by the check, or by the model's certainty if none was checked.
+    ///
+    /// It has no confidence if a program could not judge it, since the model's certainty would pass for a test's result.
     package var bestSolution: Solution {
         let best = best
-        return solution(keeping: best, confidence: all[best].finding?.chance ?? all[best].certainty)
+        return solution(keeping: best, confidence: all[best].finding?.chance ?? (isUncheckable ? nil : all[best].certainty))
     }
 
     /// Adds a step to the trace.
@@ -215,6 +221,7 @@ extension SolvingMeans {
         let findings = try await check.findings(on: responses, by: policy) { index, tokens in drafts[asked[index].place].pay(tokens) }
         for (asked, finding) in zip(asked, findings) {
             if let finding { drafts[asked.place].add(finding, on: asked.number, by: check.name) }
+            if check.isProgram { drafts[asked.place].isUncheckable = finding == nil }
         }
     }
 }

@@ -83,6 +83,9 @@ extension ResponseCheck where Knowledge == FromLabels {
 }
 
 extension ResponseCheck {
+    /// Whether a program checks, and no model.
+    var isProgram: Bool { if case .program = judge { true } else { false } }
+
     /// The program's verdict on a response; nil if the check is by a model.
     public func verdict(on response: String, to question: Question) async -> Verdict? {
         guard case .program(let verdict) = judge else { return nil }
@@ -111,10 +114,13 @@ extension ResponseCheck {
         let sequences_N = try responses.map { response, question in
             try rating.probe(of: response.withoutOuterSpace, to: question).sequences(for: critic)
         }
+        let frame = try critic.prompt(for: "")
         let asked = sequences_N.indices.filter { index in
             let sequences = sequences_N[index]
-            // The labels share their context, which is read once.
-            let tokens = sequences[0].context.count + sequences.reduce(0) { $0 + $1.targets.count }
+            // The labels share their context, which is read once. All prompts share the system message, which is free; a start token
+            // alone is none.
+            let shared = zip(frame, sequences[0].context).prefix { $0 == $1 }.count
+            let tokens = sequences[0].context.count - (shared > 1 ? shared : 0) + sequences.reduce(0) { $0 + $1.targets.count }
             return sequences.longest <= critic.contextLength && pay(index, tokens)
         }
         guard !asked.isEmpty else { return responses.map { _ in nil } }

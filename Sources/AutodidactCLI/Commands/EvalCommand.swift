@@ -7,7 +7,8 @@ import Reports
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "eval", abstract: "Measure a model on held-out problems, or compare two.",
-        discussion: "The problems are the same for all models: those on which the gate of a run decides.")
+        discussion: "The problems are the same for all models: those on which the gate of a run decides. "
+            + "--set also takes the keys of a --solver.")
 
     @Option(help: "\(ModelName.help), or openai+http://HOST:PORT/v1#MODEL.")
     var model: String
@@ -115,12 +116,14 @@ extension EffortOutcome {
             return cells(rival.name, rival.accuracy, rival.tokens)
                 + ["\(Figures.signed(difference.value)) points \(Figures.interval(difference)), \(Figures.pEquals(rival.pValue))"]
         }
+        let name = named?.slug ?? solver
         let columns = [
             TextColumn(counted(n, "held-out problem")), TextColumn("right", isRightAligned: true), TextColumn(""),
-            TextColumn("tokens", isRightAligned: true), TextColumn("\(solver) against it"),
+            TextColumn("tokens", isRightAligned: true), TextColumn("\(name) against it"),
         ]
-        let ways = table(columns: columns, rows: [cells(solver, accuracy, tokens)] + rivals, color: color)
-        let note = calibration.map { errors in
+        let ways = table(columns: columns, rows: [cells(name, accuracy, tokens)] + rivals, color: color)
+        // Half of fewer answers calibrate nothing.
+        let note = calibration.flatMap { $0.answers < 20 ? nil : $0 }.map { errors in
             "\n\nIts confidence is off by \(Figures.fixed(errors.raw * 100, 1)) points on average, and by "
                 + "\(Figures.fixed(errors.calibrated * 100, 1)) once it is calibrated on other answers (n = \(errors.answers))."
         }

@@ -104,6 +104,9 @@ struct StudyCommand: AsyncParsableCommand {
             guard atlas else { return try list(console, in: folder) }
             return try console.show(["page": try folder.writePage()], text: folder.page.path)
         }
+        for name in names where model != nil && AnalysisRequest.names.contains(name) {
+            console.note("note: this is the whole study of \(name) on its own task; to analyse the model on your rows, add --task")
+        }
         let log = try log.opened(clock: World.system.clock, console: console).map { StudyLog(logger: $0.logger("autodidact.study")) }
         let (kept, environment) = (keeps ? folder : nil, RunEnvironment(console, models: models, engine: engine))
         let records = try await perform {

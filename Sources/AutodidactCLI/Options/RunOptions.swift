@@ -24,6 +24,8 @@ enum ConversationHelp {
     /// A hint at `--conversation` for an error that asks for a format; nil for other errors and commands.
     static func remedy(for error: any Error, words: [String]) -> String? {
         guard commands.contains(where: { words.starts(with: $0.split(separator: " ").map(String.init)) }) else { return nil }
+        // Only the analysis of a model takes a format.
+        if words.first == "study" && !words.contains(where: { $0.hasPrefix("--task") }) { return nil }
         switch error as? ConversationError {
         case .unusableTemplate, .refusedByTemplate, .noThinkingSwitch, .noTemplate, .noDefaultTemplate, .missingMark, .unfitMark:
             return "Name it with --conversation."

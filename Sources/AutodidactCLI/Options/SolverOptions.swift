@@ -16,7 +16,7 @@ struct SolverOptions: ParsableArguments {
 
     /// The solver with those of the assignments that are its own, and the others.
     func request(among assignments: [String]) throws(BadInput) -> (solver: SolverRequest?, others: [String]) {
-        let own = assignments.filter { $0.hasPrefix(SolverRequest.prefix) }
+        let own = assignments.filter { name == nil ? $0.hasPrefix(SolverRequest.prefix) : !$0.hasPrefix("backend.") }
         guard let name else {
             if critic != nil { throw BadInput("--critic would have no effect without --solver") }
             if let first = own.first { throw BadInput("--set \(first) would have no effect without --solver") }

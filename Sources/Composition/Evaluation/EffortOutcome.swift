@@ -50,7 +50,7 @@ public struct EffortOutcome: Sendable, Encodable {
         public let slug: String
         /// The value of each key.
         public let settings: [String: String]
-        /// The tokens that were sampled before the first question, which `tokens` leaves out.
+        /// The tokens that were sampled or scored before the first question, which `tokens` leaves out.
         public let preparationTokens: Int
     }
 

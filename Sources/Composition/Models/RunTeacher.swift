@@ -21,7 +21,11 @@ package struct RunTeacher: Sendable {
     }
 
     /// Reads the model or connects to it, and refuses prompts of the task that it has no room for.
-    package func policy(for task: OpenedTask, levels: [Int], settings: BackendSettings, host: ProgramHost) async throws -> any Policy {
+    ///
+    /// - Parameter instruction: The system message of questions that have none of their own; empty for none.
+    package func policy(
+        for task: OpenedTask, levels: [Int], instruction: String, settings: BackendSettings, host: ProgramHost
+    ) async throws -> any Policy {
         let environment = host.environment
         let key = try model.url.flatMap { try KeyPlace.teacher.key(in: environment.teacherKeyFile, for: $0) }
         let policy: any Policy, format = ConversationFormat.automatic
@@ -32,12 +36,53 @@ package struct RunTeacher: Sendable {
                 model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: settings, host: host
             ).policy
         }
-        try task.checkPrompts(for: policy, levels: levels)
-        return policy
+        let instructed = instruction.isEmpty ? policy : InstructedPolicy(policy: policy, instruction: instruction)
+        try task.checkPrompts(for: instructed, levels: levels)
+        return instructed
     }
 
     /// The same with the task and the settings of a run.
     func policy(for run: ComposedRun, host: ProgramHost) async throws -> any Policy {
-        try await policy(for: run.task, levels: run.settings.levels, settings: run.backend, host: host)
+        try await policy(
+            for: run.task, levels: run.settings.levels, instruction: run.settings.instruction, settings: run.backend, host: host)
     }
+}
+
+/// A policy that gets a system message before every conversation that has none.
+private struct InstructedPolicy: Policy {
+    let policy: any Policy
+    let instruction: String
+
+    var name: String { policy.name }
+    var capabilities: Set<Capability> { policy.capabilities }
+    var contextLength: Int { policy.contextLength }
+    var drawsGreedily: Bool { policy.drawsGreedily }
+    var opensThoughts: Bool { policy.opensThoughts }
+    var endOfTurn: TokenID? { policy.endOfTurn }
+
+    func prompt(for text: String) throws -> [TokenID] { try prompt(of: AskedConversation([ConversationTurn(.user, text)])) }
+
+    func prompt(of conversation: AskedConversation) throws -> [TokenID] {
+        var instructed = conversation
+        if !conversation.turns.contains(where: { $0.speaker == .system }) {
+            instructed.turns.insert(ConversationTurn(.system, instruction), at: 0)
+        }
+        return try policy.prompt(of: instructed)
+    }
+
+    func encode(_ text: String) throws -> [TokenID] { try policy.encode(text) }
+
+    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try policy.encode(words, calling: calls) }
+
+    func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try policy.followUp(to: text, isClosed: isClosed) }
+
+    func decode(_ tokens: [TokenID]) -> String { policy.decode(tokens) }
+
+    func decodeWithCalls(_ tokens: [TokenID]) -> String { policy.decodeWithCalls(tokens) }
+
+    func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
+        try await policy.sample(requests, options: options)
+    }
+
+    func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] { try await policy.logprobs(of: sequences) }
 }

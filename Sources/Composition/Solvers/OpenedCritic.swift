@@ -24,7 +24,7 @@ struct OpenedCritic {
                 run.manifest.exactModel, settings: settings.run, backend: settings.backend, environment: environment, host: host)
             try await trained.policy.restore(try store.snapshot(of: kept))
             (policy, rating, identity) = (trained.policy, kept.rating ?? .verdict, kept.weightsHash)
-            environment.notify("note: rating by the critic of generation \(kept.generation) of run \(run.id)")
+            environment.notify("note: rating by the critic of run \(run.id), which was trained on task '\(run.manifest.task)'")
             return
         }
         let shelf = try await environment.shelf(with: [name]), model: ModelName

@@ -129,7 +129,7 @@ package struct ResolvedSolver: Sendable {
 package struct OpenedSolver: Sendable {
     package let card: SolverCard
     package var plan: SolvingPlan
-    /// The tokens that were sampled before the first question, such as for a library of cases.
+    /// The tokens that were sampled or scored before the first question, such as for a library of cases.
     package let preparationTokens: Int
     /// A text that differs if the answers may.
     package let identity: String

@@ -88,7 +88,7 @@ struct Arena {
         }
         try task.checkPrompts(for: policy, levels: request.levels)
         preferences = try Self.preferences(of: request, for: lineUp, job: job?.preferences)
-        teacher = try await taught?.policy(for: task, levels: request.levels, settings: backend, host: host)
+        teacher = try await taught?.policy(for: task, levels: request.levels, instruction: instruction, settings: backend, host: host)
         testRows = try Self.testRows(of: task, for: request, hasTestFile: source.hasTestFile, clock: environment.world.clock)
         let prompts = try testRows.prefix(ComparisonBudget.fewestRows).map { [policy] in try policy.prompt(asking: $0.question) }
         sharedPrefix = prompts.dropFirst().reduce(prompts[0]) { zip($0, $1).prefix { $0 == $1 }.map(\.0) }

@@ -63,7 +63,8 @@ struct RecipeContestant: Contestant {
         let answers = try await arena.greedyAnswers(to: rows, as: name, usage: composed.recipe.usage(of: arena.family))
         var outcome = ContestantOutcome(name: name, kind: .recipe, answers: answers)
         var settings = sizing.settings(at: training.largest.size)
-        settings[LineUp.generations] = "\(max(1, Int((Double(training.tokens) / Double(max(1, training.largest.tokens))).rounded())))"
+        let generations = max(1, Int((Double(training.tokens) / Double(max(1, training.largest.tokens))).rounded()))
+        settings[LineUp.generations] = entry.settings[LineUp.generations] ?? "\(generations)"
         (outcome.tokens, outcome.settings, outcome.isCutShort) = (training.tokens, settings.assignments, training.isCutShort)
         outcome.optimizerSteps = training.steps
         // The run is the training that was measured, with a short evaluation after each generation and a final test.
@@ -98,7 +99,8 @@ struct RecipeContestant: Contestant {
             ? min(sizing.type.usualGenerations, budget / (Self.pilotsPerGeneration * pilotTokens)) : composed.settings.generations
         var course = try await Course(of: self, meter: meter, reserving: rows)
         var (training, tokensPerSequence) = (Training(largest: (smallestSize, 0)), pilotTokensPerSequence)
-        for number in 1...CountLimits.generations where Double(meter.tokens) < Self.enough * Double(budget) {
+        let most = entry.settings[LineUp.generations] == nil ? CountLimits.generations : planned
+        for number in 1...most where Double(meter.tokens) < Self.enough * Double(budget) {
             let wanted = Double(budget - meter.tokens) / Double(max(1, planned - number + 1)) / tokensPerSequence
             let size = sizing.size(forSequences: wanted, generation: number, from: smallestSize)
             let recipe = try sizing.recipe(at: size), stop = try await course.follow(recipe), used = meter.tokens - training.tokens

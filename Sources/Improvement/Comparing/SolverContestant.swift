@@ -11,7 +11,6 @@ struct SolverContestant: Contestant {
     let name: String
     private let arena: Arena
     private let request: SolverRequest
-    private let resolved: ResolvedSolver
     private let opened: OpenedSolver
     /// The numbers of attempts that it may make; one number if the user or the solver fixes it.
     private let attempts: ClosedRange<Int>
@@ -27,7 +26,8 @@ struct SolverContestant: Contestant {
     init(_ entry: LineUp.Entry, of request: SolverRequest, in arena: Arena, store: () throws -> RunStore?) async throws {
         var request = request
         request.critic = try entry.takesCritic() ? arena.request.critic : nil
-        (name, self.arena, self.request, resolved) = (entry.name, arena, request, try request.resolved())
+        (name, self.arena, self.request) = (entry.name, arena, request)
+        let resolved = try request.resolved()
         opened = try await resolved.opened(by: arena.policy, on: arena.task, levels: arena.request.levels, host: arena.host, store: store)
         let isFixed = entry.settings[Self.attemptsKey] != nil || entry.settings[Self.tokensKey] != nil
         attempts = isFixed ? opened.plan.attempts...opened.plan.attempts : opened.card.attempts
@@ -73,10 +73,11 @@ struct SolverContestant: Contestant {
         // Only a local model can be served.
         let isLocal = !ModelName.isRemote(arena.modelName)
         let used = RunRequest(
-            model: arena.modelName, task: isLocal && !resolved.usesTask ? TaskRequest() : arena.taskRequest(in: files),
-            settings: outcome.settings + arena.backendSettings)
+            model: arena.modelName, task: arena.taskRequest(in: files), settings: outcome.settings + arena.backendSettings,
+            isUnconfined: arena.request.isUnconfined)
+        let asked = ["conversation", "precision"].flatMap { key in arena.runSettings[key].map { ["--\(key)", $0] } ?? [] }
         let critic = request.critic.map { ["--critic", $0, "--store", files.store.folder.path] } ?? []
-        outcome.command = arena.command(isLocal ? "serve" : "eval", ["--solver", request.name] + critic + used.arguments)
+        outcome.command = arena.command(isLocal ? "serve" : "eval", ["--solver", request.name] + critic + asked + used.arguments)
         return outcome
     }
 

@@ -52,7 +52,7 @@ public enum AtlasPage {
         | verdict | meaning |
         |---|---|
         | reproduced | Every check that counts holds, and every clause of the claim is tested. |
-        | partly | A core check holds, but another check that counts does not, or a clause is untested. |
+        | partly | A core check holds, but another check that counts does not, a clause is untested, or a baseline was handicapped. |
         | not reproduced | Every core check fails, and none is open. |
         | undecided | No core check holds and one is open, or a presupposed check is open. |
         | out of reach | The model lacks an ability that the claim presupposes. |

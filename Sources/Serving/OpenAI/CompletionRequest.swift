@@ -2,7 +2,7 @@ import Autodidact
 import Texts
 
 /// A parsed request for completions, not yet checked against a model.
-struct CompletionRequest: Sendable {
+struct CompletionRequest: Sendable, Hashable {
     /// The endpoints of the OpenAI API that generate text.
     enum Endpoint: Sendable, Hashable {
         case completions, chat, responses

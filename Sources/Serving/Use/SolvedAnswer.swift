@@ -28,7 +28,12 @@ struct SolvedAnswer: Sendable {
         policy.cacheScopes = plan.request.cacheScopes
         var way = solver.plan
         if asked.statesTemperature { way.temperature = nil }
-        let means = way.means(policy, options: plan.request.options, key: plan.request.keys[0], answer: solver.answer ?? journal?.answers)
+        var options = plan.request.options
+        if asked.maximumTokens == nil && asked.effort == nil {
+            options.maximumTokens = solver.usualResponseTokens(room: options.maximumTokens)
+        }
+        var means = way.means(policy, options: options, key: plan.request.keys[0], answer: solver.answer ?? journal?.answers)
+        means.decoding = solver.decoding
         solution = try await way.solver.solutions(to: [Question(asking: last.text)], with: means)[0]
         let chance = solution.confidence.flatMap { stated in asked.effort.flatMap { journal?.chance(of: stated, effort: $0) } }
         (confidence, isCalibrated, returnsTrace) = (chance ?? solution.confidence, chance != nil, asked.returnsTrace)

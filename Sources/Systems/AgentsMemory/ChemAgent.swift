@@ -32,7 +32,8 @@ enum ChemAgent: NamedSolver {
         let open = zip(problems, given).filter { $1 == nil }.prefix(settings.practised).map(\.0)
         let own = try await practice(on: open, of: family, samples: settings.samples, in: context)
         let attempts = zip(problems, given).compactMap { problem, solution in solution.map { Attempted(problem, $0, isRight: true) } } + own
-        var library = try await library(from: attempts, of: family, keepsWhole: true, admittedBy: settings.admits ? context.policy : nil)
+        var library = try await library(
+            from: attempts, of: family, keepsWhole: true, admittedBy: settings.admits ? context.policy : nil, spend: context.spend)
         library.leastLikeness = settings.likeness
         context.notify("note: the library has \(library.cases.count) solved tasks, from \(counted(problems.count, "training problem"))")
         return Recall(from: library, showing: settings.cases)
@@ -70,8 +71,10 @@ enum ChemAgent: NamedSolver {
     /// - Parameters:
     ///   - keepsWhole: Whether right attempts are entries as well.
     ///   - policy: Tries each entry on similar solved problems, and admits it only if it helps there; nil to admit all.
+    ///   - spend: Gets the tokens that these trials read.
     static func library(
-        from attempts: [Attempted], of family: any TaskFamily, keepsWhole: Bool, admittedBy policy: (any Policy)?
+        from attempts: [Attempted], of family: any TaskFamily, keepsWhole: Bool, admittedBy policy: (any Policy)?,
+        spend: (Int) -> Void = { _ in }
     ) async throws -> CaseMemory {
         let solved = attempts.filter(\.isRight).map { CaseMemory.Case(question: $0.problem.question.lastMessage, answer: $0.response) }
         var entries = keepsWhole ? solved : []
@@ -87,7 +90,7 @@ enum ChemAgent: NamedSolver {
         for entry in CaseMemory(entries).cases {
             // The first of them may be the entry itself.
             let similar = others.cases(like: entry.question, atMost: ReminderTrial.questions.most + 1)
-            try await library.admit(entry, helpingWith: similar, by: policy)
+            try await library.admit(entry, helpingWith: similar, by: policy, spend: spend)
         }
         return library
     }

@@ -65,7 +65,7 @@ struct IterativeDeepening: Solver {
             return whole ?? chain.segments.last ?? .missing("the question leaves no room for an answer")
         }
         let texts = ends.map { means.policy.response(in: $0.tokens, to: question) }
-        let answers = texts.map { means.answer($0, question) }
+        let answers = zip(ends, texts).map { $0.isComplete(as: $1) ? means.answer($1, question) : nil }
         let votes = Votes(answers)
         let winner = votes.winner(key: means.key(named: question.id)("tie"))
         let place = answers.firstIndex { $0 != nil && $0 == winner } ?? 0

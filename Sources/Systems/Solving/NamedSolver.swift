@@ -87,7 +87,7 @@ public struct SolverContext: Sendable {
     public var tests: ResponseCheck<FromQuestion>?
     /// A model that rates responses, with its question.
     public var critic: (policy: any Policy, rating: Rating)?
-    /// Gets the tokens that the preparation of a solver has sampled.
+    /// Gets the tokens that the preparation of a solver has sampled or scored.
     public var spend: @Sendable (_ tokens: Int) -> Void = { _ in }
     /// Gets notes on the preparation.
     public var notify: @Sendable (String) -> Void = { _ in }

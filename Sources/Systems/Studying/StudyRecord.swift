@@ -174,7 +174,9 @@ extension StudyRecord {
         }
         let clauses = rules.clauses(after: checks)
         (self.checks, self.clauses, criterion) = (checks, clauses, criteria.text)
-        verdict = StudyVerdict(checks, clauses: clauses, isThesis: isThesis)
+        let earned = StudyVerdict(checks, clauses: clauses, isThesis: isThesis)
+        let isHandicapped = if case .handicapped = card.baselines { true } else { false }
+        verdict = isHandicapped && [.reproduced, .ours].contains(earned) ? .partly : earned
         (planned, departures, baselineTuning) = (card.planned, card.departures, card.baselineTuning)
         hasBaselines = card.baselines != .nothingToTune
         if case .handicapped(let handicap) = card.baselines { baselineHandicap = handicap }

@@ -197,7 +197,7 @@ extension StudySeries {
 public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
     /// Every check that counts holds, and every clause of the claim is tested.
     case reproduced
-    /// A core check holds, but another check that counts does not, or a clause is untested.
+    /// A core check holds, but another check that counts does not, a clause is untested, or a baseline was handicapped.
     case partly
     /// No core check holds, and none could: an effect worth having would have shown.
     case notReproduced = "not reproduced"

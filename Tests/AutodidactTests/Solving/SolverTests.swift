@@ -151,12 +151,12 @@ struct CheckedSolverTests {
         #expect(abs((solution.confidence ?? 0) - 0.9) < 1e-6 && solution.tokens <= 600)
     }
 
-    @Test("what cannot be judged is no finding: the budget is used, and the first of equal responses stays")
+    @Test("a response that a program cannot judge ends the search, without a finding or a confidence")
     func unscorable() async throws {
         let check = ResponseCheck("a broken program") { _, _ in .unscorable(reason: "it crashed") }
         for solver in [CriticSearch(by: check) as any Solver, RefineAgainstErrors(by: check)] {
             let solution = try await Self.solution(of: solver, by: Self.policy("41", "42", belief: [:]), tokens: 60)
-            #expect(solution.response == "41" && solution.confidence == nil && solution.trace.drafts.count > 1)
+            #expect(solution.response == "41" && solution.confidence == nil && solution.trace.drafts.count == 1)
             #expect(!solution.trace.contains { if case .checked = $0 { true } else { false } })
         }
     }

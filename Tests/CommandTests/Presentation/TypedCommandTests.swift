@@ -11,6 +11,8 @@ extension CommandLineTests {
         private static let sums = ["--task", "sums.jsonl", "--verifier", "number"]
         private static let vote = ["vote", "p.jsonl", "--by", "number", "--samples", "4", "--maximum-tokens", "20"]
 
+        private static let compare = ["compare", "direct", "vote", "--task", "arithmetic", "--tokens", "3000", "--rows", "12"]
+
         /// It ends after its planned steps, in seconds.
         private static let improve = ["improve", "signs.csv", "--model", "seedling", "--time", "20m"]
 
@@ -41,7 +43,9 @@ extension CommandLineTests {
             ("autodidact run 1 --task 1", .words(["plan", "grpo"] + sums)),
             ("autodidact run 1 --task 1 --generations 1 --seed 1", .words(["plan", "raft", "--generations", "2", "--seed", "1"] + sums)),
             ("autodidact run NAME --task TASK", .words(["plan", "raft", "--task", "arithmetic"])),
-            ("autodidact run 1 --task my.jsonl --verifier number --model DIR", .words(["plan", "grpo", "--model", "./DIR"] + sums)),
+            ("autodidact run 1", .words(["plan", "grpo"])), ("autodidact solvers", .words(["solvers"])),
+            ("autodidact compare A B --task 1", .words(compare)), ("autodidact compare sft grpo --task rows.csv", .parsed),
+            ("autodidact export RUN --adapter DIR", .parsed),
             ("autodidact run grpo --task 1 --verifier 1", .words(["plan", "grpo"] + sums)),
             ("autodidact serve --conversation …", .server(["serve", "--model", "./DIR", "--conversation", "plain"])),
             ("autodidact serve --model DIR", .server(["serve", "--model", "./DIR"])),

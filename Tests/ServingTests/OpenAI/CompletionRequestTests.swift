@@ -35,6 +35,7 @@ struct CompletionRequestTests {
         (expected.seed, expected.stops, expected.alternatives, expected.echoes) = (-5, ["a", "b"], 2, true)
         (expected.isStreamed, expected.includesUsage, expected.returnsTokenIDs, expected.user) = (true, true, true, "u")
         (expected.penalties.frequency, expected.penalties.presence, expected.penalties.repetition) = (0.5, -1, 1.25)
+        expected.statesTemperature = true
         #expect(try CompletionRequest(body: Self.completion(members), for: .completions) == expected)
     }
 
