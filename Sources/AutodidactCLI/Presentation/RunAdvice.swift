@@ -91,7 +91,7 @@ extension Advice {
 
     /// Advice for a run that kept no candidate, so that only the base could be exported.
     private static func nothingPromoted(_ records: [GenerationRecord], _ manifest: RunManifest) -> String {
-        let only = "there is only the base, and nothing to export; "
+        let only = "there is only the base, and no new model to export; "
         let refused = records.compactMap { record in record.decision.checks.first { !$0.isPassed } }
         if !records.isEmpty, records.allSatisfy({ $0.candidateHash == $0.incumbentHash }) {
             return only + "no generation changed the weights: the responses to a problem were right or wrong alike, or none was chosen to "

@@ -36,7 +36,7 @@ package struct RunTeacher: Sendable {
                 model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: settings, host: host
             ).policy
         }
-        let instructed = instruction.isEmpty ? policy : InstructedPolicy(policy: policy, instruction: instruction)
+        let instructed = instruction.isEmpty ? policy : InstructedPolicy(wrapped: policy, instruction: instruction)
         try task.checkPrompts(for: instructed, levels: levels)
         return instructed
     }
@@ -49,16 +49,9 @@ package struct RunTeacher: Sendable {
 }
 
 /// A policy that gets a system message before every conversation that has none.
-private struct InstructedPolicy: Policy {
-    let policy: any Policy
+private struct InstructedPolicy: ForwardingPolicy {
+    let wrapped: any Policy
     let instruction: String
-
-    var name: String { policy.name }
-    var capabilities: Set<Capability> { policy.capabilities }
-    var contextLength: Int { policy.contextLength }
-    var drawsGreedily: Bool { policy.drawsGreedily }
-    var opensThoughts: Bool { policy.opensThoughts }
-    var endOfTurn: TokenID? { policy.endOfTurn }
 
     func prompt(for text: String) throws -> [TokenID] { try prompt(of: AskedConversation([ConversationTurn(.user, text)])) }
 
@@ -67,22 +60,12 @@ private struct InstructedPolicy: Policy {
         if !conversation.turns.contains(where: { $0.speaker == .system }) {
             instructed.turns.insert(ConversationTurn(.system, instruction), at: 0)
         }
-        return try policy.prompt(of: instructed)
+        return try wrapped.prompt(of: instructed)
     }
-
-    func encode(_ text: String) throws -> [TokenID] { try policy.encode(text) }
-
-    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try policy.encode(words, calling: calls) }
-
-    func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try policy.followUp(to: text, isClosed: isClosed) }
-
-    func decode(_ tokens: [TokenID]) -> String { policy.decode(tokens) }
-
-    func decodeWithCalls(_ tokens: [TokenID]) -> String { policy.decodeWithCalls(tokens) }
 
     func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
-        try await policy.sample(requests, options: options)
+        try await wrapped.sample(requests, options: options)
     }
 
-    func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] { try await policy.logprobs(of: sequences) }
+    func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] { try await wrapped.logprobs(of: sequences) }
 }

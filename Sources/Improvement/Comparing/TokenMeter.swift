@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Synchronization
 import Texts
 
@@ -61,25 +62,12 @@ final class TokenMeter: Sendable {
 }
 
 /// A policy whose work a meter counts.
-private struct MeteredPolicy<Base: Policy>: Policy {
+private struct MeteredPolicy<Base: Policy>: ForwardingPolicy {
     let base: Base
     let meter: TokenMeter
     var restarts: RestartDetector?
 
-    var name: String { base.name }
-    var capabilities: Set<Capability> { base.capabilities }
-    var contextLength: Int { base.contextLength }
-    var drawsGreedily: Bool { base.drawsGreedily }
-    var opensThoughts: Bool { base.opensThoughts }
-    var endOfTurn: TokenID? { base.endOfTurn }
-
-    func encode(_ text: String) throws -> [TokenID] { try base.encode(text) }
-    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try base.encode(words, calling: calls) }
-    func prompt(for text: String) throws -> [TokenID] { try base.prompt(for: text) }
-    func prompt(of conversation: AskedConversation) throws -> [TokenID] { try base.prompt(of: conversation) }
-    func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try base.followUp(to: text, isClosed: isClosed) }
-    func decode(_ tokens: [TokenID]) -> String { base.decode(tokens) }
-    func decodeWithCalls(_ tokens: [TokenID]) -> String { base.decodeWithCalls(tokens) }
+    var wrapped: any Policy { base }
 
     func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
         try await meter.sampling(requests) { try await base.sample(requests, options: options) }
@@ -117,6 +105,7 @@ extension MeteredPolicy: TrainablePolicy where Base: TrainablePolicy {
         restarts?.noteStep()
         return try await base.optimizerStep(parameters)
     }
+
     func restore(_ snapshot: PolicySnapshot) async throws {
         try await base.restore(snapshot)
         restarts?.noteRestore(of: snapshot)
