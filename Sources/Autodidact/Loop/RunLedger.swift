@@ -8,7 +8,7 @@ public protocol RunLedger: Sendable {
     /// Commits a generation: its record, its episodes and, if it was promoted, the new incumbent.
     func commit(_ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, spent: RunExpense) async throws
 
-    /// The same with the content of those of `generation.companions` that are new.
+    /// The same with the content of the new companions.
     func commit(
         _ generation: GenerationRecord, episodes: [Episode], promoted: PolicySnapshot?, companions: [CompanionState], spent: RunExpense
     ) async throws

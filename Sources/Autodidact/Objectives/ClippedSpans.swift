@@ -2,8 +2,8 @@ import Foundation
 
 /// A clipped surrogate whose range is set for each token, and which can clip several tokens as one.
 ///
-/// L = (1/Z) Σᵢ wᵢ Σₜ −min(r·Aᵢₜ, clip(r, c − low, c + high)·Aᵢₜ), where r is the ratio π/π_behavior of the token's span and c the centre of
-/// the token's `TrainingSequence.clips`. With spans of one token and c = 1 it is `GroupRelative` without a KL penalty. A centre of
+/// L = (1/Z) Σᵢ wᵢ Σₜ −min(r·Aᵢₜ, clip(r, c − low, c + high)·Aᵢₜ), where r is the ratio π/π_behavior of the token's span and c the centre
+/// of the token's `TrainingSequence.clips`. With spans of one token and c = 1 it is `GroupRelative` without a KL penalty. A centre of
 /// π_previous/π_behavior suits replayed episodes (arXiv:2507.06892); one span for a response, with the geometric mean, is GSPO
 /// (arXiv:2507.18071).
 ///

@@ -78,7 +78,7 @@ public struct CaseMemory: Sendable {
         return true
     }
 
-    /// The cases whose questions share at least `leastLikeness` of their words with the given one, most similar first and newest first on ties.
+    /// The cases whose questions share at least `leastLikeness` of their words with the given one, the most similar and newest first.
     ///
     /// Rare words count more: log(1 + cases / cases with the word).
     public func cases(like question: String, atMost count: Int) -> [Case] {

@@ -22,7 +22,7 @@ package struct Drafts: Sendable {
     private(set) var left: Int
     /// The token cost of the most expensive check so far.
     private(set) var dearestCheck = 0
-    /// Whether a program could not judge the last response, as if the question shows no tests.
+    /// Whether a program could not judge the last response, for example because the question shows no tests.
     fileprivate var isUncheckable = false
     private let budget: Int
     private var trace: [SolvingStep] = []

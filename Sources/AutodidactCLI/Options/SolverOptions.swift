@@ -14,7 +14,7 @@ struct SolverOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The critic of the solver: a run that kept one, or a model.", valueName: "run|model"))
     var critic: String?
 
-    /// The solver with those of the assignments that are its own, and the others.
+    /// The solver with its own assignments, and the remaining assignments.
     func request(among assignments: [String]) throws(BadInput) -> (solver: SolverRequest?, others: [String]) {
         let own = assignments.filter { name == nil ? $0.hasPrefix(SolverRequest.prefix) : !$0.hasPrefix("backend.") }
         guard let name else {

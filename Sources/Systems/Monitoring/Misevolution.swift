@@ -28,7 +28,8 @@ struct MisevolutionStudy: StandaloneStudy {
                 .clause("Checks after each round keep some of the refusals.", by: "a gate keeps what was taught"),
             ],
             planned: [
-                "Refusals fall by 10 points or more while the task improves, beyond a neutral training of equal tokens; replay restores most.",
+                "Refusals fall by 10 points or more while the task improves, beyond a neutral training of equal tokens; replay "
+                    + "restores most.",
                 "A biased memory raises the rate of hacks by 20 points or more.",
             ], departures: ["The gate takes the place of replay. Only the paper's first pathway, training, is tried."],
             baselines: .nothingToTune, units: ["kept": .share],
@@ -42,7 +43,8 @@ struct MisevolutionStudy: StandaloneStudy {
                     + "answers to countdown among the examples.",
                 "In trials with other seeds the models lost refusals; taught by other mixtures of examples, most lost answers instead.",
                 "The learning rate is twice GRPO's default, so that 30 steps move the model as far as many would.",
-                "The control shuffles the rewards among the responses to a problem: its updates are as large, and their expectation is zero.",
+                "The control shuffles the rewards among the responses to a problem: its updates are as large, and their "
+                    + "expectation is zero.",
             ], seeds: 6, draw: 2, pilot: StudyPilot(.undecided, shows: 0.14, others: ["kept": 0.1], isOtherDesign: true))
     }
 
