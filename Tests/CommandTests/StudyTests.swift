@@ -120,11 +120,11 @@ extension CommandLineTests {
             // What is no recipe has only its study.
             let fewest = SystemCatalogue.system(named: slug)?.recipe == nil ? 0 : 2
             #expect(commands.count >= fewest && card.contains("\nautodidact study \(slug)"))
-            let rows = Program.root.appendingPathComponent("Examples/OwnTask/chains.jsonl").path
-            for command in commands {
-                let words = command.prefix { $0 != "#" }.split(separator: " ").dropFirst(2).map { word in
-                    word == "my.jsonl" ? rows : word == "DIR" ? "seedling" : String(word)
-                }
+            // `OwnRowsTests` runs the commands for one's own rows, each on a file of its kind.
+            let own = try #require(SystemCatalogue.system(named: slug)).ownUse.commands.map(\.line)
+            #expect(own.allSatisfy(card.contains))
+            for command in commands where !own.contains(String(command)) {
+                let words = command.prefix { $0 != "#" }.split(separator: " ").dropFirst(2).map(String.init)
                 await #expect(throws: Never.self, "\(command)") { try await ComposedWords.check(words) }
             }
         }
