@@ -30,10 +30,7 @@ struct CompareCommand: AsyncParsableCommand {
             """)
     var model: String?
 
-    @Option(
-        help: ArgumentHelp("The time for everything, such as 90s, 20m or 1h30m. (default: 20m)", valueName: "time"),
-        transform: ImprovementOption.seconds)
-    var time: Double?
+    @OptionGroup var limit: TimeOptions
 
     @Option(
         help: ArgumentHelp("The tokens of each contestant, in place of --time; the result is then repeatable.", valueName: "n"),
@@ -48,16 +45,7 @@ struct CompareCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Rows to test on, in place of a part of the file.", valueName: "file"))
     var test: String?
 
-    @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
-    var database: String?
-
-    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
-    var instruction: String?
-
-    @Option(
-        help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(ImprovementOption.kinds).", valueName: "kind"),
-        transform: ImprovementOption.kind)
-    var kind: JobKind?
+    @OptionGroup var job: JobOptions
 
     @Option(help: "The random seed of all training. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
@@ -76,10 +64,7 @@ struct CompareCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The teacher of the recipes that can learn from one.", valueName: "model"))
     var teacher: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "File with the API key of a remote teacher. (default: \(KeyPlace.teacher.variable) in the environment)", valueName: "file"))
-    var teacherKeyFile: String?
+    @OptionGroup var teacherKey: TeacherKeyOptions
 
     @Option(help: ArgumentHelp("Preferences for the recipes that can learn from them.", valueName: "file"))
     var preferences: String?
@@ -97,8 +82,8 @@ struct CompareCommand: AsyncParsableCommand {
 
     private var request: CompareRequest {
         var request = CompareRequest(contestants, task: task.own.request(task.task), model: model)
-        (request.seconds, request.tokens, request.rows, request.levels) = (time, tokens, rows, task.levels.numbers)
-        (request.test, request.database, request.instruction, request.kind) = (test, database, instruction, kind)
+        (request.seconds, request.tokens, request.rows, request.levels) = (limit.time, tokens, rows, task.levels.numbers)
+        (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
         (request.seed, request.precision, request.settings) = (seed ?? request.seed, precision, assignments)
         (request.critic, request.teacher, request.preferences) = (critic, teacher, preferences)
         (request.output, request.isUnconfined) = (plot, programs.isUnconfined)
@@ -108,7 +93,7 @@ struct CompareCommand: AsyncParsableCommand {
     mutating func run() async throws {
         let (console, request, store) = (output.console, request, store)
         var environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: task.own)
-        environment.teacherKeyFile = teacherKeyFile
+        environment.teacherKeyFile = teacherKey.teacherKeyFile
         let tellOfEnd: @Sendable () -> Void = {
             console.note("stopped; the same command continues after the contestants that have finished")
         }

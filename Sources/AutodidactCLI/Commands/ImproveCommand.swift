@@ -19,20 +19,10 @@ struct ImproveCommand: AsyncParsableCommand {
     var file: String?
     @Option(help: "\(ModelName.help). (default: a SmolLM2 whose size suits the time and the cores)")
     var model: String?
-    @Option(
-        help: ArgumentHelp("The time for everything, such as 90s, 20m or 1h30m. (default: 20m)", valueName: "time"),
-        transform: ImprovementOption.seconds)
-    var time: Double?
+    @OptionGroup var limit: TimeOptions
     @Option(help: ArgumentHelp("Rows for the final test, in place of a part of the file.", valueName: "file"))
     var test: String?
-    @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
-    var database: String?
-    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
-    var instruction: String?
-    @Option(
-        help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(ImprovementOption.kinds).", valueName: "kind"),
-        transform: ImprovementOption.kind)
-    var kind: JobKind?
+    @OptionGroup var job: JobOptions
     @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
     var promptField: String?
     @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
@@ -61,8 +51,8 @@ struct ImproveCommand: AsyncParsableCommand {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
             return
         }
-        let texts = [file, model, test, database, instruction, promptField, answerField]
-        if texts.contains(where: { $0 != nil }) || time != nil || kind != nil || seed != nil || !assignments.isEmpty
+        let texts = [file, model, test, job.database, job.instruction, promptField, answerField]
+        if texts.contains(where: { $0 != nil }) || limit.time != nil || job.kind != nil || seed != nil || !assignments.isEmpty
             || programs.isUnconfined || precision != nil
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
@@ -70,8 +60,8 @@ struct ImproveCommand: AsyncParsableCommand {
     }
 
     private var request: ImprovementRequest {
-        var request = ImprovementRequest(file: file ?? "", seconds: time ?? ImprovementRequest.defaultSeconds, model: model)
-        (request.test, request.database, request.instruction, request.kind) = (test, database, instruction, kind)
+        var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? ImprovementRequest.defaultSeconds, model: model)
+        (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
         (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
         (request.settings, request.isUnconfined, request.precision) = (assignments, programs.isUnconfined, precision)
         return request

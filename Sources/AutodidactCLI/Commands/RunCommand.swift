@@ -62,7 +62,9 @@ struct RunCommand: AsyncParsableCommand {
         let confinement = try begun.map { try options.request.confinement(resuming: $0.run.manifest) } ?? options.programs.confinement
         var environment = try await options.own.environment(
             models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
-        (environment.world, environment.tensorBoardFolder, environment.teacherKeyFile) = (world, tensorboard, options.teacherKeyFile)
+        (environment.world, environment.tensorBoardFolder, environment.teacherKeyFile) = (
+            world, tensorboard, options.teacherKey.teacherKeyFile
+        )
         try await ProgramHost.with(confinement, in: environment) { programs in
             let setup: RunSetup
             if let begun {
@@ -132,7 +134,7 @@ struct RunCommand: AsyncParsableCommand {
         let keys =
             CommandPlaces.option("--api-key-file", options.remote.keyFile)
             + CommandPlaces.option("--judge-key-file", options.own.judgeKeyFile)
-            + CommandPlaces.option("--teacher-key-file", options.teacherKeyFile)
+            + CommandPlaces.option("--teacher-key-file", options.teacherKey.teacherKeyFile)
         let resumption = "autodidact run --resume \(run.manifest.runID)\(moved)\(keys)\(store.repeated)\(models.repeated)"
         let tellOfEnd: @Sendable () -> Void = {
             console.note(run.isCommitted ? "stopped; resume with: \(resumption)" : "stopped before anything was committed")

@@ -58,10 +58,7 @@ struct RunOptions: ParsableArguments {
             valueName: "model"))
     var teacher: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "File with the API key of a remote teacher. (default: \(KeyPlace.teacher.variable) in the environment)", valueName: "file"))
-    var teacherKeyFile: String?
+    @OptionGroup var teacherKey: TeacherKeyOptions
 
     @OptionGroup var own: OwnTaskOptions
 
@@ -174,6 +171,14 @@ struct ElsewhereOptions: ParsableArguments {
 struct ResumptionOptions: ParsableArguments {
     @Flag(help: "Resume interrupted work with a model at an endpoint, reusing its cached answers.")
     var resume = false
+}
+
+/// The option that gives a remote teacher its key, for `run` and `compare`.
+struct TeacherKeyOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "File with the API key of a remote teacher. (default: \(KeyPlace.teacher.variable) in the environment)", valueName: "file"))
+    var teacherKeyFile: String?
 }
 
 /// The option to run a model's programs without a sandbox; it is refused if the command runs none.

@@ -64,7 +64,7 @@ package struct ResolvedSolver: Sendable {
         (context.levels, context.notify, context.spend) = (levels, notify, { tokens in spent.value.withLock { $0 += tokens } })
         if let family = task?.family {
             try check(family)
-            context.tests = usesTask ? try await shownTests(of: family, levels: levels, notify: notify) : nil
+            if needs([.tests]).contains(.tests) { context.tests = try await shownTests(of: family, levels: levels, notify: notify) }
         } else if requires(.tests) {
             context.tests = try host.verifier(try VerifierName(word: "python-tests"), rubric: nil).questionCheck
             try await host.prepare()

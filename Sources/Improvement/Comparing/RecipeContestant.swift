@@ -94,13 +94,11 @@ struct RecipeContestant: Contestant {
         let work = LongWork("training \(name.shown)", of: budget, "tokens", isCountedBelow: false)
         defer { work.end() }
         let meter = TokenMeter(prefix: arena.sharedPrefix, limit: Int(Self.most * Double(budget)), progress: work, isLate: isLate)
-        let planned =
-            entry.settings[LineUp.generations] == nil
-            ? min(sizing.type.usualGenerations, budget / (Self.pilotsPerGeneration * pilotTokens)) : composed.settings.generations
+        let fixed = entry.settings[LineUp.generations] == nil ? nil : composed.settings.generations
+        let planned = fixed ?? min(sizing.type.usualGenerations, budget / (Self.pilotsPerGeneration * pilotTokens))
         var course = try await Course(of: self, meter: meter, reserving: rows)
         var (training, tokensPerSequence) = (Training(largest: (smallestSize, 0)), pilotTokensPerSequence)
-        let most = entry.settings[LineUp.generations] == nil ? CountLimits.generations : planned
-        for number in 1...most where Double(meter.tokens) < Self.enough * Double(budget) {
+        for number in 1...(fixed ?? CountLimits.generations) where Double(meter.tokens) < Self.enough * Double(budget) {
             let wanted = Double(budget - meter.tokens) / Double(max(1, planned - number + 1)) / tokensPerSequence
             let size = sizing.size(forSequences: wanted, generation: number, from: smallestSize)
             let recipe = try sizing.recipe(at: size), stop = try await course.follow(recipe), used = meter.tokens - training.tokens

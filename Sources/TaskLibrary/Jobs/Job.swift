@@ -191,7 +191,7 @@ public struct JobTask: TaskFamily {
     /// The results that a response has computed after each line, if answers are numbers or formulas.
     public func states(in response: String, to problem: Problem) -> [String] { rowVerifier.states(in: response) }
 
-    /// That of the verifier, such as the tests that prompts show.
+    /// The verifier's check that needs no reference, such as the tests that prompts show.
     public var questionCheck: ResponseCheck<FromQuestion>? { rowVerifier.questionCheck }
 
     /// The job's labels, the letters of the choices that the question shows, or the two responses of a preference.

@@ -22,7 +22,7 @@ public struct ToolCallVerifier: Verifier, RowVerifier {
     /// The version of the rules.
     public var version: String { "tool-calls/1" + (words.map { " " + $0.version } ?? "") }
 
-    /// That of the verifier of words; calls are right or wrong.
+    /// Whether the verifier of text responses gives partial credit; tool calls are right or wrong.
     public var isGraded: Bool? { words.map(\.isGraded) ?? false }
 
     /// The verdict on a response whose calls are in the tagged form.

@@ -197,7 +197,7 @@ public struct JSONLTask: TaskFamily {
         (hasTools ? ToolCallVerifier.canonicalCalls(in: response) : nil) ?? rowVerifier.answer(in: response, to: question)
     }
 
-    /// That of the verifier, such as the tests that prompts show.
+    /// The verifier's check that needs no reference, such as the tests that prompts show.
     public var questionCheck: ResponseCheck<FromQuestion>? { rowVerifier.questionCheck }
 
     /// The problem of a row: named by its prompt, in the split of its prompt without regard to white space.
