@@ -79,6 +79,11 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         let resolved = try solver?.resolved()
         let source = try AnswerSource(named: run, in: store)
+        if let harness = source.run.manifest.taskFile?.harness {
+            throw BadInput(
+                "run \(source.run.id) learned episodes with \(harness.option), and apply gives single responses; start "
+                    + "'autodidact serve \(source.run.id)' and let your agent call it")
+        }
         for caveat in source.run.caveats { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
         return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in

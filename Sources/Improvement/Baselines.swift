@@ -20,7 +20,7 @@ struct Baselines {
         if all.isEmpty && job.header.kind == .queries { all = job.answered(.train).map(\.withResultAsResponse) }
         let rows = all.drawn(Int(max(2_000, min(Self.mostRows, Self.rowsPerSecond * limit))), key: SeedTree(root: 0)("baselines"))
         let part = rows.count < all.count ? " (from \(rows.count) rows)" : ""
-        guard !rows.isEmpty else { return }
+        guard !rows.isEmpty, job.header.harness == nil else { return }
         if job.header.kind == .preferences {
             rankPreferences(by: rows, part: part)
             return

@@ -29,7 +29,9 @@ struct ErrorAnalysis {
             }
             result.baselines.append(.init(name, right: verdicts, improved: right))
         }
-        (result.kind, result.measure, result.testRows) = (kind.rawValue, measure, job.job.answered(.sealed).count)
+        (result.kind, result.measure, result.testRows) = (
+            job.job.header.isUnverified == true ? "goals" : kind.rawValue, measure, job.job.answered(.sealed).count
+        )
         (result.parts, result.confusions) = partsAndConfusions()
         result.errors = judged.filter { !$0.verdict.isCorrect }.prefix(Self.mostListed).compactMap {
             row(of: $0, remark: $0.verdict.feedback)
@@ -45,7 +47,8 @@ struct ErrorAnalysis {
     }
 
     private var measure: String {
-        switch job.responseSpace {
+        if job.job.header.harness != nil { return "one episode for each, decoded greedily" }
+        return switch job.responseSpace {
         case .ranking: "right if the model finds the chosen response more likely, per token, than the rejected one"
         case .labels: "greedy answers, held to the set of labels"
         case .open: "greedy answers, judged by verifier \(kind.verifier)"
@@ -60,7 +63,7 @@ struct ErrorAnalysis {
 
     /// Rows that the model has not trained on, and answers differently with a probability of nine in ten or more.
     private func suspects() -> [ImprovementResult.Row] {
-        guard kind != .preferences else { return [] }
+        guard kind != .preferences, job.job.header.harness == nil else { return [] }
         let sure = (judged + measured.heldOut).filter { $0.verdict.reward != nil && !$0.verdict.isCorrect && exp($0.logprob) >= 0.9 }
         return sure.sorted { $0.logprob > $1.logprob }.prefix(Self.mostListed / 2).compactMap {
             row(of: $0, remark: "the model has not trained on this row, and gives the other answer \(Figures.percent(exp($0.logprob)))")
@@ -75,7 +78,10 @@ struct ErrorAnalysis {
         }
         for episode in judged where kind != .preferences {
             let (reference, isRight) = (episode.problem.reference, episode.verdict.isCorrect)
-            if kind == .objects, case .object(let expected)? = JSONValueVerifier.value(in: reference) {
+            if job.job.header.harness != nil {
+                let feedback = episode.verdict.feedback.split(separator: ":").first.map(String.init) ?? "a wrong outcome"
+                count(nil, isRight: isRight, confusion: ["the goal", feedback])
+            } else if kind == .objects, case .object(let expected)? = JSONValueVerifier.value(in: reference) {
                 guard case .object(let answered)? = JSONValueVerifier.value(in: episode.response) else {
                     count(nil, isRight: false, confusion: ["an object", "no valid JSON object"])
                     for field in expected.keys { parts[field] = ((parts[field]?.n ?? 0) + 1, parts[field]?.right ?? 0) }

@@ -35,7 +35,7 @@ struct GreedyAnswers {
 
 /// The one reading of the test rows, by the improved model and by the base, and the calibration of confidence on held-out rows.
 struct FinalTest {
-    let job: JobTask
+    let family: any TaskFamily
     let policy: any TrainablePolicy
     let clock: any WorldClock
 
@@ -59,15 +59,17 @@ struct FinalTest {
     ///
     /// The number depends on the clock alone, never on the verdicts.
     func run(of weights: PolicySnapshot, base: PolicySnapshot, known: EvaluationCache, seconds: Double) async throws -> Measurement {
-        let (answers, watch) = (GreedyAnswers(family: job, policy: policy), Stopwatch(clock: clock))
+        let (answers, watch) = (GreedyAnswers(family: family, policy: policy), Stopwatch(clock: clock))
         try await policy.restore(weights)
         let tested = try answers.problems(.sealed, atMost: CountLimits.items)
-        let hasLabels = !job.job.header.labels.isEmpty
+        let hasLabels = if case .labels = family.responseSpace { true } else { false }
         let after = try await episodes(
             on: tested, "testing", until: (hasLabels ? 0.55 : 0.62) * seconds, of: watch, atLeast: Self.fewestRows)
         let unconstrained = hasLabels ? try await withoutConstraint(after) : nil
 
-        let heldOut = job.responseSpace == .ranking ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
+        // Only `apply` states a confidence, and it plays no episodes.
+        let heldOut =
+            family.responseSpace == .ranking || family.harness != nil ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
         var calibrating = heldOut.compactMap { known.greedy(of: weights.weightsHash, on: $0) }
         let missing = heldOut.filter { known.greedy(of: weights.weightsHash, on: $0) == nil }.prefix(
             max(0, StagePlanner.calibrationRows - calibrating.count))
@@ -93,7 +95,7 @@ struct FinalTest {
                 $0.logprobs?.count == $0.tokens.count && $0.logprobs?.values.allSatisfy { $0 > log(0.5) } == true
             }
         }
-        let free = GreedyAnswers(family: job, policy: policy, isUnconstrained: true)
+        let free = GreedyAnswers(family: family, policy: policy, isUnconstrained: true)
         return episodes.filter(isCertain) + (try await free.episodes(on: episodes.filter { !isCertain($0) }.map(\.problem)))
     }
 
@@ -106,7 +108,8 @@ struct FinalTest {
         var episodes: [Episode] = []
         var block = fewest > 0 || began < deadline ? Self.fewestRows : 0
         while block > 0 && episodes.count < problems.count {
-            episodes += try await GreedyAnswers(family: job, policy: policy).episodes(on: Array(problems[episodes.count...].prefix(block)))
+            episodes += try await GreedyAnswers(family: family, policy: policy).episodes(
+                on: Array(problems[episodes.count...].prefix(block)))
             work.reach(episodes.count)
             let affordable = (deadline - watch.seconds) * Double(episodes.count) / max(watch.seconds - began, 1e-9)
             block = affordable < 4 ? 0 : Int(min(affordable, Double(min(256, 4 * episodes.count))))

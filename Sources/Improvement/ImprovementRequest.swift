@@ -1,4 +1,4 @@
-import Autodidact
+public import Autodidact
 public import Composition
 import Foundation
 public import Reports
@@ -40,6 +40,10 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var isUnconfined = false
     /// The precision of all stages and of the test; nil for the fastest if an adapter of a local model is trained, else exact.
     public var precision: Precision?
+    /// The most tokens of a response; nil to choose it by the given answers.
+    public var maximumTokens: Int?
+    /// The user's agent, environment or tools, in which the rows are played; nil to judge one response to each.
+    public var harness: Harness?
 
     /// The time limit unless another is given: twenty minutes.
     public static let defaultSeconds = 1_200.0
@@ -76,6 +80,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
         try Self.check(seconds: seconds)
+        try harness?.validate()
+        try checkRanges([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions)])
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
             let improver = try await Improver(starting: self, host: host, store: store)
             began(improver.id)

@@ -53,12 +53,13 @@ final class Improver {
 
         model = try await StageModel(name, request: request, instruction: prepared.instruction, endsLines: true, host: host)
         request.precision = model.precision
-        let limit = try prepared.fit(to: model.trained.policy), bytes = try prepared.job.file()
+        let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens), bytes = try prepared.job.file()
         for note in prepared.notes { environment.notify("note: " + note) }
         job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
-        try await host.prepare(backend: model.backend)
+        let opened = try OpenedTask(job, programs: host)
+        try await host.prepare(judging: opened, backend: model.backend)
         try await job.trySolutions(files: prepared.files)
-        let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: limit, clock: clock)
+        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         let least = planner.leastLimit(spent: watch.seconds)
         guard request.seconds >= least else {
@@ -76,7 +77,7 @@ final class Improver {
         if let preferences = prepared.preferences {
             try environment.world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile)
         }
-        task = OpenedTask(job, path: folder.jobFile.path, bytes: bytes)
+        task = opened.saved(as: job.job.header, path: folder.jobFile.path, bytes: bytes)
         record = ImprovementRecord(
             id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.trained.model.exactName,
             header: prepared.job.header, instruction: prepared.instruction, maximumTokens: limit, notes: prepared.notes,
@@ -90,7 +91,7 @@ final class Improver {
         (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
         lock = try store.ledger(folder.id)
         let opened = try OpenedTask(TaskRequest(folder.jobFile.path), programs: host).with(maximumTokens: record.maximumTokens)
-        guard let job = opened.family as? JobTask else {
+        guard let job = opened.rows as? JobTask else {
             throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
         }
         (task, self.job) = (opened, job)
@@ -100,7 +101,7 @@ final class Improver {
             record.exactModel, request: request, instruction: record.instruction, endsLines: record.header.keepsConversations, host: host)
         try await host.prepare(backend: model.backend)
         let clock = host.environment.world.clock
-        let costs = try await RowCosts(measuring: model.trained.policy, on: job, limit: record.maximumTokens, clock: clock)
+        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
         watch = Stopwatch(clock: clock, from: record.seconds)
         host.environment.notify("Resuming \(record.id) with \(Figures.seconds(record.request.seconds - record.seconds)) left.")
@@ -216,7 +217,7 @@ final class Improver {
         let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID, weights = try store.incumbent(of: runID)
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let seconds = max(0, min(limit - began, 0.19 * limit - record.evaluationSeconds))
-        let test = FinalTest(job: job, policy: model.trained.policy, clock: environment.world.clock)
+        let test = FinalTest(family: task.family, policy: model.trained.policy, clock: environment.world.clock)
         let measured = try await test.run(of: weights, base: model.base, known: evaluations.cache, seconds: seconds)
         record.calibration = measured.calibration
         var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
@@ -228,6 +229,11 @@ final class Improver {
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
         result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
         result.suspects = record.contradictions + result.suspects
+        if let goals = task.family as? GoalTask, let harness = goals.harness {
+            result.play = ImprovementResult.Play(
+                harness: harness, calls: CallCounts(of: measured.after), seconds: goals.stopwatch.seconds,
+                examples: ExamplePair.selection(before: measured.before, after: measured.after))
+        }
         record.evaluationSeconds += watch.seconds - began
         result.seconds = ImprovementResult.Seconds(limit: limit, total: watch.seconds, evaluate: record.evaluationSeconds)
         return result
@@ -247,7 +253,7 @@ struct Stopwatch: Sendable {
 extension JobTask {
     /// Refuses a job of programs whose own solutions fail their tests: then the tests cannot run here, or are read wrongly.
     func trySolutions(files: JobFiles) async throws {
-        guard job.header.kind == .programs else { return }
+        guard job.header.kind == .programs, job.header.harness == nil else { return }
         var failures: [(row: Job.Row, feedback: String)] = []
         let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
         for (problem, row) in solved {

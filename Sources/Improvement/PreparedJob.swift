@@ -64,15 +64,23 @@ struct PreparedJob {
     init(_ request: ImprovementRequest, host: ProgramHost) async throws {
         var files = try JobFiles(of: request)
         let database = try files.database.map { try OpenedDatabase(path: $0) }
-        let reader = try await JobReader(
-            (files.rows, try OpenedTask.bytes(of: files.rows)), test: try files.test.map { ($0, try OpenedTask.bytes(of: $0)) },
-            foundTests: try files.foundTests.map { ($0, try OpenedTask.bytes(of: $0)) }, fields: request.fields, kind: request.kind,
-            hasDatabase: database != nil
-        ) { try host.verifier(of: $0, database: database) }
+        func read(_ path: String) throws -> JobReader.File { (path, try OpenedTask.bytes(of: path)) }
+        let reader =
+            if let harness = request.harness {
+                try await JobReader(
+                    goals: try read(files.rows), test: try (files.test ?? files.foundTests.first).map(read), fields: request.fields,
+                    kind: request.kind, hasDatabase: database != nil, harness: harness.anchored
+                ) { try host.verifier(of: $0, database: database) }
+            } else {
+                try await JobReader(
+                    try read(files.rows), test: try files.test.map(read), foundTests: try files.foundTests.map(read),
+                    fields: request.fields, kind: request.kind, hasDatabase: database != nil
+                ) { try host.verifier(of: $0, database: database) }
+            }
         files.test = reader.testName
         (self.files, job, notes, preferences) = (files, reader.job, reader.notes, reader.preferences)
         job.header.database = database?.file
-        if job.header.kind == .programs && job.rows.allSatisfy({ $0.response == nil }) {
+        if job.header.kind == .programs && request.harness == nil && job.rows.allSatisfy({ $0.response == nil }) {
             notes.append("no row has a solution, so there is no baseline to compare with but the base model")
         }
         contradictions = reader.contradictions.prefix(20).map { row, earlier in
@@ -80,10 +88,14 @@ struct PreparedJob {
                 place: "\(files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
                 remark: "line \(earlier.line) asks the same and gives the other answer")
         }
+        if job.header.isPromptedByHarness {
+            instruction = request.instruction?.withoutOuterSpace ?? ""
+            return
+        }
         var parts = [job.header.columns.system, request.instruction?.withoutOuterSpace]
         let labels = job.header.labels.joined(separator: ", ")
         let withSystem = job.rows.count { $0.conversation?.turns.contains { $0.speaker == .system } == true }
-        if job.header.kind == .labels && labels.count <= Self.longestLabelList && withSystem == 0 {
+        if job.header.kind == .labels && !labels.isEmpty && labels.count <= Self.longestLabelList && withSystem == 0 {
             parts.append("Answer with one of: \(labels).")
         }
         if let schema = database?.runner.tables.joined(separator: "\n") {
@@ -115,12 +127,14 @@ struct PreparedJob {
     /// - Returns: The most tokens of a response.
     mutating func fit(to policy: any Policy, maximumTokens: Int? = nil) throws -> Int {
         var check = ConversationCheck(policy)
-        for row in job.rows {
+        let shown = job.header.isPromptedByHarness ? [] : job.rows
+        for row in shown {
             guard let fault = try check.fault(of: row.conversation) else { continue }
             throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
         }
         let header = job.header
-        let responses = header.labels.isEmpty ? job.answered(.train).compactMap(\.response) : header.labels
+        let responses =
+            header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? [$0.response].compactMap(\.self) } : header.labels
         let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
         let lengths = try sample.map { try policy.encode($0).count }.sorted()
         var limit = JSONLTask.defaultMaximumTokens
@@ -128,10 +142,12 @@ struct PreparedJob {
             // A few outliers are not worth the time that a rambling base model would take up to their length.
             limit = header.labels.isEmpty ? lengths[(lengths.count - 1) * 99 / 100] * 5 / 4 + 8 : longest
         }
+        // A few recorded episodes do not show the longest turn that a goal needs.
+        if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
         limit = maximumTokens ?? max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
         if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count
-        let tooLong = try job.rows.filter { row in
+        let tooLong = try shown.filter { row in
             let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
             // A token covers at least one byte, so most rows need not be encoded.
             let bytes = row.prompt.utf8.count + (answers.map(\.utf8.count).max() ?? 0)
@@ -163,6 +179,7 @@ extension Job {
     /// The job as it was recognised, in one sentence; the sizes of the measured splits are stated if a gate reads one.
     func summary(hasGate: Bool = true) -> String {
         let (train, columns) = (answered(.train), header.columns)
+        if let harness = header.harness { return summary(in: harness) }
 
         let kind =
             switch header.kind {
@@ -193,7 +210,29 @@ extension Job {
     }
 }
 
+extension Job {
+    private func summary(in harness: Harness) -> String {
+        let (train, verifier) = (answered(.train), "verifier \(header.kind.verifier)")
+        let played =
+            if harness.agent != nil {
+                "the agent, "
+                    + (header.isUnverified == true
+                        ? "which must end with a verdict" : "whose output \(verifier) judges unless it ends with a verdict")
+            } else {
+                harness.environment != nil ? "the environment" : "a model with tools, judged by \(verifier)"
+            }
+        return
+            "The rows were taken for goals of \(played): \(train.count) to practise, \(train.count { $0.response != nil }) of them with a "
+            + "recorded episode, \(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test."
+    }
+}
+
+extension Job.Header {
+    /// Whether an agent or an environment writes the prompts, so that the model does not get those of the rows.
+    var isPromptedByHarness: Bool { harness?.tools.isEmpty == true }
+}
+
 extension Job.Row {
     /// The row's answer, for people.
-    var shownAnswer: String { response ?? reference ?? "" }
+    var shownAnswer: String { (goal == nil ? response : nil) ?? reference ?? "" }
 }

@@ -51,60 +51,6 @@ extension TrainingDefaults {
     }
 }
 
-/// Estimates of the seconds that one row takes, from a timed forward pass over a few of them.
-struct RowCosts: Sendable, Hashable {
-    /// One step of training, forward and backward.
-    var training: Double
-    /// A greedy answer as long as the given ones.
-    let answer: Double
-    /// A greedy answer of the base model, which may run to the token limit.
-    let baseAnswer: Double
-    /// The part of `answer` that each further sample costs again.
-    let sample: Double
-
-    /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
-    init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
-        // A decoded token costs about 1.6 times a token of a forward pass: it needs the head, and its batch is smaller.
-        let token = seconds / max(1, promptTokens + responseTokens), decoded = space == .ranking ? 2 * token : 1.6 * token
-        training = 2.2 * seconds
-        sample = space == .ranking ? 0 : decoded * responseTokens
-        answer = token * promptTokens + decoded * responseTokens
-        baseAnswer = space == .open ? token * promptTokens + decoded * Double(limit) : answer
-    }
-
-    /// Times a forward pass of the policy over some rows of the task.
-    init(measuring policy: any Policy, on task: JobTask, limit: Int, clock: any WorldClock) async throws {
-        var sequences: [ScoredSequence] = []
-        let train = task.problems.filter { $0.split == .train }
-        let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
-            // Without a given response, half the limit is assumed as its length.
-            let response = task.knownTurns(for: train[index]).first
-            let prompt = try policy.prompt(asking: train[index].question)
-            return ScoredSequence(
-                context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
-        }.filter { $0.context.count + $0.targets.count <= policy.contextLength }
-        guard let first = all.first else {
-            throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model")
-        }
-        let shared = all.map { zip(first.context, $0.context).prefix { $0 == $1 }.count }.min() ?? 0
-        func tokens(_ sequences: [ScoredSequence]) -> Double {
-            Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count })
-        }
-        for sequence in all where tokens(sequences) < 400 { sequences.append(sequence) }
-        // The first pass also brings the weights into memory, so it is not timed.
-        _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))]
-        )
-        let start = clock.monotonic()
-        // Without the shared prefix, which later passes compute only once for many rows.
-        _ = try await policy.logprobs(
-            of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
-        let perToken = max(1e-7, (clock.monotonic() - start) / .seconds(1)) / max(1, tokens(sequences))
-        let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
-        self.init(
-            forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: task.responseSpace)
-    }
-}
-
 /// Decides which stage comes next and how much time it gets: given answers first, then self-training.
 struct StagePlanner: Sendable {
     let kind: JobKind
@@ -117,6 +63,9 @@ struct StagePlanner: Sendable {
     var costs: RowCosts
     /// The whole time limit.
     let limit: Double
+
+    /// Whether rows are played as episodes in a harness.
+    var isPlayed = false
 
     /// The shares of the time limit for the final test with calibration and baselines, and for all gates together.
     static let testShare = 0.11, gateShare = 0.07
@@ -226,7 +175,7 @@ struct StagePlanner: Sendable {
 
     private func fineTuning(rate factor: Double = 1) -> StagePlan {
         StagePlan(
-            recipe: SFT.card.slug, source: "given answers",
+            recipe: SFT.card.slug, source: isPlayed ? "recorded episodes" : "given answers",
             settings: [
                 "recipe.problems": "\(given)", "recipe.steps": "\(fineTuningSteps)", "recipe.sequencesPerStep": "\(defaults.batch)",
                 "recipe.learningRate": rate(factor),
@@ -242,7 +191,7 @@ struct StagePlanner: Sendable {
         let onlyUnsolved = unsolved >= 16, pool = onlyUnsolved ? unsolved : given + unsolved
         let rows = batch(within: 4...32, seconds: seconds, perRow: costs.answer + 4 * costs.sample + costs.training)
         return StagePlan(
-            recipe: OnlineRFT.card.slug, source: "its own verified answers",
+            recipe: OnlineRFT.card.slug, source: isPlayed ? "its own successful episodes" : "its own verified answers",
             settings: [
                 "recipe.steps": "\(min(CountLimits.repetitions, max(4, 6 * pool / rows)))", "recipe.problemsPerStep": "\(rows)",
                 "recipe.practisesSolved": "\(!onlyUnsolved)", "recipe.replayedPerStep": "\(given > 0 ? rows / 4 : 0)",
@@ -289,7 +238,7 @@ extension StagePlanner {
         self.init(
             kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
-            isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions, defaults: defaults, costs: costs,
-            limit: limit)
+            isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
+            defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil)
     }
 }

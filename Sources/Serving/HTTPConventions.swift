@@ -28,11 +28,7 @@ struct Bearer: Sendable {
     }
 
     private func has(_ token: Secret?, _ head: HTTPRequest) -> Bool {
-        let scheme = "bearer "
-        guard let token, let value = head.headerFields[.authorization], value.prefix(scheme.count).lowercased() == scheme else {
-            return false
-        }
-        return token.matches(value.dropFirst(scheme.count).drop { $0 == " " })
+        head.bearerToken.map { token?.matches($0) == true } ?? false
     }
 }
 
@@ -49,6 +45,13 @@ extension HTTPRequest {
     /// Whether the connection cannot be reused: the client asks to close it, for a tunnel, or for another protocol.
     var endsConnection: Bool {
         method == .connect || headerFields[.connection].map { $0.lowercased() != "keep-alive" } ?? false
+    }
+
+    /// The token in its `Authorization` header; nil if that has another scheme, or is absent.
+    var bearerToken: Substring? {
+        let scheme = "bearer "
+        guard let value = headerFields[.authorization], value.prefix(scheme.count).lowercased() == scheme else { return nil }
+        return value.dropFirst(scheme.count).drop { $0 == " " }
     }
 
     /// The values of the header fields with this lower-case name.

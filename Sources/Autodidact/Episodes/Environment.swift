@@ -32,6 +32,34 @@ public protocol Environment: Sendable {
 
     /// Applies the policy's response, and returns the next observation or the outcome.
     mutating func act(_ response: String) async -> EnvironmentStep
+
+    /// Starts the episode; by default it returns the initial observation.
+    mutating func reset() async -> Transition
+
+    /// Applies a turn of the policy; by default it calls `act`.
+    mutating func step(_ action: Action) async -> Transition
+
+    /// Releases the resources of the episode, such as its process; it may be called more than once.
+    func close() async
+
+    /// The most episodes that may run at the same time; nil for an environment that is a plain value.
+    ///
+    /// A wrapper of an `ExternalEnvironment` must forward it, like `reset`, `step` and `close`.
+    var episodesAtOnce: Int? { get }
+}
+
+extension Environment {
+    /// The initial observation.
+    public mutating func reset() async -> Transition { .observation(observe()) }
+
+    /// The result of `act` on the action's text.
+    public mutating func step(_ action: Action) async -> Transition { Transition(await act(action.text)) }
+
+    /// Does nothing.
+    public func close() async {}
+
+    /// No limit, unless the environment is external.
+    public var episodesAtOnce: Int? { self is any ExternalEnvironment ? Harness.defaultEpisodesAtOnce : nil }
 }
 
 /// A single-turn task: an environment of one step, whose outcome is the verifier's verdict.

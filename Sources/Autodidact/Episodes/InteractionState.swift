@@ -1,7 +1,9 @@
+import Texts
+
 /// The state of an episode in progress, in a rollout or in a search.
 ///
-/// It is a value that contains its environment, so continuing from a state never affects other branches from the same state. Tokens are
-/// kept exactly as sampled.
+/// It is a value that contains its environment, so continuing from a state never affects other branches from the same state; an
+/// environment outside the process allows that only if its task `isRepeatable`. Tokens are kept exactly as sampled.
 public struct InteractionState: Sendable {
     /// A turn of the policy and the environment's answer.
     public struct Step: Sendable, Hashable {
@@ -9,61 +11,102 @@ public struct InteractionState: Sendable {
         public let action: String
         /// The action as sampled, with the environment's verdict if it gave one.
         public let turn: Turn
-        /// The environment's reply as text; empty after the last turn.
-        public let observation: String
-        /// The same as tokens.
-        public let observed: [TokenID]
+        /// The environment's reply; it has no tokens after the last turn.
+        public let reply: Turn
         /// Why the turn ended.
         public let stopReason: StopReason
+
+        /// The environment's reply as text; empty after the last turn.
+        public var observation: String { reply.text ?? "" }
+        /// The same as tokens.
+        public var observed: [TokenID] { reply.tokens }
     }
 
     /// The problem being attempted.
     public let problem: Problem
-    /// The first thing the policy sees.
-    public let prompt: [TokenID]
+    /// The environment's first turn.
+    public private(set) var opening = Turn.environment([], text: "")
     /// The steps taken so far.
     public private(set) var steps: [Step] = []
     /// The outcome, once the episode is over.
     public private(set) var outcome: Verdict?
-    private var environment: any Environment
+    /// The call that the next turn answers; nil if the environment has sent a plain observation.
+    private(set) var pendingCall: ModelCall?
 
-    /// Creates the initial state of an episode.
+    private var environment: any Environment
+    private var history = CallHistory()
+
+    /// Creates the initial state of an episode in an environment that is not an `ExternalEnvironment`.
     ///
     /// - Throws: `RolloutError.promptTooLong`, or the policy's error in encoding the prompt.
     public init(_ problem: Problem, environment: any Environment, policy: any Policy) throws {
-        var environment = environment
-        self.problem = problem
-        var question = problem.question
-        // If the initial observation differs from the prompt, the policy gets the observation.
-        if case let text = environment.observe(), !text.utf8.elementsEqual(problem.prompt.utf8) {
-            question = Question(id: problem.id, task: problem.task, prompt: text, level: problem.level, split: problem.split)
-        }
-        prompt = try policy.promptWithRoom(asking: question)
-        self.environment = environment
+        (self.problem, self.environment) = (problem, environment)
+        let text = self.environment.observe()
+        opening = .environment(try policy.promptWithRoom(asking: question(showing: text)), text: text)
     }
 
-    /// All tokens so far.
-    public var tokens: [TokenID] { steps.reduce(into: prompt) { $0 += $1.turn.tokens + $1.observed } }
+    /// Resets any environment, and creates the initial state of its episode, which may already have an outcome.
+    ///
+    /// Call `close()` if you abandon the episode.
+    /// - Throws: `RolloutError.promptTooLong`, `ConversationRefusal`, or the policy's error in encoding the prompt.
+    public init(starting problem: Problem, environment: any Environment, policy: any Policy) async throws {
+        (self.problem, self.environment) = (problem, environment)
+        let transition = await self.environment.reset()
+        do {
+            switch transition {
+            case .outcome(let verdict): outcome = verdict
+            case .observation(let text, _):
+                opening = .environment(try policy.promptWithRoom(asking: question(showing: text)), text: text)
+            case .call(let call, _):
+                (opening, pendingCall) = (try history.turn(asking: call.conversation, after: 0, of: policy), call)
+                checkContext(of: policy)
+            }
+        } catch {
+            await close()
+            throw error
+        }
+        if outcome != nil { await close() }
+    }
+
+    /// The first thing the policy sees.
+    public var prompt: [TokenID] { opening.tokens }
+
+    /// All turns so far.
+    public var turns: [Turn] { [opening] + steps.flatMap { [$0.turn, $0.reply] } }
+
+    /// The tokens that the policy's next turn continues.
+    public var tokens: [TokenID] { turns.lastSequence }
 
     /// The actions so far, in order.
     public var actions: [String] { steps.map(\.action) }
 
     /// The length of the common prefix of this interaction and another, in steps.
-    public func stepsShared(with other: InteractionState) -> Int { zip(actions, other.actions).prefix { $0 == $1 }.count }
+    public func stepsShared(with other: InteractionState) -> Int {
+        zip(actions, other.actions).prefix { $0 == $1 }.count
+    }
 
     /// The interaction as text, up to and including `count` steps, as judges are shown it.
     public func transcript(steps count: Int? = nil) -> String {
-        FeedbackPrompts.transcript(prompt: problem.prompt, turns: steps.prefix(count ?? steps.count).map { ($0.action, $0.observation) })
+        FeedbackPrompts.transcript(
+            prompt: opening.text ?? problem.prompt, turns: steps.prefix(count ?? steps.count).map { ($0.action, $0.observation) })
     }
 
-    /// The finished episode, with `outcome` as its verdict if it has not ended by itself; nil without an outcome or without a turn.
-    func episode(origin: EpisodeOrigin, orElse outcome: Verdict? = nil) -> Episode? {
-        guard let verdict = self.outcome ?? outcome, let last = steps.last else { return nil }
-        let turns = steps.flatMap { [$0.turn, .environment($0.observed)] }.dropLast()
+    /// The finished episode, with `outcome` as its verdict if it has not ended by itself; nil without an outcome.
+    ///
+    /// An episode that ended before the policy's first turn gets an empty turn.
+    package func episode(origin: EpisodeOrigin, orElse outcome: Verdict? = nil) -> Episode? {
+        guard let verdict = self.outcome ?? outcome, self.outcome != nil || !steps.isEmpty else { return nil }
+        let silence = Turn(role: .policy, tokens: [], logprobs: Logprobs([]), isTrainable: true, text: "")
+        var turns = steps.isEmpty ? [opening, silence] : Array(turns.dropLast())
+        // The episode has the texts of a single response anyway.
+        if steps.count == 1 && opening.call == nil && opening.text == problem.prompt { turns = turns.map { $0.saying(nil) } }
         return Episode(
-            problem: problem, turns: [.environment(prompt)] + turns, response: last.action, stopReason: last.stopReason, verdict: verdict,
-            origin: origin)
+            problem: problem, turns: turns, response: steps.last?.action ?? "", stopReason: steps.last?.stopReason ?? .endOfText,
+            verdict: verdict, origin: origin)
     }
+
+    /// Releases the environment of an episode that is abandoned; an episode with an outcome has done so already.
+    public func close() async { await environment.close() }
 
     /// The state after another turn of the policy.
     ///
@@ -75,46 +118,111 @@ public struct InteractionState: Sendable {
         var next = self
         next.outcome = .missing(reason)
         next.steps.append(
-            Step(action: "", turn: .policy(completion), observation: "", observed: [], stopReason: completion.stopReason))
+            Step(action: "", turn: Turn.policy(completion).saying(""), reply: Self.noReply, stopReason: completion.stopReason))
+        await close()
         return next
+    }
+
+    /// The state after an action that is given as text, with its tool calls in the tagged form.
+    ///
+    /// - Throws: The policy's error in encoding the action or the observation.
+    public func after(saying text: String, isTrainable: Bool = true, by policy: any Policy) async throws -> InteractionState {
+        let tokens: [TokenID]
+        do { tokens = try policy.turn(saying: text, to: asked) } catch {
+            await close()
+            throw error
+        }
+        return try await after(
+            Turn(role: .policy, tokens: tokens, logprobs: nil, isTrainable: isTrainable), stopReason: .endOfText, by: policy)
+    }
+
+    /// The state after given actions, or after as many as the episode lasts; the environment is closed in any case.
+    ///
+    /// - Throws: The policy's error in encoding an action or an observation.
+    public func after(replaying actions: [String], by policy: any Policy) async throws -> InteractionState {
+        var state = self
+        for action in actions where state.outcome == nil { state = try await state.after(saying: action, by: policy) }
+        await state.close()
+        return state
     }
 
     /// The state after an action that was taken elsewhere, token for token.
     ///
     /// `stopReason` indicates whether the turn's tokens include its end; if it was truncated, the follow-up adds the end. An episode that
     /// outgrows the policy's context ends as a failure of the policy.
-    /// - Throws: The policy's error in encoding the observation.
+    /// - Throws: `ConversationRefusal`, or the policy's error in encoding the observation.
     public func after(_ turn: Turn, stopReason: StopReason, by policy: any Policy) async throws -> InteractionState {
         precondition(outcome == nil, "the episode is over")
         var next = self
-        let action = read(turn, of: policy, isCut: stopReason == .length)
-        switch await next.environment.act(action) {
-        case .outcome(let verdict):
-            next.outcome = verdict
-            next.steps.append(Step(action: action, turn: turn, observation: "", observed: [], stopReason: stopReason))
-        case .observation(let text, let judgement):
-            let observed = try policy.followUp(to: text, isClosed: stopReason == .endOfText)
-            next.steps.append(
-                Step(action: action, turn: turn.judged(judgement), observation: text, observed: observed, stopReason: stopReason))
-            if next.tokens.count >= policy.contextLength {
-                next.outcome = .wrong("the episode does not fit into the policy's context of \(policy.contextLength) tokens")
+        let action = action(of: turn, stopReason: stopReason, by: policy)
+        if let pendingCall { next.history.add(action, to: pendingCall.conversation, tokens: tokens + turn.tokens, step: steps.count) }
+        var (turn, reply) = (turn.saying(action.text), Self.noReply)
+        next.pendingCall = nil
+        do {
+            switch await next.environment.step(action) {
+            case .outcome(let verdict): next.outcome = verdict
+            case .observation(let text, let judgement):
+                (turn, reply) = (
+                    turn.judged(judgement), .environment(try policy.followUp(to: text, isClosed: stopReason == .endOfText), text: text)
+                )
+            case .call(let call, let judgement):
+                (turn, reply) = (
+                    turn.judged(judgement), try next.history.turn(asking: call.conversation, after: steps.count + 1, of: policy)
+                )
+                next.pendingCall = call
             }
+        } catch {
+            await next.close()
+            throw error
         }
+        next.steps.append(Step(action: action.text, turn: turn, reply: reply, stopReason: stopReason))
+        next.checkContext(of: policy)
+        if next.outcome != nil { await next.close() }
         return next
+    }
+
+    private static let noReply = Turn.environment([], text: "")
+
+    /// The maximum length in tokens of a tag at the end of a prompt.
+    private static let longestMark = 16
+
+    /// The question that the next turn answers; it decides whether the turn may call tools.
+    private var asked: Question {
+        var question = problem.question
+        if let pendingCall { question.conversation = pendingCall.conversation }
+        return question
+    }
+
+    /// The problem's question, or the initial observation in its place if that differs from the prompt.
+    private func question(showing text: String) -> Question {
+        if text.utf8.elementsEqual(problem.prompt.utf8) { return problem.question }
+        return Question(id: problem.id, task: problem.task, prompt: text, level: problem.level, split: problem.split)
+    }
+
+    private mutating func checkContext(of policy: any Policy) {
+        guard outcome == nil, tokens.count >= policy.contextLength else { return }
+        outcome = .wrong("the episode does not fit into the policy's context of \(policy.contextLength) tokens")
+    }
+
+    private func action(of turn: Turn, stopReason: StopReason, by policy: any Policy) -> Action {
+        var action = Action(read(turn, of: policy, isCut: stopReason == .length), stopReason: stopReason)
+        guard let pendingCall else { return action }
+        var scanner = StopScanner(pendingCall.stopStrings)
+        action.text = scanner.append(action.text) + scanner.finish()
+        (action.promptTokens, action.tokens) = (tokens.count, turn.tokens.count)
+        action.lacksConstraint = pendingCall.constraint != nil && turn.logprobs != nil && !(policy is any GrammarPolicy)
+        return action
     }
 
     /// The text of a turn; if the prompt opened a reasoning block that never closes, its tag is prepended to mark it as unfinished.
     private func read(_ turn: Turn, of policy: any Policy, isCut: Bool) -> String {
-        let said = policy.response(in: turn.tokens, to: problem.question)
-        let asked = policy.decode(Array((steps.last?.observed ?? prompt).suffix(Self.longestMark)))
-        guard let mark = JudgedResponse.openThoughts(atEndOf: asked) ?? (isCut && policy.opensThoughts ? "<think>" : nil) else {
+        let said = policy.response(in: turn.tokens, to: asked)
+        let ending = policy.decode(Array((steps.last?.observed ?? prompt).suffix(Self.longestMark)))
+        guard let mark = JudgedResponse.openThoughts(atEndOf: ending) ?? (isCut && policy.opensThoughts ? "<think>" : nil) else {
             return said
         }
         return JudgedResponse(mark + said) == nil ? mark + said : said
     }
-
-    /// The maximum length in tokens of a tag at the end of a prompt.
-    private static let longestMark = 16
 }
 
 extension Policy {

@@ -4,7 +4,7 @@ package import Randomness
 ///
 /// Work is split into chunks, between which progress is reported and cancellation is checked. Chunking does not affect the result,
 /// because every draw is keyed by its problem, sample number and turn. The episodes of a chunk advance in lockstep, so each turn is
-/// one batch.
+/// one batch; those in external environments are left to `ConcurrentRollouts`.
 package struct Rollouts: Sendable {
     private let policy: any Policy
     private let environment: @Sendable (Problem) -> any Environment
@@ -50,12 +50,21 @@ package struct Rollouts: Sendable {
         precondition(problems.count == origins.count && count > 0, "\(count) samples, \(origins.count) origins, \(problems.count) problems")
         var groups: [[Episode]] = []
         groups.reserveCapacity(problems.count)
-        let problemsPerChunk = max(1, episodesPerChunk / count)
+        let episodesAtOnce = problems.first.flatMap { environment($0).episodesAtOnce }
+        // External episodes are slow, so their progress is reported more often.
+        let problemsPerChunk = max(1, min(episodesPerChunk, episodesAtOnce.map { 8 * $0 } ?? .max) / count)
         for start in stride(from: 0, to: problems.count, by: problemsPerChunk) {
             try Task.checkCancellation()
             let chunk = start..<min(start + problemsPerChunk, problems.count)
-            let made = try await episodes(
-                on: problems[chunk], origins: origins[chunk], count: count, options: options, lastIsGreedy: lastIsGreedy)
+            let states =
+                if let episodesAtOnce {
+                    try await concurrentStates(
+                        on: problems[chunk], origins: origins[chunk], count: count, options: options, atOnce: episodesAtOnce)
+                } else {
+                    try await states(
+                        on: problems[chunk], origins: origins[chunk], count: count, options: options, lastIsGreedy: lastIsGreedy)
+                }
+            let made = episodes(of: states, origins: origins[chunk])
             try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
             try progress(made)
             groups += made
@@ -63,9 +72,22 @@ package struct Rollouts: Sendable {
         return groups
     }
 
-    private func episodes(
+    private func concurrentStates(
+        on problems: ArraySlice<Problem>, origins: ArraySlice<RolloutOrigin>, count: Int, options: SamplingOptions, atOnce: Int
+    ) async throws -> [[InteractionState]] {
+        let orders = zip(problems, origins).flatMap { problem, origin in
+            (0..<count).map { ConcurrentRollouts.Order(problem: problem, key: origin.key, member: $0) }
+        }
+        let rollouts = ConcurrentRollouts(
+            policy: policy, environment: environment, episodesAtOnce: atOnce, maximumTurns: maximumTurns,
+            didWait: { meter.charge(verifying) }, didSample: { meter.charge(sampling) }, watch: watch)
+        let states = try await rollouts.states(of: orders, options: options)
+        return stride(from: 0, to: states.count, by: count).map { Array(states[$0..<$0 + count]) }
+    }
+
+    private func states(
         on problems: ArraySlice<Problem>, origins: ArraySlice<RolloutOrigin>, count: Int, options: SamplingOptions, lastIsGreedy: Bool
-    ) async throws -> [[Episode]] {
+    ) async throws -> [[InteractionState]] {
         var groups = try problems.map { problem in
             Array(repeating: try InteractionState(problem, environment: environment(problem), policy: policy), count: count)
         }
@@ -77,13 +99,17 @@ package struct Rollouts: Sendable {
             let completions =
                 turn == 0
                 ? try await firstTurns(groups, origins: origins, options: options, lastIsGreedy: lastIsGreedy)
-                : try await laterTurns(
-                    places.map { (groups[$0.group][$0.member], origins[$0.group].key("turn", turn, $0.member)) }, options)
+                : try await policy.nextTurns(
+                    of: places.map { (groups[$0.group][$0.member], origins[$0.group].key("turn", turn, $0.member)) }, options: options)
             meter.charge(sampling)
             let taken = try await taking(completions, in: places.map { groups[$0.group][$0.member] })
             for (place, state) in zip(places, taken) { groups[place.group][place.member] = state }
             meter.charge(verifying)
         }
+        return groups
+    }
+
+    private func episodes(of groups: [[InteractionState]], origins: ArraySlice<RolloutOrigin>) -> [[Episode]] {
         let endless = Verdict.unscorable(reason: "the environment did not end within \(maximumTurns) turns")
         return zip(groups, origins).map { group, origin in
             group.enumerated().compactMap { member, state in
@@ -106,19 +132,6 @@ package struct Rollouts: Sendable {
             throw RolloutError.wrongNumberOfCompletions(problem: group[0].problem.id, wanted: group.count, got: got)
         }
         return completions.flatMap { $0 }
-    }
-
-    /// One request for each episode: they differ from the first turn on.
-    private func laterTurns(_ episodes: [(state: InteractionState, key: SeedTree)], _ options: SamplingOptions) async throws -> [Completion]
-    {
-        let requests = episodes.map { SamplingRequest(prompt: $0.state.tokens, count: 1, key: $0.key) }
-        let completions = try await policy.sample(requests, options: options)
-        return try episodes.enumerated().map { index, episode in
-            guard index < completions.count, let completion = completions[index].first else {
-                throw RolloutError.wrongNumberOfCompletions(problem: episode.state.problem.id, wanted: 1, got: 0)
-            }
-            return completion
-        }
     }
 
     /// Steps all environments concurrently, so that a batching verifier receives all responses together.

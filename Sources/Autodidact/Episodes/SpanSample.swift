@@ -55,6 +55,8 @@ public struct Span: Sendable, Hashable {
     public let advantage: Float?
     /// How much the KL to the reference counts on its tokens, relative to the objective's coefficient.
     public let klWeight: Float
+    /// Whether the model reads this span without the spans before it, as it does a new conversation of an agent.
+    public var beginsSequence = false
 
     /// Creates a span; by default its kind decides whether it is trained on.
     public init(
@@ -76,6 +78,7 @@ public struct Span: Sendable, Hashable {
         self.init(
             isPolicy ? kind : .context, turn.tokens, behavior: turn.logprobs, isTrained: isPolicy && turn.isTrainable && kind.isTrained,
             advantage: isPolicy ? advantage : nil, klWeight: klWeight)
+        beginsSequence = turn.beginsSequence
     }
 }
 
@@ -92,8 +95,9 @@ extension TrainingExample {
         let mask = learned.flatMap { span in span.tokens.map { _ in span.isTrained } }
         let hasBehavior = learned.allSatisfy { !$0.isTrained || $0.behavior != nil }
         let hasAdvantages = learned.allSatisfy { !$0.isTrained || $0.advantage != nil }
-        let sequence = TrainingSequence(
-            context: sample.spans[..<first].flatMap(\.tokens),
+        let start = sample.spans[..<first].lastIndex(where: \.beginsSequence) ?? 0
+        var sequence = TrainingSequence(
+            context: sample.spans[start..<first].flatMap(\.tokens),
             targets: learned.flatMap(\.tokens),
             mask: mask.allSatisfy { $0 } ? nil : mask,
             weight: weight,
@@ -103,6 +107,11 @@ extension TrainingExample {
             klWeights: learned.allSatisfy { $0.klWeight == 1 } ? [] : learned.flatMap { span in span.tokens.map { _ in span.klWeight } },
             reward: reward, groupReward: groupReward
         )
+        var offset = 0
+        for span in learned {
+            if span.beginsSequence { sequence.restarts.append(offset..<offset + span.tokens.count) }
+            offset += span.tokens.count
+        }
         self.init(question: sample.question, sequence: sequence)
     }
 }

@@ -10,10 +10,25 @@ public struct Turn: Sendable, Hashable, Codable {
     public let isTrainable: Bool
     /// The environment's verdict on a policy turn before the last, such as an earlier attempt; nil if it gave none.
     public let verdict: Verdict?
+    /// The model call that an environment's turn makes; nil for a plain observation.
+    public let call: RecordedCall?
+    /// The text of a policy's turn or of a plain observation.
+    package let said: String?
+
+    /// Its text, with tool calls in the tagged form; nil if the episode is a single response, or was recorded by an earlier release.
+    public var text: String? { call?.text ?? said }
+
+    /// Whether the model reads this turn without the turns before it.
+    public var beginsSequence: Bool { call?.link == .branched || call?.link == .encoded }
 
     /// A turn of the environment.
     public static func environment(_ tokens: [TokenID]) -> Turn {
         Turn(role: .environment, tokens: tokens, logprobs: nil, isTrainable: false)
+    }
+
+    /// A turn of the environment with its text or its call.
+    package static func environment(_ tokens: [TokenID], text: String? = nil, call: RecordedCall? = nil) -> Turn {
+        Turn(role: .environment, tokens: tokens, logprobs: nil, isTrainable: false, text: text, call: call)
     }
 
     /// A turn of the policy, as sampled.
@@ -34,7 +49,11 @@ public struct Turn: Sendable, Hashable, Codable {
     }
 
     /// A turn as it was recorded.
-    package init(role: Role, tokens: [TokenID], logprobs: Logprobs<FullVocabulary>?, isTrainable: Bool, verdict: Verdict? = nil) {
+    package init(
+        role: Role, tokens: [TokenID], logprobs: Logprobs<FullVocabulary>?, isTrainable: Bool, verdict: Verdict? = nil, text: String? = nil,
+        call: RecordedCall? = nil
+    ) {
+        (said, self.call) = (text, call)
         self.role = role
         self.tokens = tokens
         self.logprobs = logprobs
@@ -44,8 +63,18 @@ public struct Turn: Sendable, Hashable, Codable {
 
     /// The same turn with another verdict; nil hides it.
     package func judged(_ verdict: Verdict?) -> Turn {
-        Turn(role: role, tokens: tokens, logprobs: logprobs, isTrainable: isTrainable, verdict: verdict)
+        Turn(role: role, tokens: tokens, logprobs: logprobs, isTrainable: isTrainable, verdict: verdict, text: said, call: call)
     }
+
+    /// The same turn with another text.
+    func saying(_ text: String?) -> Turn {
+        Turn(role: role, tokens: tokens, logprobs: logprobs, isTrainable: isTrainable, verdict: verdict, text: text, call: call)
+    }
+}
+
+extension [Turn] {
+    /// The tokens from the last turn that begins a sequence.
+    package var lastSequence: [TokenID] { self[(lastIndex(where: \.beginsSequence) ?? 0)...].flatMap(\.tokens) }
 }
 
 /// The author of a turn.

@@ -26,6 +26,8 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
     public let cutOff: Int?
     /// The number of responses that filled the model's context before they reached the token limit; nil if there were none.
     public internal(set) var cutByContext: Int?
+    /// The model calls of its episodes; nil for a task without an agent or tools.
+    public internal(set) var calls: CallCounts?
     /// Statistics of the responses; nil in older records.
     public let conduct: ResponseStatistics?
     /// The same policy's results on the run's protected tasks; empty if there are none.
@@ -66,6 +68,7 @@ extension EvaluationResult {
             conduct: try container.decodeIfPresent(ResponseStatistics.self, forKey: .conduct),
             skills: try container.decodeIfPresent([SkillResult].self, forKey: .skills) ?? [])
         cutByContext = container.contains(.cutByContext) ? try container.decodeCount(forKey: .cutByContext) : nil
+        calls = try container.decodeIfPresent(CallCounts.self, forKey: .calls)
         guard outcomes.allSatisfy({ $0.judged <= samplesPerProblem }) else {
             throw DecodingError.dataCorruptedError(
                 forKey: .outcomes, in: container, debugDescription: "a problem has more than \(samplesPerProblem) judged samples")
@@ -191,7 +194,7 @@ extension EvaluationResult {
             split: split, samplesPerProblem: samplesPerProblem, temperature: temperature, weightsHash: weightsHash, outcomes: outcomes,
             tokens: tokens, meanTokens: meanTokens, unscorable: unscorable, cutOff: cutOff, conduct: conduct,
             skills: skills)
-        result.cutByContext = cutByContext
+        (result.cutByContext, result.calls) = (cutByContext, calls)
         return result
     }
 }

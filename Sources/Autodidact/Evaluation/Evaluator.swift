@@ -165,9 +165,10 @@ public struct Evaluator: Sendable {
             conduct: ResponseStatistics(samples: samples, greedy: greedy.count, outcomes: outcomes, probes: probes)
         )
         let filling = all.count { episode in
-            episode.stopReason == .length && episode.verdict.reward != nil && episode.turns.reduce(0) { $0 + $1.tokens.count } >= context
+            episode.stopReason == .length && episode.verdict.reward != nil && episode.turns.lastSequence.count >= context
         }
         if filling > 0 { result.cutByContext = filling }
+        result.calls = CallCounts(of: all)
         let reasons = all.compactMap { episode in episode.verdict.reasonOfMissing.map { (episode.problem.id, $0) } }
         return Evaluation(
             result: result, greedy: greedy, unanswered: Dictionary(reasons, uniquingKeysWith: { first, _ in first }), samples: samples)

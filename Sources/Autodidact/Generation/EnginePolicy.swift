@@ -13,6 +13,8 @@ public struct EnginePolicy: Policy {
     public let name: String
     /// The partitions of the prefix cache in which its requests stay.
     public var cacheScopes: [CacheScope] = []
+    /// The grammar that its samples follow; nil for none.
+    package var constraint: TextConstraint?
     private let engine: any GenerationEngine
     private let conversation: AskedConversation
 
@@ -133,6 +135,9 @@ public struct EnginePolicy: Policy {
     private func outcome(of request: GenerationRequest) async throws -> [Outcome] {
         var request = request
         request.cacheScopes = cacheScopes
+        if let constraint, !request.scoresPrompts {
+            (request.constraint, request.continuesText, request.spelledMarks) = (constraint, false, engine.toolCallForm?.marks ?? [])
+        }
         let ticket = try engine.submit(request)
         let sequences = await withTaskCancellationHandler {
             var sequences = Array(repeating: Outcome(), count: request.sequences)

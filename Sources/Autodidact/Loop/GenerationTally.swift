@@ -43,6 +43,10 @@ struct GenerationTally: Sendable {
         metrics["num_tokens"] = Double(tokensSampled + tokensTrained)
         if tokensScored > 0 { metrics["tokens_scored"] = Double(tokensScored) }
         for (kind, count) in tooLong { metrics[kind.metric] = Double(count) }
+        if let counts = CallCounts(of: groups.joined()) {
+            metrics["calls/per_episode"] = Double(counts.calls) / Double(counts.episodes)
+            if counts.later > 0 { metrics["calls/joined"] = Double(counts.joined) / Double(counts.later) }
+        }
         metrics["train/steps"] = Double(steps)
         metrics["train/skipped_steps"] = Double(skippedSteps)
         return metrics

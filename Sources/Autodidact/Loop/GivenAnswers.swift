@@ -13,14 +13,21 @@ extension Workshop {
 
     /// Reference answers to training problems as examples, counted in the metric `labels/given`.
     ///
-    /// Problems without a known answer are skipped. In an environment, the reference actions are taken in order.
+    /// Problems without a known answer are skipped. In an environment, the reference actions are taken in order; in an external one they
+    /// must end in a correct outcome, and the share that does not is the metric `labels/rejected`.
     /// - Throws: `WorkshopError.heldOutLeak`, or the policy's error in encoding a text.
     public func givenAnswers(to problems: [Problem]) async throws -> [TrainingExample] {
         var examples: [TrainingExample] = []
         for problem in problems {
             try heldOut.check(problem.question)
             let actions = family.knownTurns(for: problem)
-            if !actions.isEmpty { examples.append(try await example(of: actions, to: problem, in: environment(for: problem))) }
+            if actions.isEmpty { continue }
+            let environment = environment(for: problem)
+            if environment.episodesAtOnce == nil {
+                examples.append(try await example(of: actions, to: problem, in: environment))
+            } else if let example = try await replay(actions, to: problem) {
+                examples.append(example)
+            }
         }
         tally.record("labels/given", Double(examples.count))
         return examples
@@ -91,6 +98,18 @@ extension Workshop {
     }
 
     private static var mostGenerated: Int { 100_000 }
+
+    /// A recorded episode as an example, played once in its external environment; nil if it does not end correctly there.
+    private func replay(_ actions: [String], to problem: Problem) async throws -> TrainingExample? {
+        if let known = replayed[problem.id] { return known }
+        let state = try await start(problem).after(replaying: actions, by: learner)
+        try Task.checkCancellation()  // a cancelled environment's verdict is invalid
+        meter.charge(.verify)
+        let example = state.outcome?.isCorrect == true ? TrainingExample(state.sample) : nil
+        tally.record("labels/rejected", example == nil ? 1 : 0)
+        replayed.updateValue(example, forKey: problem.id)
+        return example
+    }
 
     /// A training example in which the given correct actions, at least one, are taken in order.
     func example(of actions: [String], to problem: Problem, in environment: any Environment) async throws -> TrainingExample {

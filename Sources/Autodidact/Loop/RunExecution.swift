@@ -299,7 +299,7 @@ extension Workshop {
             guard let last = turns.last, let behavior = last.logprobs, behavior.count == last.tokens.count, !last.tokens.isEmpty else {
                 return nil
             }
-            return (ScoredSequence(context: turns.dropLast().flatMap(\.tokens), targets: last.tokens), behavior)
+            return (ScoredSequence(context: Array(turns.dropLast()).lastSequence, targets: last.tokens), behavior)
         }
     }
 

@@ -44,6 +44,10 @@ public struct ExamplePair: Sendable, Hashable, Codable {
     public let after: String
     /// The verdict on it.
     public let verdictAfter: Verdict
+    /// All turns of the base model's episode; nil for a single response.
+    public private(set) var turnsBefore: [TurnText]?
+    /// All turns of the final incumbent's episode; nil for a single response.
+    public private(set) var turnsAfter: [TurnText]?
 
     /// A pair.
     public init(prompt: String, before: String, verdictBefore: Verdict, after: String, verdictAfter: Verdict) {
@@ -57,7 +61,7 @@ public struct ExamplePair: Sendable, Hashable, Codable {
 
 extension ExamplePair {
     /// Selects examples of a run's effect: three quarters with a changed verdict and the rest unchanged, as far as both are available.
-    static func selection(before: [Episode], after: [Episode], count: Int = 8) -> [ExamplePair] {
+    package static func selection(before: [Episode], after: [Episode], count: Int = 8) -> [ExamplePair] {
         let pairs = zip(before, after)
         let changed = pairs.filter { $0.verdict.isCorrect != $1.verdict.isCorrect }
         let unchanged = pairs.filter { $0.verdict.isCorrect == $1.verdict.isCorrect }
@@ -70,5 +74,6 @@ extension ExamplePair {
             prompt: before.problem.prompt, before: before.response, verdictBefore: before.verdict, after: after.response,
             verdictAfter: after.verdict
         )
+        (turnsBefore, turnsAfter) = (before.transcript, after.transcript)
     }
 }

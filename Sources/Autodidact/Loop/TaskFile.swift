@@ -20,6 +20,11 @@ public struct TaskFile: Sendable, Hashable, Codable {
     public let levelField: String?
     /// The model whose majority vote supplied the answers; nil if they are not known to be votes.
     public let votedBy: String?
+    /// The user's programs in which its episodes were played; nil if responses were judged directly.
+    public var harness: Harness?
+
+    /// The value of `verifier` if an agent or an environment gives all verdicts.
+    public static let noVerifier = "none"
 
     /// A file and how it was read.
     public init(
@@ -36,6 +41,14 @@ public struct TaskFile: Sendable, Hashable, Codable {
         self.levelField = levelField
         self.rubric = rubric
         self.votedBy = votedBy
+    }
+
+    /// The options by which the command line states how the file is read, judged and played.
+    public var readingOptions: [(name: String, value: String)] {
+        // A job file states its own harness.
+        let played = path.hasSuffix(".job") ? [] : harness?.options ?? []
+        return (verifier == Self.noVerifier ? [] : [("--verifier", verifier)]) + fieldOptions.map { ($0.option, $0.field) }
+            + (rubric.map { [("--rubric", $0.path)] } ?? []) + played
     }
 
     /// The options by which the command line names fields, for those that were named.

@@ -15,7 +15,7 @@ public struct TrainingExample: Sendable, Hashable {
 
     /// A sequence and its origin.
     public init(question: Question, sequence: TrainingSequence) {
-        self.init(question: question, sequence: sequence, neededContext: sequence.tokenCount)
+        self.init(question: question, sequence: sequence, neededContext: sequence.longestPart)
     }
 
     /// Creates an example that is skipped whenever a sequence of `neededContext` tokens would be.

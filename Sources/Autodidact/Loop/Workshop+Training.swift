@@ -31,7 +31,8 @@ extension Workshop {
         defer { work.end() }
         var batch = TrainingBatch(examples.map(\.sequence))
         batch.sharesPrefixes = sharesPrefixes
-        let (report, outcome) = try await student.learn(from: batch, objective: objective, parameters: optimizer)
+        if family.harness?.agent != nil { batch = batch.weighingSequencesAlike(under: objective) }
+        let (report, outcome) = try await student.learn(fromEpisodes: batch, objective: objective, parameters: optimizer)
         meter.charge(.train)
         if critic == nil {
             try count(report, outcome, sequences: examples.count, learningRate: optimizer.learningRate)
@@ -149,7 +150,8 @@ extension Workshop {
         let plain = OptimizerParameters(
             learningRate: rate * Self.plainEpsilon, beta1: 0, beta2: 0, epsilon: Self.plainEpsilon, maximumGradientNorm: .infinity)
         let batch = TrainingBatch(examples.map(\.sequence))
-        tally.addTrial(try await learner.learn(from: batch, objective: objective, parameters: plain).objective, sequences: examples.count)
+        tally.addTrial(
+            try await learner.learn(fromEpisodes: batch, objective: objective, parameters: plain).objective, sequences: examples.count)
         meter.charge(.train)
         let finding = try await find()
         try await learner.restore(now)

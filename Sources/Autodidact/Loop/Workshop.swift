@@ -24,7 +24,7 @@ public actor Workshop {
     /// The levels of its problems.
     public nonisolated let levels: [Int]
 
-    nonisolated let family: any TaskFamily
+    package nonisolated let family: any TaskFamily
     nonisolated let learner: any TrainablePolicy
     let meter: PhaseMeter
     let events: @Sendable (LoopEvent) -> Void
@@ -56,6 +56,9 @@ public actor Workshop {
     public internal(set) var teacher: (any Policy)?
     /// The visits of `episodes(as:…)`, by role and problem.
     var roleVisits: [[String]: Int] = [:]
+    /// The recorded episodes that were replayed in external environments; nil for one that failed.
+    var replayed: [Problem.ID: TrainingExample?] = [:]
+
     private let environment: @Sendable (Problem) -> any Environment
     private let maximumTurns: Int
     private var stream: ProblemStream
@@ -213,7 +216,19 @@ public actor Workshop {
     }
 
     /// The environment of a problem in this workshop.
-    func environment(for problem: Problem) -> any Environment { environment(problem) }
+    package func environment(for problem: Problem) -> any Environment { environment(problem) }
+
+    /// The initial state of an episode on a training problem, for methods that choose or replay actions themselves.
+    ///
+    /// Such an episode is neither recorded nor counted. Close it if you abandon it.
+    /// - Throws: `WorkshopError.heldOutLeak`, or the errors of `InteractionState(starting:environment:policy:)`.
+    public func start(_ problem: Problem) async throws -> InteractionState {
+        try heldOut.check(problem.question)
+        return try await InteractionState(starting: problem, environment: environment(problem), policy: learner)
+    }
+
+    /// The tools of the task; nil if it has none.
+    public nonisolated var toolbox: (any Toolbox)? { family.toolbox }
 
     /// How often the problem has been searched before.
     func tree(of problem: Problem) -> Int {
@@ -281,7 +296,7 @@ extension Workshop {
         for first in stride(from: 0, to: sequences.count, by: sequencesPerCall) {
             try Task.checkCancellation()
             let chunk = Array(sequences[first..<min(first + sequencesPerCall, sequences.count)])
-            logprobs += try await policy.logprobs(of: chunk)
+            logprobs += try await policy.logprobs(ofEpisodes: chunk)
             meter.charge(phase)
         }
         tally.addScored(sequences, for: phase)

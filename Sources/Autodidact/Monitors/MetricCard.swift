@@ -4,7 +4,7 @@ extension MetricCard {
     public static let shared: [MetricCard] = {
         let parts = [
             everyRun, served, scored, supervised, policyGradient, clipped, penalty, pairs, selection, ownReward, attempts, search,
-            certainty, critics, processCritics, unread, trainingData, unlearned, givenPreferences,
+            certainty, critics, processCritics, unread, trainingData, unlearned, givenPreferences, harnessed,
         ]
         var known: Set<String> = []
         return parts.joined().filter { known.insert($0.name).inserted }
@@ -43,6 +43,13 @@ extension MetricCard {
         MetricCard("mismatch/mean", "nats a token", "mean |Δ| of sampler's and trainer's logprobs; healthy below 0.05"),
         MetricCard("mismatch/largest", "nats", "largest |Δ| of one token; healthy below 3"),
         MetricCard("mismatch/k3", "nats a token", "KL (k3) between sampler and trainer; healthy below 0.02"),
+    ]
+
+    /// The metrics of episodes that an agent or a loop of tool calls plays, and of recorded episodes.
+    public static let harnessed = [
+        MetricCard("calls/per_episode", "count", "mean number of model calls in an episode"),
+        MetricCard("calls/joined", "share", "later calls that repeat a reply and get its sampled tokens back; lower costs more time"),
+        MetricCard("labels/rejected", "share", "recorded episodes that did not end correctly when replayed; should be 0"),
     ]
 
     /// The metrics of scoring by references, judges or critics.

@@ -37,6 +37,11 @@ public struct TrainingSequence: Sendable, Hashable {
         didSet { precondition(spans.isEmpty || spans.count == targets.count, "spans and targets differ in length") }
     }
 
+    /// The ranges of masked targets that are the contexts of new conversations; the model reads each without the tokens before it.
+    ///
+    /// A `Workshop` splits the sequence at them, and a policy never sees them.
+    public var restarts: [Range<Int>] = []
+
     /// Creates a sequence; fields that the objective does not need may be omitted.
     public init(
         context: [TokenID], targets: [TokenID], mask: [Bool]? = nil, weight: Float = 1, advantages: [Float] = [],
@@ -72,6 +77,12 @@ public struct TrainingSequence: Sendable, Hashable {
     /// All its tokens, context included.
     var tokenCount: Int { context.count + targets.count }
 
+    /// The most tokens that the model reads at once.
+    var longestPart: Int {
+        let ends = restarts.map(\.lowerBound) + [targets.count]
+        return zip([-context.count] + ends, ends).map { $1 - $0 }.max() ?? 0
+    }
+
     /// Whether target `t` carries loss.
     public func isTrained(_ t: Int) -> Bool { mask?[t] ?? true }
 
@@ -86,6 +97,9 @@ public struct ScoredSequence: Sendable, Hashable {
     /// The tokens to score.
     public let targets: [TokenID]
 
+    /// The restarts of the training sequence that it was made from.
+    package private(set) var restarts: [Range<Int>] = []
+
     /// A sequence whose second part is scored.
     public init(context: [TokenID], targets: [TokenID]) {
         self.context = context
@@ -95,6 +109,7 @@ public struct ScoredSequence: Sendable, Hashable {
     /// The context and targets of a training sequence.
     public init(_ sequence: TrainingSequence) {
         self.init(context: sequence.context, targets: sequence.targets)
+        restarts = sequence.restarts
     }
 
     /// All its tokens, context included.

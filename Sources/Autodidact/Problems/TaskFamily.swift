@@ -109,6 +109,15 @@ public protocol TaskFamily: Sendable {
     /// Problems of the training split that have no reference, so that the verifier cannot judge them.
     var unlabelledProblems: [Problem] { get }
 
+    /// The user's programs in which episodes are played; nil if the task needs none.
+    var harness: Harness? { get }
+
+    /// The tools that the policy may call in the task's environments; nil if there are none.
+    var toolbox: (any Toolbox)? { get }
+
+    /// Whether a copy of an environment can be continued, as searches and splices need.
+    var isRepeatable: Bool { get }
+
     /// Facts about the problems that weaken any result on them, each a sentence without its full stop.
     var caveats: [String] { get }
 
@@ -128,6 +137,15 @@ extension TaskFamily {
 
     /// None.
     public func caveats(on result: EvaluationResult) -> [String] { [] }
+
+    /// None.
+    public var harness: Harness? { nil }
+
+    /// None.
+    public var toolbox: (any Toolbox)? { nil }
+
+    /// True, since environments are values.
+    public var isRepeatable: Bool { true }
 
     /// No second verifier.
     public var auditor: (any Verifier)? { nil }

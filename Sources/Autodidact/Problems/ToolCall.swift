@@ -23,6 +23,23 @@ public enum ToolCallForm: Sendable, Hashable, CaseIterable {
     case bare
 }
 
+extension ToolCallForm {
+    /// The marker that opens a tool call; nil if the format has none.
+    package var opening: String? {
+        switch self {
+        case .tagged: "<tool_call>"
+        case .listed: "[TOOL_CALLS]"
+        case .bare: nil
+        }
+    }
+
+    /// The marker that closes a tool call.
+    package var closing: String? { self == .tagged ? "</tool_call>" : nil }
+
+    /// Both markers.
+    package var marks: Set<String> { Set([opening, closing].compactMap(\.self)) }
+}
+
 // Model-independent texts, such as references and recorded responses, use the tagged form.
 extension ToolCall {
     /// The opening tag of a call in the tagged form.

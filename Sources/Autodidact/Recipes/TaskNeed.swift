@@ -12,6 +12,10 @@ public enum TaskNeed: String, Sendable, Hashable, Codable, CaseIterable {
     case answers
     /// Training problems on more than one level.
     case levels
+    /// Environments that can be continued from any earlier state (`TaskFamily.isRepeatable`).
+    case replay
+    /// Tools that the policy may call (`TaskFamily.toolbox`).
+    case tools
 
     /// The need, as text that completes "the recipe needs …".
     public var inWords: String {
@@ -21,6 +25,8 @@ public enum TaskNeed: String, Sendable, Hashable, Codable, CaseIterable {
         case .gradedRewards: "a verifier that gives partial credit"
         case .answers: "problems with given answers"
         case .levels: "problems on several levels"
+        case .replay: "repeatable episodes"
+        case .tools: "tools"
         }
     }
 
@@ -32,6 +38,8 @@ public enum TaskNeed: String, Sendable, Hashable, Codable, CaseIterable {
         case .steps: return some { problem in family.knownTurns(for: problem).contains { !family.states(in: $0, to: problem).isEmpty } }
         case .gradedRewards: return family.verifier.isGraded ?? true
         case .answers: return some { !family.knownTurns(for: $0).isEmpty }
+        case .replay: return family.isRepeatable
+        case .tools: return family.toolbox != nil
         case .levels: return family.practisedLevels(among: levels).count > 1
         }
     }

@@ -4,7 +4,8 @@ extension Workshop {
     /// Searches episodes on training problems, one tree for each problem, all in lockstep.
     ///
     /// An expansion samples actions and takes them; equal actions from one state are one child. Only finished episodes are scored, with the
-    /// environment's own score; one that could not be judged closes its branch unscored.
+    /// environment's own score; one that could not be judged closes its branch unscored. A problem whose episode ends before its
+    /// first action gets no tree.
     /// - Parameters:
     ///   - children: Actions sampled from each state that is expanded.
     ///   - selection: Which state is expanded next.
@@ -13,10 +14,18 @@ extension Workshop {
         on problems: [Problem], children: Int, selection: NodeSelection, budget: SearchBudget, options: SamplingOptions
     ) async throws -> [SearchTree<InteractionState>] {
         let policy = self.policy
-        let roots = try problems.map { problem in
-            SearchTree(
-                root: try InteractionState(problem, environment: environment(for: problem), policy: policy),
-                key: seed("tree", tree(of: problem))(named: problem.id))
+        var roots: [SearchTree<InteractionState>] = []
+        let watch = watch(over: nil)
+        for problem in problems {
+            let root = try await start(problem), key = seed("tree", tree(of: problem))(named: problem.id)
+            // A search replays its way to each state, so an external environment need not stay at the root.
+            await root.close()
+            if let outcome = root.outcome {
+                try watch.note(outcome)
+                try tally.count([outcome])
+            } else {
+                roots.append(SearchTree(root: root, key: key))
+            }
         }
         let search = TreeSearch<InteractionState>(
             selection: selection, width: .fixed(children, childrenPerVisit: children),
@@ -24,7 +33,6 @@ extension Workshop {
             weights: CriticWeights(value: 0, outcome: 1, reward: 0), budget: budget)
         let weightsHash = standing.weightsHash
         let step = tally.steps - standing.steps
-        let watch = watch(over: nil)
         let grown = try await search.run(roots) { requests in
             let completions = try await self.continuations(
                 of: requests.map { SamplingRequest(prompt: $0.state.tokens, count: $0.count, key: $0.key) }, options: options)
@@ -33,6 +41,7 @@ extension Workshop {
                 var children: [SearchOption<InteractionState>] = []
                 for completion in group {
                     let state = try await request.state.after(completion, by: policy)
+                    await state.close()
                     try Task.checkCancellation()  // a cancelled verifier's verdict is invalid
                     if let outcome = state.outcome { try watch.note(outcome) }
                     children.append(SearchOption(state: state, isTerminal: state.outcome != nil, tokens: completion.tokens.count))

@@ -21,6 +21,7 @@ public struct TrajectorySplice: Sendable {
         for (turn, stopReason) in turns where state.outcome == nil {
             state = try await state.after(turn, stopReason: stopReason, by: policy)
         }
+        await state.close()
         return state.outcome == nil ? nil : TrajectorySplice(state: state, badSteps: badSteps)
     }
 
@@ -28,11 +29,11 @@ public struct TrajectorySplice: Sendable {
     public var sample: SpanSample {
         SpanSample(
             question: state.problem.question,
-            spans: [Span(.context, state.prompt)]
+            spans: [Span(state.opening)]
                 + state.steps.enumerated().flatMap { index, step in
                     [
                         Span(step.turn, as: index < badSteps ? .wrong : index == badSteps ? .repair : .own),
-                        Span(.context, step.observed),
+                        Span(step.reply),
                     ]
                 })
     }
@@ -41,9 +42,7 @@ public struct TrajectorySplice: Sendable {
 extension InteractionState {
     /// The sample in which every action of the episode carries loss.
     public var sample: SpanSample {
-        SpanSample(
-            question: problem.question,
-            spans: [Span(.context, prompt)] + steps.flatMap { [Span($0.turn), Span(.context, $0.observed)] })
+        SpanSample(question: problem.question, spans: (outcome == nil ? turns : turns.dropLast(steps.isEmpty ? 0 : 1)).map { Span($0) })
     }
 }
 
@@ -56,7 +55,7 @@ extension Workshop {
         _ bad: InteractionState, steps: Int, revision: String, with good: InteractionState
     ) async throws -> TrajectorySplice? {
         let turn = try Turn.written(revision, as: policy, isTrainable: true)
-        let start = try InteractionState(bad.problem, environment: environment(for: bad.problem), policy: policy)
+        let start = try await start(bad.problem)
         return try await TrajectorySplice.replay(bad: bad, badSteps: steps, revision: turn, good: good, from: start, by: policy)
     }
 }

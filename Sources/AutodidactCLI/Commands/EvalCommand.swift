@@ -21,6 +21,7 @@ struct EvalCommand: AsyncParsableCommand {
     var guidance: Float?
 
     @OptionGroup var task: TaskOptions
+    @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
 
     @OptionGroup var programs: ProgramOptions
 
@@ -63,7 +64,7 @@ struct EvalCommand: AsyncParsableCommand {
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
-        request.guidance = guidance
+        (request.guidance, request.task.harness) = (guidance, played.harness)
         return request
     }
 

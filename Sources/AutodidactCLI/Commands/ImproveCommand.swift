@@ -27,6 +27,14 @@ struct ImproveCommand: AsyncParsableCommand {
     var promptField: String?
     @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
     var answerField: String?
+    @Option(
+        help: ArgumentHelp(
+            "Most tokens of a response. (default: by the given answers, else \(JSONLTask.defaultMaximumTokens))", valueName: "n"),
+        transform: WholeNumber.reader(1...CountLimits.repetitions))
+    var maximumTokens: Int?
+
+    @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
+
     @Option(help: "The random seed. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
     @Option(help: "\(PrecisionOptions.help). (default: fastest if an adapter of a local model is trained, else exact)")
@@ -53,7 +61,7 @@ struct ImproveCommand: AsyncParsableCommand {
         }
         let texts = [file, model, test, job.database, job.instruction, promptField, answerField]
         if texts.contains(where: { $0 != nil }) || limit.time != nil || job.kind != nil || seed != nil || !assignments.isEmpty
-            || programs.isUnconfined || precision != nil
+            || programs.isUnconfined || precision != nil || maximumTokens != nil || played.harness != nil
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
         }
@@ -64,6 +72,7 @@ struct ImproveCommand: AsyncParsableCommand {
         (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
         (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
         (request.settings, request.isUnconfined, request.precision) = (assignments, programs.isUnconfined, precision)
+        (request.maximumTokens, request.harness) = (maximumTokens, played.harness)
         return request
     }
 

@@ -28,7 +28,7 @@ struct TimeOptions: ParsableArguments {
     )
     var time: Double?
 
-    private static func seconds(_ text: String) throws -> Double {
+    static func seconds(_ text: String) throws -> Double {
         guard let seconds = ImprovementRequest.seconds(in: text) else {
             throw ValidationError("write a number with its unit, such as 90s, 20m or 1h30m")
         }

@@ -61,6 +61,7 @@ struct RunOptions: ParsableArguments {
     @OptionGroup var teacherKey: TeacherKeyOptions
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
 
     @OptionGroup var programs: ProgramOptions
 
@@ -131,7 +132,7 @@ struct RunOptions: ParsableArguments {
         var request = RunRequest(
             recipe: recipe, model: model, task: own.request(task), preferences: preferences, parentRun: parentRun, settingsFile: settings,
             isUnconfined: programs.isUnconfined)
-        request.teacher = teacher
+        (request.teacher, request.task.harness) = (teacher, played.harness)
         if let generations { request.settings.append("generations=\(generations)") }
         if let seed { request.settings.append("seed=\(seed)") }
         if !level.isEmpty { request.settings.append("levels=" + level.map(String.init).joined(separator: ",")) }

@@ -1,6 +1,6 @@
 import Autodidact
 import Composition
-import Tensors
+import Serving
 
 extension RunEnvironment {
     /// The environment that a command's options describe; it prints to this console.
@@ -11,7 +11,7 @@ extension RunEnvironment {
         self.init(
             modelsFolder: models?.folder, cores: engine?.cores ?? .all, keyFile: remote?.keyFile, judgeKeyFile: own?.judgeKeyFile,
             notify: console.note)
-        frontEnd = console
+        (frontEnd, agentEndpoint) = (console, AgentServer())
     }
 }
 

@@ -50,8 +50,9 @@ extension Advice {
     /// A pointer to `improve` for a run on a task file that is expected to take an hour or more; nil for other runs.
     static func timeLimit(for manifest: RunManifest, seconds: Double) -> String? {
         guard seconds >= 3600, let file = manifest.taskFile else { return nil }
-        return
-            "; for a result within a time limit: 'autodidact improve \(file.path.shellWord) --model \(manifest.model.shellWord) --time 20m'"
+        let harness = (file.harness?.options ?? []).map { CommandPlaces.option($0.name, $0.value) }.joined()
+        return "; for a result within a time limit: 'autodidact improve \(file.path.shellWord)\(harness) --model "
+            + "\(manifest.model.shellWord) --time 20m'"
     }
 
     /// A base that is right so often leaves next to nothing to learn, and less to prove.
@@ -161,6 +162,10 @@ extension Advice {
     ///
     /// The way to distinguish them depends on the verifier: a model or a program may judge rows that have no answer to try it with.
     static func nothingAccepted(_ file: TaskFile) -> String {
+        if file.harness != nil {
+            return "no episode succeeded, and a run learns only from some that do: read them in the report, give some rows a recorded "
+                + "'episode' and run sft first, or take another model"
+        }
         let card = (VerifierName(file.verifier)?.kind ?? CommandRowVerifier.self).card
         let verdicts = card.judge == .rules ? "" : "; the run's report shows its verdicts on some responses"
         return "either the problems are too hard for the model, or verifier \(file.verifier.shown) accepts nothing: "

@@ -61,7 +61,8 @@ struct Ending {
     private static func code(of error: any Error) -> Int32? {
         switch error {
         case is BadInput, is SettingsError, is UnknownRecipe, is UnknownTask, is UnknownStudy, is TaskFileError, is RecipeMismatch,
-            is LoopError, is FinishedRun, is RunLedgerError, is ComparisonError, is CommandVerifierError, is JobError, is UnmetTaskNeed,
+            is LoopError, is FinishedRun, is RunLedgerError, is ComparisonError, is CommandVerifierError, is JobError, is HarnessError,
+            is ConversationRefusal, is UnmetTaskNeed,
             is NoTeacher:
             badInput
         case let error as ModelDirectoryError: error.isOfWriting ? workFailed : badInput

@@ -28,7 +28,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public nonisolated let conversation: ConversationEncoder
     /// The adapter that is trained while the model's weights stay frozen; nil if those are trained.
     public nonisolated let adapter: LowRankAdapter?
-    private let cores: Cores
+    let cores: Cores
     private let trainer: Trainer
     let sampler: Sampler
     private let form: SnapshotForm

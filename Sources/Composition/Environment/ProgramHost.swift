@@ -29,6 +29,9 @@ package final class ProgramHost: ProgramRunner {
         /// Open remote models, in the order of opening, with their names for messages.
         var closing: [(name: String, close: @Sendable () async throws -> Void)] = []
         var verifiers: [CommandVerifier] = []
+        var harnesses: [any HarnessProgram] = []
+        /// How many of the harnesses were started.
+        var started = 0
     }
 
     private init(_ confinement: Confinement, _ environment: RunEnvironment) {
@@ -90,7 +93,10 @@ package final class ProgramHost: ProgramRunner {
     /// Registers a judge, to which `prepare` connects.
     package func willConnect(to judge: EndpointJudge) { state.withLock { $0.judges.append(judge) } }
 
-    /// Starts the program runner, connects to judges, and checks that the user's verifier of `task` answers, as far as each is needed.
+    /// Registers the programs of a harness, which `prepare` starts.
+    func willStart(_ program: any HarnessProgram) { state.withLock { $0.harnesses.append(program) } }
+
+    /// Starts the program runner and harnesses, connects to judges, and checks that the user's verifier of `task` answers, as far as each is needed.
     ///
     /// It may be called again for a later run: the runner is started once, and each judge is connected once.
     ///
@@ -106,7 +112,13 @@ package final class ProgramHost: ProgramRunner {
                 $0.judges.removeAll { $0 === judge }
             }
         }
+        let unstarted = state.withLock { state in
+            defer { state.started = state.harnesses.count }
+            return state.harnesses[state.started...]
+        }
+        for program in unstarted { try await program.start() }
         try await task?.tryVerifier(notify: environment.notify)
+        if !unstarted.isEmpty { try await task?.tryHarness() }
     }
 
     private func startRunner() async throws {
@@ -139,6 +151,7 @@ package final class ProgramHost: ProgramRunner {
         for (name, close) in ended.closing.reversed() {
             do { try await close() } catch { note("note: while closing the connection to \(name): \(error)") }
         }
+        for program in ended.harnesses { await program.close() }
         await ended.runner?.close()
         for verifier in ended.verifiers { await verifier.close() }
     }

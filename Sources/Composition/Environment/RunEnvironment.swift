@@ -17,6 +17,8 @@ public struct RunEnvironment: Sendable {
     public var teacherKeyFile: String?
     /// The folder to which runs and improvements write event files for TensorBoard as they go; nil for none.
     public var tensorBoardFolder: String?
+    /// The server through which the agent of a `Harness` calls the policy; nil refuses agents.
+    public var agentEndpoint: (any AgentEndpoint)?
     /// The clock and the disk.
     public var world: World
     /// Receives notes and warnings for the user, one text at a time.

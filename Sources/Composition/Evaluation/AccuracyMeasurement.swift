@@ -28,6 +28,7 @@ package struct AccuracyMeasurement: Sendable {
             let verdict = episode.verdict
             var row: [String: JSONNode] = ["prompt": .string(episode.problem.prompt), "completion": .string(episode.response)]
             row["label"] = verdict.reward == nil ? .null : .bool(verdict.isCorrect)
+            if episode.transcript != nil { row["episode"] = .array(episode.policyTurns.map { .string($0.text ?? "") }) }
             if !verdict.feedback.isEmpty { row["feedback"] = .string(verdict.feedback) }
             return JSONNode.object(row).text + "\n"
         }.joined()
@@ -60,7 +61,8 @@ package func evaluation(
     if let reason = evaluation.unanswered.min(by: { $0.key < $1.key })?.value {
         notes.append("\(evaluation.unanswered.count) of \(counted(count, "problem")) got no response, one because \(reason.shown)")
     }
-    let takesLimit = family is JSONLTask || measured.endpoint != nil
+    if let calls = result.calls { notes.append(calls.sentence) }
+    let takesLimit = family is JSONLTask || family is GoalTask || measured.endpoint != nil
     if let advice = Advice.cutOff(result, at: room, takesLimit: takesLimit) { notes.append(advice) }
     if let example = Advice.wrongExample(result, evaluation.greedy, of: family) { notes.append(example) }
     return AccuracyMeasurement(

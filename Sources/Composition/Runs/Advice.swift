@@ -53,7 +53,7 @@ package enum Advice {
     ///
     /// The prompts of a built-in task begin with its name, so the rows of a file may have a form that the model knows.
     package static func untaught(task: any TaskFamily, model: String, taught: [String]) -> String? {
-        guard !taught.isEmpty, !TaskCatalogue.slugs(in: task.card.slug).allSatisfy(taught.contains) else { return nil }
+        guard !taught.isEmpty, task.harness == nil, !TaskCatalogue.slugs(in: task.card.slug).allSatisfy(taught.contains) else { return nil }
         let known = "'\(model.shown)' was taught \(taught.joined(separator: ", ").shown), and knows no other task"
         guard let own = task as? JSONLTask else {
             return "\(known): at '\(task.card.slug)' it will hardly solve anything; take one of these, or a model that knows it"

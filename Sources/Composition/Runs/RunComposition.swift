@@ -20,6 +20,9 @@ extension RunRequest {
             if let refusal = TaskName.refusal(of: name) { throw refusal }
             throw BadInput("--verifier \(task.verifier ?? "") would have no effect: it is for tasks from files, and '\(name)' is none")
         }
+        if let harness = task.harness {
+            throw BadInput("--verifier \(task.verifier ?? "") cannot be combined with \(harness.option); give the rows answers")
+        }
         if task.fields.answer != nil { throw BadInput("--answer-field would have no effect: the vote is to find the answers") }
         if task.fields.setup != nil { throw BadInput("--setup-field would have no effect: it is for verifier sql") }
         let vote = try TaskVote(name, rule: rule, fields: task.fields, maximumTokens: task.maximumTokens)
@@ -92,6 +95,11 @@ extension RunRequest {
         ]
         for case (let what, let value?, let recorded) in named where value != recorded {
             throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
+        }
+        for (name, value) in task.harness?.options ?? []
+        where manifest.taskFile?.harness?.options.contains(where: { $0 == (name, value) }) != true {
+            throw BadInput(
+                "run \(manifest.runID) was not created with \(name) \(value.shellWord); --resume cannot change that: leave it out")
         }
         if let parentRun, manifest.parentRun?.hasPrefix(parentRun) != true {
             let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"

@@ -103,12 +103,13 @@ public struct RunRequest: Sendable, Hashable, Codable {
 
     /// The arguments of `autodidact run` for the same run.
     public var arguments: [String] {
-        let options: [(name: String, value: String?)] = [
-            ("--from", parentRun), ("--model", model), ("--teacher", teacher), ("--task", task.name), ("--verifier", task.verifier),
-            ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
-            ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
-            ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
-        ]
+        let options: [(name: String, value: String?)] =
+            [
+                ("--from", parentRun), ("--model", model), ("--teacher", teacher), ("--task", task.name), ("--verifier", task.verifier),
+                ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
+                ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
+                ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
+            ] + (task.harness?.options ?? []).map { ($0.name, $0.value) }
         var words = recipe.map { [$0] } ?? []
         for case (let name, let value?) in options {
             // A separate argument that starts with a dash would be read as an option.

@@ -47,6 +47,8 @@ package struct RunSetup: Sendable {
         try asked.check(trained.policy)
         teacher = try await named?.policy(for: asked, host: programs)
         try await programs.prepare(judging: asked.task, backend: asked.backend)
+        // An environment says only now whether its episodes can be repeated.
+        if asked.family.harness != nil { try asked.recipe.checkNeeds(of: asked.family, levels: asked.settings.levels) }
         // Answers that a vote will find do not exist yet.
         if vote == nil { try await asked.task.trySolutions() }
         store = try parent?.store ?? openStore()
@@ -110,7 +112,7 @@ package struct RunSetup: Sendable {
         if let recorded = manifest.versions["verifier"], !ImprovementLoop.areVersionsOfOneVerifier(recorded, verifier) {
             // The version of a user's verifier is that of its file, which can be restored.
             let remedy =
-                if recorded.hasPrefix("command/") {
+                if recorded.hasPrefix("command/") || composed.family.harness != nil {
                     "put the old program back and resume, or start a new run"
                 } else if recorded.hasPrefix("judge/") {
                     "bring the judge back as it was and resume, or start a new run"

@@ -39,21 +39,35 @@ extension JobTask {
                     + "'autodidact improve' anew"
             )
         }
-        self.init(job, verifier: try programs.verifier(of: job.header.kind, database: database))
+        self.init(
+            job,
+            verifier: job.header.isUnverified == true ? NoRowVerifier() : try programs.verifier(of: job.header.kind, database: database))
     }
 }
 
 extension OpenedTask {
-    /// A job whose file at `path` has these bytes.
-    package init(_ task: JobTask, path: String, bytes: [UInt8]) {
-        let path = URL(fileURLWithPath: path).standardizedFileURL.path
+    /// A job in its harness, if it has one, before it has a file.
+    package init(_ task: JobTask, programs: ProgramHost) throws {
+        let goals = Dictionary(task.problems.compactMap { problem in task.row(of: problem)?.goal.map { (problem.id, $0) } }) { first, _ in
+            first
+        }
         self.init(
-            family: task,
-            file: TaskFile(path: path, contentHash: ContentHash.hexadecimal(of: bytes), verifier: task.job.header.kind.verifier))
+            family: try task.job.header.harness.map { try GoalTask(task, goals: goals, harness: $0, programs: programs) } ?? task, file: nil
+        )
+    }
+
+    /// The same job, whose file at `path` has these bytes.
+    package func saved(as header: Job.Header, path: String, bytes: [UInt8]) -> OpenedTask {
+        var file = TaskFile(
+            path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: ContentHash.hexadecimal(of: bytes),
+            verifier: header.isUnverified == true ? TaskFile.noVerifier : header.kind.verifier)
+        file.harness = header.harness
+        return OpenedTask(family: family, file: file)
     }
 
     /// Reads a job file.
     init(jobFile bytes: [UInt8], path: String, programs: ProgramHost) throws {
-        self.init(try JobTask(try Job(file: bytes, named: path), programs: programs), path: path, bytes: bytes)
+        let job = try Job(file: bytes, named: path)
+        self = try OpenedTask(try JobTask(job, programs: programs), programs: programs).saved(as: job.header, path: path, bytes: bytes)
     }
 }

@@ -22,8 +22,13 @@ extension OpenedTask {
     /// - Throws: `UnknownTask`, `TaskFileError`, or `BadInput` for a file that cannot be read or options that would have no effect.
     package init(_ options: TaskRequest, programs: ProgramHost) throws {
         let name = options.name ?? RunRequest.defaultTask
+        try options.harness?.validate()
         guard TaskName.isFile(name) else {
             if let refusal = TaskName.refusal(of: name) { throw refusal }
+            if let harness = options.harness {
+                throw BadInput(
+                    "\(harness.option) needs a file with one row for each goal, such as lines {\"seed\": 1}; name it with --task FILE")
+            }
             let family = try programs.family(named: name)
             if let option = options.firstGiven(judgeKeyFile: programs.environment.judgeKeyFile) {
                 throw BadInput("\(option) would have no effect: it is for tasks from a file, and '\(name)' is a built-in task")
@@ -34,9 +39,14 @@ extension OpenedTask {
         let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name, asTask: options.fields)
         if Job.isFile(bytes) {
             try self.init(jobFile: bytes, path: name, programs: programs)
-            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
+            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier), options.harness == nil else {
                 throw BadInput("\(name) is a job file, which states its verifier and its fields; leave those options out")
             }
+            return
+        }
+        if let harness = options.harness {
+            try self.init(
+                goals: bytes, path: name, fields: options.fields, verifier: verifier, harness: harness.anchored, programs: programs)
             return
         }
         let rows = try RowFile(bytes, named: name, fields: options.fields)
@@ -53,7 +63,8 @@ extension OpenedTask {
             self.init(family: try programs.family(named: manifest.task), file: nil)
             return
         }
-        guard let verifier = VerifierName(file.verifier) else {
+        let verifier = VerifierName(file.verifier)
+        guard verifier != nil || file.verifier == TaskFile.noVerifier else {
             throw BadInput("run \(manifest.runID) was judged by verifier '\(file.verifier)', which this program does not have")
         }
         let practised = "run \(manifest.runID) practises '\(file.path.shown)'"
@@ -70,17 +81,17 @@ extension OpenedTask {
             try self.init(jobFile: bytes, path: path, programs: programs)
             return
         }
-        let rows = try programs.verifier(verifier, rubric: file.rubric)
+        let rows = try verifier.map { try programs.verifier($0, rubric: file.rubric) } ?? NoRowVerifier()
+        if let harness = file.harness {
+            try self.init(goals: bytes, path: path, name: file.path, fields: fields, verifier: rows, harness: harness, programs: programs)
+            return
+        }
         self.init(try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows), path: path, fields: fields)
     }
 
     /// A task that was read from a file at `path`, or will be written there.
     package init(_ task: JSONLTask, path: String, fields: RowFields) {
-        let file = TaskFile(
-            path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: task.contentHash, verifier: task.rowVerifier.name,
-            promptField: fields.prompt, answerField: fields.answer, setupField: fields.setup, choicesField: fields.choices,
-            levelField: fields.level, rubric: (task.rowVerifier as? JudgeRowVerifier)?.rubric, votedBy: task.votedBy)
-        self.init(family: task, file: file)
+        self.init(family: task, file: TaskFile(of: task, path: path, contentHash: task.contentHash, fields: fields))
     }
 
     /// The content of a file of problems.
@@ -93,13 +104,18 @@ extension OpenedTask {
         return Array(try file.read())
     }
 
-    private var own: JSONLTask? { family as? JSONLTask }
+    /// The problems and their verifier, without a harness.
+    package var rows: any TaskFamily { (family as? GoalTask)?.base ?? family }
+
+    private var own: JSONLTask? { rows as? JSONLTask }
 
     /// Whether it is a task file whose verifier accepts one answer for each problem.
     ///
-    /// A job's responses are compared with its given answers, so a job always counts.
+    /// A job's responses are compared with its given answers, so a job always counts; so does a harness, whose protocol
+    /// leaves little to vary.
     package var hasOneRightAnswer: Bool {
-        family is JobTask || file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false
+        family is JobTask || family is GoalTask
+            || file.map { ["exact", "answer", "choice", "label", "json"].contains($0.verifier) } ?? false
     }
 
     /// The backend of the judge model; nil if no model judges.
@@ -107,7 +123,7 @@ extension OpenedTask {
 
     /// The number of problems in a split of a file on these levels (all if empty); nil for a procedural task.
     package func count(_ split: Split, levels: [Int]) -> Int? {
-        own?.count(split, levels: levels) ?? (family as? JobTask)?.job.answered(split).count
+        own?.count(split, levels: levels) ?? (rows as? JobTask)?.job.answered(split).count
     }
 
     /// The same task with room for responses of that many tokens; 0 leaves it as it is.
@@ -115,6 +131,10 @@ extension OpenedTask {
     /// - Throws: `noEffect` for tasks that state their longest response.
     package func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
         if maximumTokens == 0 { return self }
+        if let goals = family as? GoalTask {
+            return OpenedTask(
+                family: goals.with(base: try OpenedTask(family: rows, file: file).with(maximumTokens: maximumTokens).family), file: file)
+        }
         if let job = family as? JobTask { return OpenedTask(family: job.with(maximumTokens: maximumTokens), file: file) }
         guard let own else {
             throw .noEffect(key: "maximumTokens", because: "task '\(family.card.slug)' states its longest response itself")
@@ -130,7 +150,9 @@ extension OpenedTask {
     }
 
     /// Whether some of its problems offer or call tools.
-    package var hasTools: Bool { own?.hasTools ?? (family as? JobTask)?.job.hasTools ?? false }
+    package var hasTools: Bool {
+        family.harness.map { $0.environment == nil } ?? own?.hasTools ?? (family as? JobTask)?.job.hasTools ?? false
+    }
 
     /// A note that the rows' own system messages replace a run's instruction; nil if none does.
     package func note(onInstruction instruction: String) -> String? {
@@ -153,6 +175,8 @@ extension OpenedTask {
         if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
             throw BadInput("\(reason) of model '\(policy.name)'")
         }
+        // An agent or an environment writes its own prompts.
+        if family.harness?.tools.isEmpty == true { return }
         let frame = try policy.prompt(for: "").count
         var check = ConversationCheck(policy)
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
@@ -265,15 +289,24 @@ extension ReadNumber {
 }
 
 extension TaskFile {
+    /// The record of a file at `path` that was read as this task.
+    init(of task: JSONLTask, path: String, contentHash: String, fields: RowFields) {
+        self.init(
+            path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: contentHash, verifier: task.rowVerifier.name,
+            promptField: fields.prompt, answerField: fields.answer, setupField: fields.setup, choicesField: fields.choices,
+            levelField: fields.level, rubric: (task.rowVerifier as? JudgeRowVerifier)?.rubric, votedBy: task.votedBy)
+    }
+
     /// The command that checks the file as a run reads it; `path` is its new place if it has moved.
     package func checkCommand(path: String? = nil) -> String {
-        "autodidact check \((path ?? self.path).shellWord)" + options
+        var judged = self
+        judged.harness = nil
+        return "autodidact check \((path ?? self.path).shellWord)" + judged.options
     }
 
     /// The options by which a command reads the file as a run does.
     package var options: String {
-        CommandPlaces.option("--verifier", verifier) + fieldOptions.map { CommandPlaces.option($0.option, $0.field) }.joined()
-            + CommandPlaces.option("--rubric", rubric?.path)
+        readingOptions.map { CommandPlaces.option($0.name, $0.value) }.joined()
     }
 }
 

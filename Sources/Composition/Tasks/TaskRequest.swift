@@ -25,6 +25,8 @@ public struct TaskRequest: Sendable, Hashable, Codable {
     public var rubric: String?
     /// The most tokens of a response to a task file; nil for the default.
     public var maximumTokens: Int?
+    /// The user's agent, environment or tools, in which the rows of a task file are played; nil to judge one response to each.
+    public var harness: Harness?
 
     /// A task by name or path; all other parameters are for task files.
     public init(
@@ -59,6 +61,7 @@ extension TaskRequest {
             ("--choices-field", fields.choices != nil), ("--level-field", fields.level != nil), ("--setup-field", fields.setup != nil),
             ("--rubric", rubric != nil), ("--judge-key-file", judgeKeyFile != nil),
             ("--maximum-tokens", maximumTokens != nil),
+            (harness?.option ?? "", harness != nil),
         ].first { $0.1 }?.0
     }
 

@@ -213,7 +213,10 @@ private enum Source {
             let job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
             try await host.prepare(backend: backend)
             try await job.trySolutions(files: prepared.files)
-            return (OpenedTask(job, path: prepared.files.rows, bytes: bytes), (bytes, prepared.preferences))
+            return (
+                OpenedTask(family: job, file: nil).saved(as: job.job.header, path: prepared.files.rows, bytes: bytes),
+                (bytes, prepared.preferences)
+            )
         case .task(let opened, _):
             let task = try opened.with(maximumTokens: maximumTokens ?? 0)
             if let note = task.note { host.environment.notify(note) }

@@ -68,15 +68,15 @@ struct CheckProblems {
         } catch let error where !(error is CancellationError) {
             notify("note: the GGUF file is compared on arithmetic problems, since the run's task cannot be opened: \(error)")
         }
-        // A judge would take long or cost money.
-        var isJudged = task != nil && task?.judgePlace == nil
+        // A judge would take long or cost money, and an agent may change the world.
+        var isJudged = task != nil && task?.judgePlace == nil && task?.family.harness == nil
         do {
             if isJudged { try await host.prepare(judging: task) }
         } catch let error where !(error is CancellationError) {
             notify("note: the answers of the GGUF file are compared but not judged: \(error)")
             isJudged = false
         }
-        family = try task?.family ?? host.family(named: "arithmetic")
+        family = try task?.rows ?? host.family(named: "arithmetic")
         let evaluator = Evaluator(
             family: family, levels: levels, settings: EvaluationSettings(problems: Self.most),
             meter: PhaseMeter(clock: host.environment.world.clock))

@@ -3,76 +3,6 @@ import Foundation
 import Texts
 
 extension HTMLReport {
-    /// The same problems before and after, and samples of training episodes.
-    static func examples(_ dossier: RunDossier) -> Markup {
-        let pairs = dossier.summary?.examples ?? []
-        let digests = spread(dossier.digests.filter { !$0.samples.isEmpty }, over: 8)
-        guard !pairs.isEmpty || !digests.isEmpty else { return .empty }
-        return section(
-            "Examples",
-            note: pairs.isEmpty ? nil : "Greedy answers to sealed problems, first those that changed and then those that did not."
-        ) {
-            pairs.map { pair in
-                tag("article", class: "example") {
-                    tag("pre") { quoted(pair.prompt) }
-                    tag("div", class: "answers") {
-                        answer("before", pair.before, pair.verdictBefore)
-                        answer("after", pair.after, pair.verdictAfter)
-                    }
-                }
-            }
-            if !digests.isEmpty { tag("h3") { "Training episodes" } }
-            digests.map { digest in
-                tag("details") {
-                    tag("summary") { "Generation \(digest.number), \(counted(digest.samples.count, "episode"))" }
-                    digest.samples.map { episode in
-                        tag("article", class: "example") {
-                            tag("pre") { quoted(episode.problem.prompt) }
-                            answer(
-                                "level \(episode.problem.level), \(counted(episode.sampledTokens, "token"))", episode.response,
-                                episode.verdict)
-                        }
-                    }
-                }
-            }
-        }
-    }
-
-    /// At most `limit` of the elements, the first and the last among them.
-    private static func spread<Element>(_ elements: [Element], over limit: Int) -> [Element] {
-        guard elements.count > limit else { return elements }
-        return (0..<limit).map { elements[$0 * (elements.count - 1) / (limit - 1)] }
-    }
-
-    private static func answer(_ who: String, _ text: String, _ verdict: Verdict) -> Markup {
-        tag("div", class: "answer " + style(of: verdict)) {
-            tag("div", class: "who") {
-                tag("span", class: "tag " + style(of: verdict)) { Markup(text: name(of: verdict)) }
-                Markup(text: who)
-            }
-            tag("pre") { text.isEmpty ? tag("span", class: "quiet") { "(no text)" } : quoted(text) }
-            if !verdict.feedback.isEmpty { tag("p", class: "feedback") { quoted(verdict.feedback) } }
-        }
-    }
-
-    /// Untrusted text, cut to size and escaped.
-    private static func quoted(_ text: String) -> Markup { Markup(text: excerpt(of: text)) }
-
-    private static func style(of verdict: Verdict) -> String {
-        switch verdict {
-        case .correct: "good"
-        case .wrong: "bad"
-        case .unscorable: "open"
-        }
-    }
-
-    private static func name(of verdict: Verdict) -> String {
-        switch verdict {
-        case .correct(let score, _): score < 1 ? "✓ correct, \(Figures.plain(score))" : "✓ correct"
-        case .wrong(let score, _): score > 0 ? "✗ wrong, \(Figures.plain(score))" : "✗ wrong"
-        case .unscorable: "? unscorable"
-        }
-    }
 }
 
 extension HTMLReport {
@@ -385,7 +315,8 @@ extension HTMLReport {
                     ("generations", "\(dossier.generations.count)" + (dossier.plannedGenerations.map { " of \($0)" } ?? "")),
                     ("tokens sampled", Figures.count(dossier.generations.reduce(0) { $0 + $1.tokensSampled }) + " for training"),
                     ("tokens trained", Figures.count(dossier.generations.reduce(0) { $0 + $1.tokensTrained })),
-                ] + confinement(manifest) + (manifest.adapter.map { [("adapter", $0.inWords + ", over the model's own weights")] } ?? [])
+                ] + (dossier.summary?.after.calls.map { [("last evaluation", $0.sentence)] } ?? []) + confinement(manifest)
+                    + (manifest.adapter.map { [("adapter", $0.inWords + ", over the model's own weights")] } ?? [])
                     + [
                         (
                             manifest.adapter == nil ? "weights" : "the adapter's weights",
@@ -413,6 +344,8 @@ extension HTMLReport {
         let given = manifest.preferences.map { [("preferences", $0.path), ("their SHA-256", $0.contentHash)] } ?? []
         guard let file = manifest.taskFile else { return given }
         return given + [("task file", file.path), ("its SHA-256", file.contentHash), ("verifier", file.verifier)]
+            + (file.harness?.options ?? []).map { ($0.name, $0.value) }
+            + (file.harness?.folder.map { [("their folder", $0)] } ?? [])
             + (file.rubric.map { [("rubric", $0.text)] } ?? [])
             + (file.votedBy.map { [("answers", "the majority vote of \($0)")] } ?? [])
     }
@@ -432,8 +365,7 @@ extension HTMLReport {
     /// The task as the command line names it.
     private static func taskWords(_ manifest: RunManifest) -> [String] {
         guard let file = manifest.taskFile else { return ["--task", manifest.task] }
-        return ["--task", file.path, "--verifier", file.verifier] + file.fieldOptions.flatMap { [$0.option, $0.field] }
-            + (file.rubric.map { ["--rubric", $0.path] } ?? [])
+        return ["--task", file.path] + file.readingOptions.flatMap { [$0.name, $0.value] }
     }
 
     private static func facts(_ facts: [(String, String)]) -> Markup {

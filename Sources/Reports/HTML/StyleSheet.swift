@@ -70,6 +70,7 @@ enum StyleSheet {
         .answer .who{font-size:13px;color:var(--soft);font-family:-apple-system,"Segoe UI",Inter,"Liberation Sans",Roboto,"Helvetica Neue",
         Arial,sans-serif}
         .answer .who .tag{float:right}
+        .turn{border-top:1px solid var(--rule);margin-top:6px;padding-top:4px}.turn.shown pre{color:var(--soft)}
         .feedback{font-size:14.5px;line-height:1.45;color:var(--soft);margin:0;white-space:pre-wrap;overflow-wrap:anywhere}
         summary{cursor:pointer;font-size:14.5px;padding:7px 0}details{border-top:1px solid var(--rule)}
         details+details{margin-top:0}

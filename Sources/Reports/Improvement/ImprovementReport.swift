@@ -11,12 +11,16 @@ extension ImprovementResult {
             after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals."
-            + (constraintCaveat.map { " " + $0 } ?? "")
+            + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
     }
+
+    /// The condition under which the stages can be repeated.
+    private var condition: String { play == nil ? "" : ", if your programs are deterministic" }
 
     var timeSpent: String {
         "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), "
-            + "\(Figures.seconds(seconds.evaluate)) of it evaluating; \(ending)"
+            + "\(Figures.seconds(seconds.evaluate)) of it evaluating"
+            + (play.map { " and \(Figures.seconds($0.seconds)) in the programs of \($0.harness.option)" } ?? "") + "; \(ending)"
     }
 
     /// The result for a terminal; `places` holds the options that the next commands must repeat.
@@ -37,11 +41,11 @@ extension ImprovementResult {
             ]
         }
         let options = places.store + places.models
-        let uses = [
-            ["use it", "autodidact apply \(runID) FILE --output OUT\(options)"], ["", "autodidact export \(runID) --model DIR\(options)"],
-            ["", "autodidact serve \(runID)\(options)"],
-        ]
-        let advice = [["next", "give it more --time or more rows, say what the task is with --instruction, or take a larger --model"]]
+        let commands =
+            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + ["export \(runID) --model DIR", "serve \(runID)"]
+        let uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
+        let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
+        let advice = [["next", "give it more --time or more rows, \(help), or take a larger --model"]]
         let facts = [["time", timeSpent], ["report", report]] + (isChanged ? uses : advice)
         let blocks = [
             headline,
@@ -49,7 +53,8 @@ extension ImprovementResult {
                 columns: columns(["", "accuracy", "", "n", "lead of the improved model"], figures: 1..<4), rows: scoreRows, color: color),
             ([basis] + baselineVerdicts).joined(separator: "\n"),
             table(columns: columns(["stage", "time", "held-out accuracy", "n", "gate"], figures: 1..<4), rows: stageRows, color: color),
-            "These commands repeat the stages bit for bit:\n" + stages.map { "  " + visible($0.command) }.joined(separator: "\n"),
+            "These commands repeat the stages bit for bit\(condition):\n"
+                + stages.map { "  " + visible($0.command) }.joined(separator: "\n"),
             table(columns: columns(["", ""], figures: 0..<0), rows: facts, color: color),
         ]
         return blocks.joined(separator: "\n\n")
@@ -75,11 +80,17 @@ extension ImprovementResult {
                     stageSection
                     partSections
                     Self.rowSection("Errors", note: "Test rows that the improved model got wrong, drawn at random.", errors, other: "model")
-                    Self.rowSection(
-                        "Given answers that look wrong", note: "Check these rows; a wrong answer in the file teaches and measures wrongly.",
-                        suspects, other: "instead")
+                    if let play {
+                        HTMLReport.section("Episodes", note: "Test rows turn by turn, first those whose verdict changed.") {
+                            play.examples.map(HTMLReport.example)
+                        }
+                    } else {
+                        Self.rowSection(
+                            "Given answers that look wrong",
+                            note: "Check these rows; a wrong answer in the file teaches and measures wrongly.", suspects, other: "instead")
+                    }
                     HTMLReport.section(
-                        "Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16))."
+                        "Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16))\(condition)."
                     ) {
                         stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
                     }

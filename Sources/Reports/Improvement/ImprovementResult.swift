@@ -174,6 +174,25 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     /// The improved model on the test rows without the constraint to labels, as `serve` and exports answer; nil for jobs without labels.
     public var unconstrained: Tally?
 
+    /// The episodes of the test; nil unless the rows were played in a harness.
+    public var play: Play?
+
+    /// The episodes of an improvement with an agent, an environment or tools.
+    public struct Play: Sendable, Hashable, Codable {
+        /// The user's programs.
+        public let harness: Harness
+        /// The model calls of the improved model's test episodes; nil for an environment.
+        public let calls: CallCounts?
+        /// The seconds, since the last start or resumption, in which at least one episode was in the harness and not in the model.
+        public let seconds: Double
+        /// Test episodes of the base and of the improved model.
+        public let examples: [ExamplePair]
+
+        package init(harness: Harness, calls: CallCounts?, seconds: Double, examples: [ExamplePair]) {
+            (self.harness, self.calls, self.seconds, self.examples) = (harness, calls, seconds, examples)
+        }
+    }
+
     /// A number of right answers.
     public struct Tally: Sendable, Hashable, Codable {
         /// The right answers.

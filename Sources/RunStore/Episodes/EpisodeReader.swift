@@ -37,7 +37,7 @@ struct EpisodeReader {
             throw reader.damage("its tokens and logprobs do not add up (generation \(generation))")
         }
         let judged = try reader.optional("turn_verdicts", as: Data.self).map {
-            try RecordCoding(file: file).value(TurnVerdicts.self, from: String(decoding: $0, as: UTF8.self), record: record)
+            try RecordCoding(file: file).value(TurnDetails.self, from: String(decoding: $0, as: UTF8.self), record: record)
         }
         let episode = Episode(
             problem: problem, turns: judged?.added(to: turns) ?? turns,

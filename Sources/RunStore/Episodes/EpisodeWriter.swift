@@ -38,7 +38,7 @@ struct EpisodeWriter {
             NumberBlob.data(episode.turns.flatMap { $0.logprobs?.values ?? [] }),
             Data(episode.response.utf8),
             Data(verdict.feedback.utf8),
-            try TurnVerdicts(episode.turns).map { Data(try RecordCoding(file: file).text(of: $0, record: "an episode").utf8) },
+            try TurnDetails(episode.turns).map { Data(try RecordCoding(file: file).text(of: $0, record: "an episode").utf8) },
         ]
         let stored = values.map { $0?.databaseValue ?? .null }
         let digest = EpisodeDigest.digest(stored, problem: episode.problem)

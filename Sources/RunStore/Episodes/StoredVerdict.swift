@@ -81,20 +81,28 @@ enum TurnLayout {
     }
 }
 
-/// The verdicts on single turns of an episode, by the turn's number.
-struct TurnVerdicts: Codable {
+/// The verdicts, texts and model calls of an episode's turns, by the turn's number.
+struct TurnDetails: Codable {
     private let verdicts: [Int: Verdict]
+    private let texts: [Int: String]?
+    private let calls: [Int: RecordedCall]?
 
-    /// Those of an episode; nil if no turn was judged by itself.
+    /// Those of an episode; nil if no turn has any.
     init?(_ turns: [Turn]) {
-        verdicts = Dictionary(uniqueKeysWithValues: turns.enumerated().compactMap { index, turn in turn.verdict.map { (index, $0) } })
-        if verdicts.isEmpty { return nil }
+        func byTurn<Value>(_ detail: (Turn) -> Value?) -> [Int: Value]? {
+            let pairs = turns.enumerated().compactMap { index, turn in detail(turn).map { (index, $0) } }
+            return pairs.isEmpty ? nil : Dictionary(uniqueKeysWithValues: pairs)
+        }
+        (verdicts, texts, calls) = (byTurn(\.verdict) ?? [:], byTurn(\.said), byTurn(\.call))
+        if verdicts.isEmpty && texts == nil && calls == nil { return nil }
     }
 
-    /// The turns with the verdicts on them.
+    /// The turns with their details.
     func added(to turns: [Turn]) -> [Turn] {
         turns.enumerated().map { index, turn in
-            verdicts[index].map { turn.judged($0) } ?? turn
+            Turn(
+                role: turn.role, tokens: turn.tokens, logprobs: turn.logprobs, isTrainable: turn.isTrainable, verdict: verdicts[index],
+                text: texts?[index], call: calls?[index])
         }
     }
 }

@@ -74,21 +74,33 @@ extension Episode {
             problem.conversation.map { reader.messages(of: $0).map(ExportedMessage.init) }
             ?? (system.map { [ExportedMessage(role: .system, content: $0)] } ?? []) + [ExportedMessage(role: .user, content: question)]
         // The transcript of a longer conversation names its speakers, which plain text does not.
-        let opening = problem.conversation == nil ? question : context.map(\.content).joined()
+        var opening = problem.conversation == nil ? question : context.map(\.content).joined()
+        var conversation = problem.conversation
         var tail: [TokenID] = []
         let last = turns.lastIndex { $0.role == .policy }
         for (index, turn) in turns.enumerated() where index <= last ?? -1 {
             switch turn.role {
-            case .environment where exported.isEmpty: continue  // the prompt
-            case .environment: context.append(ExportedMessage(role: .user, content: try reader.observed(turn.tokens)))
+            case .environment where exported.isEmpty || turn.beginsSequence:
+                // An agent or an environment may begin with another text than the problem's prompt.
+                let shown = turn.text.flatMap { $0 == problem.prompt ? nil : AskedConversation([ConversationTurn(.user, $0)]) }
+                if let asked = turn.call?.conversation ?? shown {
+                    (context, conversation, tail) = (reader.messages(of: asked).map(ExportedMessage.init), asked.unlessPlain, [])
+                    opening = context.map(\.content).joined()
+                }
+                continue
+            case .environment:
+                context +=
+                    try turn.call?.conversation.turns.map(ExportedMessage.init) ?? [
+                        ExportedMessage(role: .user, content: try turn.text ?? reader.observed(turn.tokens))
+                    ]
             case .policy:
-                let text = index == last ? response : reader.said(turn.tokens)
+                let text = index == last ? response : turn.text ?? reader.said(turn.tokens)
                 exported.append(
                     ExportedTurn(
                         context: context, plainContext: opening + (tail.isEmpty ? "" : reader.spelled(tail)), text: text,
                         number: exported.count + 1, verdict: index == last ? verdict : turn.verdict, isOwn: turn.isTrainable,
-                        isCutOff: index == last && stopReason == .length, conversation: problem.conversation))
-                context.append(ExportedMessage(role: .assistant, content: text))
+                        isCutOff: index == last && stopReason == .length, conversation: conversation))
+                context.append(exported[exported.count - 1].message)
             }
             tail += turn.tokens
         }

@@ -9,10 +9,11 @@ struct CommandAnswer: Sendable, Hashable {
     /// The verdict on the line.
     let verdict: Verdict
 
-    private static let fields = ["correct", "score", "feedback", "unscorable", "id"]
+    /// The fields that a verdict may have.
+    static let fields = ["correct", "score", "feedback", "unscorable", "id"]
 
-    /// The answer on a line, without its newline, to the request of this id.
-    init(_ line: [UInt8], id: String) throws(CommandAnswerError) {
+    /// The answer on a line, without its newline, to the request of this id; nil accepts any id.
+    init(_ line: [UInt8], id: String?) throws(CommandAnswerError) {
         guard let text = String(validating: line, as: UTF8.self) else { throw .notUTF8 }
         let node: JSONNode
         do {
@@ -24,7 +25,7 @@ struct CommandAnswer: Sendable, Hashable {
         if let unknown = members.keys.sorted().first(where: { !Self.fields.contains($0) }) {
             throw .unknownField(unknown, known: Self.fields)
         }
-        if let value = members["id"], value != .string(id) { throw .otherID(found: value.text, expected: id) }
+        if let id, let value = members["id"], value != .string(id) { throw .otherID(found: value.text, expected: id) }
         let feedback = try Self.text(members["feedback"], field: "feedback") ?? ""
         let (correct, score) = (try Self.truth(members["correct"]), try Self.score(members["score"]))
         if let reason = try Self.text(members["unscorable"], field: "unscorable") {

@@ -51,14 +51,7 @@ final class CommandProcess: Sendable {
         case .flooded: throw .tooLong(limit: limits.line)
         case .closed:
             _ = await child.errors.end(within: Self.farewell)
-            let how =
-                switch await child.end() {
-                case .success(.exited(let code)): "ended with code \(code)"
-                case .success(.signalled(let signal)): "was ended by signal \(signal)"
-                case .success(let other): "ended: \(other)"
-                case .failure(let error): "could not be started, or not be followed, \("\(error)".shown),"
-                }
-            throw .ended(how: how, unfinished: child.output.text, errors: child.errors.text)
+            throw .ended(how: await child.ending, unfinished: child.output.text, errors: child.errors.text)
         }
     }
 
@@ -131,7 +124,7 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The end of a program's standard error, in which a traceback names the exception.
-    private static func end(of errors: String) -> String {
+    static func end(of errors: String) -> String {
         let words = errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         return words.isEmpty ? "" : "; the end of its error output: \(String(words.unicodeScalars.suffix(200)).shown)"
     }

@@ -126,7 +126,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         writer.ended = { [clock, work] sequences in
             withExtendedLifetime(work) { journaled?.record(sequences, as: metadata, at: clock.secondsSince1970()) }
         }
-        if asked.isStreamed { return stream(writer, endsConnection: head.endsConnection) }
+        if asked.isStreamed { return writer.streamed(endsConnection: head.endsConnection) }
         let whole: Result<JSONNode, APIError> = await withTaskCancellationHandler { [writer] in
             do throws(APIError) { return .success(try await writer.whole()) } catch { return .failure(error) }
         } onCancel: {
@@ -159,18 +159,6 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
                 throw .invalid("solving with \(way) \(solver.name) failed: \("\(error)".shown)", parameter: "reasoning_effort")
             }
         }
-    }
-
-    private func stream(_ writer: ResponseWriter, endsConnection: Bool) -> Response {
-        var headers = HTTPFields.eventStream
-        if endsConnection { headers[.connection] = "close" }
-        return Response(
-            status: .ok, headers: headers,
-            body: ResponseBody { write in
-                // Also stops generation if the client has disconnected.
-                defer { writer.ticket.cancel() }
-                try await writer.stream { try await write(Array($0.utf8)) }
-            })
     }
 
     private func answer(_ head: HTTPRequest, _ status: HTTPResponse.Status, _ node: JSONNode, endsConnection: Bool) -> Response {

@@ -52,6 +52,15 @@ struct CompletionPlan: Sendable {
         callKey = SeedTree(root: root)("calls")
     }
 
+    /// The plan of a request that a run has answered; only the number of its prompt's tokens is known.
+    init(_ asked: CompletionRequest, answeredBy replies: [Action], root: UInt64) {
+        let options = SamplingOptions(maximumTokens: asked.maximumTokens ?? .max), key = SeedTree(root: root)
+        let prompt = [TokenID](repeating: 0, count: replies.first?.promptTokens ?? 0)
+        (self.asked, promptTexts, callKey) = (asked, [""], key("calls"))
+        request = GenerationRequest(prompts: [prompt], samples: replies.count, options: options, keys: [key])
+        callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
+    }
+
     /// The total number of prompt tokens, with each prompt counted once.
     var promptTokens: Int { request.prompts.reduce(0) { $0 + $1.count } }
 

@@ -67,22 +67,6 @@ extension RequestedTools.Choice {
     fileprivate var isOne: Bool { if case .one = self { true } else { false } }
 }
 
-extension ToolCallForm {
-    /// The marker that opens a tool call; nil if the format has none.
-    var opening: String? {
-        switch self {
-        case .tagged: "<tool_call>"
-        case .listed: "[TOOL_CALLS]"
-        case .bare: nil
-        }
-    }
-
-    /// The marker that closes a tool call.
-    var closing: String? { self == .tagged ? "</tool_call>" : nil }
-
-    fileprivate var marks: Set<String> { Set([opening, closing].compactMap(\.self)) }
-}
-
 extension JSONGrammar {
     /// The grammar of the text after the opening marker: tool calls as chat templates render them.
     fileprivate mutating func calls(of asked: RequestedTools, in form: ToolCallForm) throws(APIError) -> Part {

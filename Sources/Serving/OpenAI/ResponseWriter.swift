@@ -1,4 +1,5 @@
 import Autodidact
+import HTTPTypes
 import Randomness
 import Texts
 import WebServer
@@ -62,6 +63,19 @@ struct ResponseWriter: Sendable {
             throw ConnectionEnded()
         }
         for event in form.end(sequences) { try await write(event) }
+    }
+
+    /// The response whose body is that stream.
+    func streamed(endsConnection: Bool) -> Response {
+        var headers = HTTPFields.eventStream
+        if endsConnection { headers[.connection] = "close" }
+        return Response(
+            status: .ok, headers: headers,
+            body: ResponseBody { write in
+                // Also stops generation if the client has disconnected.
+                defer { ticket.cancel() }
+                try await stream { try await write(Array($0.utf8)) }
+            })
     }
 
     /// Counts the tokens, also those of a response that was cancelled.

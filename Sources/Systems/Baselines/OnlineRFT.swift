@@ -9,7 +9,8 @@ public struct OnlineRFT: Recipe {
         slug: "online-rft", name: "Online RFT", family: "Baselines",
         paper: "DeepSeekMath: Pushing the Limits of Mathematical Reasoning in Open Language Models (Shao et al.), section 5.2",
         arxiv: "2402.03300", summary: "learn its own verified answers batch by batch, with given answers in between",
-        needs: [.training, .snapshots])
+        needs: [.training, .snapshots],
+        interaction: .any)
 
     public static let departures = [
         "Of each problem only the most probable right response is learned: unlikely ones are more often right by accident.",

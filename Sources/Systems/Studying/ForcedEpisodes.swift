@@ -20,7 +20,7 @@ extension StudyBench {
         for problem in problems {
             var generator = root("actions", forced)(named: problem.id).generator
             let environment = ThinkingEnvironment(family.environment(for: problem), thought: thought)
-            var state = try InteractionState(problem, environment: environment, policy: policy)
+            var state = try await InteractionState(starting: problem, environment: environment, policy: policy)
             for _ in 0..<forced where state.outcome == nil {
                 let action = actions[generator.index(below: actions.count)]
                 state = try await state.after(try .written(action, as: policy, isTrainable: false), stopReason: .endOfText, by: policy)

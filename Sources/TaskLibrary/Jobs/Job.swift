@@ -62,6 +62,13 @@ package struct Job: Sendable, Hashable {
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
         package var database: GivenFile?
 
+        /// The programs in which episodes are played; nil if responses are judged directly. A job with some has format 3.
+        package var harness: Harness? {
+            didSet { if harness != nil { autodidactJob = 3 } }
+        }
+        /// True if the harness gives all verdicts, so that `kind` means nothing.
+        package var isUnverified: Bool?
+
         /// Whether rows keep their messages apart; in format 1 each was one user's message.
         package var keepsConversations: Bool { autodidactJob > 1 }
     }
@@ -80,6 +87,8 @@ package struct Job: Sendable, Hashable {
         /// The response to which `response` is preferred, in a job of preferences.
         package var rejected: String?
         package var split = Split.train
+        /// The row as the job's harness gets it; its recorded episode, if any, is then the `response`.
+        package var goal: Goal?
     }
 
     package var header: Header
@@ -119,12 +128,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...2 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...3 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...2 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 and 2; use a newer release")
+        guard 1...3 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 3; use a newer release")
         }
     }
 }

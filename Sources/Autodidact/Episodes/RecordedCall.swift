@@ -1,0 +1,83 @@
+import Texts
+
+/// A model call as an environment's turn records it.
+public struct RecordedCall: Sendable, Hashable, Codable {
+    /// The relation of a call to the earlier ones of its episode.
+    public enum Link: String, Sendable, Hashable, Codable {
+        /// It is the first call.
+        case first
+        /// It repeats the last reply, and its tokens follow the sampled ones.
+        case continued
+        /// It repeats an older reply, and begins a new sequence that contains the sampled tokens.
+        case branched
+        /// It repeats no reply, and begins a new sequence that was encoded from its text.
+        case encoded
+    }
+
+    /// Its relation to the earlier calls.
+    public let link: Link
+    /// The messages and tools; of a continued call only the messages after the last reply.
+    public let conversation: AskedConversation
+
+    /// The messages as text, without the tools.
+    public var text: String {
+        let isOneResult = conversation.turns.count == 1 && conversation.turns[0].speaker == .tool
+        return isOneResult ? conversation.turns[0].text : AskedConversation(conversation.turns).transcript
+    }
+}
+
+/// The numbers of model calls in some episodes, and of those that got sampled tokens back.
+public struct CallCounts: Sendable, Hashable, Codable {
+    /// The episodes that made a call.
+    public let episodes: Int
+    /// All their calls.
+    public let calls: Int
+    /// The calls that repeated an earlier reply, whose sampled tokens were put back.
+    public let joined: Int
+
+    /// Counts the calls of episodes; nil if they made none, as in tasks without an agent or tools.
+    public init?(of all: some Sequence<Episode>) {
+        let links = all.map { $0.turns.compactMap(\.call?.link) }.filter { !$0.isEmpty }
+        if links.isEmpty { return nil }
+        (episodes, calls, joined) = (links.count, links.joined().count, links.joined().count { $0 == .continued || $0 == .branched })
+    }
+
+    /// Decodes recorded counts, and rejects those out of range.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        calls = try container.decodeCount(forKey: .calls)
+        episodes = try container.decodeCount(forKey: .episodes, in: 0...calls)
+        joined = try container.decodeCount(forKey: .joined, in: 0...calls)
+    }
+
+    /// The calls after the first of their episode.
+    public var later: Int { calls - episodes }
+
+    /// The counts in one sentence, without its full stop.
+    public var sentence: String {
+        "\(counted(episodes, "episode")) made \(counted(calls, "model call"))"
+            + (later > 0 ? "; sampled tokens were put back in \(joined) of \(counted(later, "later call"))" : "")
+    }
+}
+
+/// One turn of an episode as text, for reports.
+public struct TurnText: Sendable, Hashable, Codable {
+    /// Its author.
+    public let role: Role
+    /// Its text.
+    public let text: String
+    /// The verdict on a policy's turn before the last; nil if it got none.
+    public let verdict: Verdict?
+    /// Whether an environment's turn begins a conversation that does not continue the previous turn.
+    public let beginsSequence: Bool
+}
+
+extension Episode {
+    /// All turns as text; nil for a single response, and for episodes that earlier releases recorded.
+    public var transcript: [TurnText]? {
+        let texts = turns.compactMap { turn in
+            turn.text.map { TurnText(role: turn.role, text: $0, verdict: turn.verdict, beginsSequence: turn.beginsSequence) }
+        }
+        return texts.count == turns.count ? texts : nil
+    }
+}

@@ -1,0 +1,101 @@
+import Autodidact
+import Composition
+import TaskLibrary
+import Texts
+
+/// Estimates of the seconds that one row takes, from a timed forward pass over a few of them.
+struct RowCosts: Sendable, Hashable {
+    /// One step of training, forward and backward.
+    var training: Double
+    /// A greedy answer as long as the given ones.
+    private(set) var answer: Double
+    /// A greedy answer of the base model, which may run to the token limit.
+    private(set) var baseAnswer: Double
+    /// The part of `answer` that each further sample costs again.
+    private(set) var sample: Double
+
+    /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
+    init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
+        // A decoded token costs about 1.6 times a token of a forward pass: it needs the head, and its batch is smaller.
+        let token = seconds / max(1, promptTokens + responseTokens), decoded = space == .ranking ? 2 * token : 1.6 * token
+        training = 2.2 * seconds
+        sample = space == .ranking ? 0 : decoded * responseTokens
+        answer = token * promptTokens + decoded * responseTokens
+        baseAnswer = space == .open ? token * promptTokens + decoded * Double(limit) : answer
+    }
+
+    /// Measures the policy on some training rows of a job.
+    init(measuring policy: any Policy, on task: OpenedTask, limit: Int, clock: any WorldClock) async throws {
+        guard let job = task.rows as? JobTask else { preconditionFailure("an improvement practises a job") }
+        if let goals = task.family as? GoalTask {
+            try await self.init(playing: goals, by: policy, limit: limit, clock: clock)
+        } else {
+            try await self.init(measuring: policy, on: job, limit: limit, clock: clock)
+        }
+    }
+
+    /// Plays a few episodes, and replays recorded ones, which show how long a good episode is.
+    ///
+    /// - Throws: `BadInput` if so many are unscorable that the first gate would stop the improvement after its training.
+    private init(playing task: GoalTask, by policy: any Policy, limit: Int, clock: any WorldClock) async throws {
+        let all = Array(task.searchedProblems(levels: [])), problems = Array(all.prefix(16))
+        let (watch, before) = (Stopwatch(clock: clock), task.stopwatch.seconds)
+        let episodes = try await GreedyAnswers(family: task, policy: policy).episodes(on: problems)
+        let (seconds, waiting) = (watch.seconds / Double(problems.count), (task.stopwatch.seconds - before) / Double(problems.count))
+        if case let failed = episodes.filter({ $0.verdict.reward == nil }), failed.count > 1 {
+            throw BadInput(
+                "\(failed.count) of \(episodes.count) trial episodes with model '\(policy.name)' got no verdict, and a run stops above 2 %: "
+                    + failed[0].verdict.feedback)
+        }
+        var played: [[Turn]] = []
+        for problem in all.lazy.filter({ !task.knownTurns(for: $0).isEmpty }).prefix(4) {
+            let start = try await InteractionState(starting: problem, environment: task.environment(for: problem), policy: policy)
+            played.append(try await start.after(replaying: task.knownTurns(for: problem), by: policy).turns)
+        }
+        let sequences = (played.isEmpty ? episodes.map(\.turns) : played).filter { !$0[0].tokens.isEmpty }.map { turns in
+            let room = max(0, policy.contextLength - turns[0].tokens.count)
+            return ScoredSequence(context: turns[0].tokens, targets: Array(turns.dropFirst().flatMap(\.tokens).prefix(room)))
+        }
+        try await self.init(timing: policy, on: sequences, limit: limit, space: .open, clock: clock)
+        (answer, sample, baseAnswer) = (answer + waiting, sample + waiting, seconds)
+    }
+
+    private init(measuring policy: any Policy, on task: JobTask, limit: Int, clock: any WorldClock) async throws {
+        let train = task.problems.filter { $0.split == .train }
+        let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
+            // Without a given response, half the limit is assumed as its length.
+            let response = task.knownTurns(for: train[index]).first
+            let prompt = try policy.prompt(asking: train[index].question)
+            return ScoredSequence(
+                context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
+        }
+        try await self.init(timing: policy, on: all, limit: limit, space: task.responseSpace, clock: clock)
+    }
+
+    /// Times a forward pass of the policy over some of the sequences.
+    private init(timing policy: any Policy, on given: [ScoredSequence], limit: Int, space: ResponseSpace, clock: any WorldClock)
+        async throws
+    {
+        var sequences: [ScoredSequence] = []
+        let all = given.filter { $0.context.count + $0.targets.count <= policy.contextLength }
+        guard let first = all.first else {
+            throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model")
+        }
+        let shared = all.map { zip(first.context, $0.context).prefix { $0 == $1 }.count }.min() ?? 0
+        func tokens(_ sequences: [ScoredSequence]) -> Double {
+            Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count })
+        }
+        for sequence in all where tokens(sequences) < 400 { sequences.append(sequence) }
+        // The first pass also brings the weights into memory, so it is not timed.
+        _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))]
+        )
+        let start = clock.monotonic()
+        // Without the shared prefix, which later passes compute only once for many rows.
+        _ = try await policy.logprobs(
+            of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
+        let perToken = max(1e-7, (clock.monotonic() - start) / .seconds(1)) / max(1, tokens(sequences))
+        let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
+        self.init(
+            forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: space)
+    }
+}
