@@ -1,7 +1,7 @@
-import Autodidact
 import TestSupport
 import Testing
 
+@testable import Autodidact
 @testable import Remote
 
 @Suite("Objectives that a service computes itself")
@@ -68,6 +68,26 @@ struct BuiltInLossTests {
                 #expect(zip(scores[0], other).allSatisfy { abs($0 - $1) < 1e-3 }, "\(objective)")
             }
         }
+    }
+
+    @Test("an agent's episode of two conversations is learned as here", arguments: [true, false])
+    func conversations(usesBuiltInLosses: Bool) async throws {
+        let served = try await FakeWorld().policy(TinkerOptions(usesBuiltInLosses: usesBuiltInLosses))
+        var scores: [[Float]] = []
+        for policy in [served, ScriptedPolicy()] as [any TrainablePolicy] {
+            var scored = TrainingSequence(context: [1], targets: [18, 2, 11, 5])
+            scored.restarts = [1..<2]
+            let before = try await policy.logprobs(ofEpisodes: [ScoredSequence(scored)])[0]
+            var episode = TrainingSequence(
+                context: scored.context, targets: scored.targets, mask: [true, false, true, true], advantages: [1, 0, 1, 1], behavior: before)
+            episode.restarts = scored.restarts
+            _ = try await policy.learn(
+                fromEpisodes: TrainingBatch([episode]), objective: GroupRelative(), parameters: OptimizerParameters(learningRate: 0.05))
+            let after = try await policy.logprobs(ofEpisodes: [ScoredSequence(scored)])[0]
+            #expect(after.sum > before.sum)
+            scores.append(after.values)
+        }
+        #expect(zip(scores[0], scores[1]).allSatisfy { abs($0 - $1) < 1e-3 })
     }
 
     @Test("an objective of another form takes two passes", arguments: [0.04, 0])

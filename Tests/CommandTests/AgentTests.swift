@@ -1,0 +1,166 @@
+import Foundation
+import Testing
+
+extension CommandLineTests {
+    @Suite("an agent of the user's", .serialized)
+    struct AgentTests {
+        /// The beginning of every agent here; `post` returns the body of a response.
+        private static let prelude = """
+            import http.client, json, os, sys, time
+            row = json.loads(sys.stdin.readline())
+            def post(path, key=os.environ["OPENAI_API_KEY"], **body):
+                server = http.client.HTTPConnection(os.environ["OPENAI_BASE_URL"].split("/")[2])
+                headers = {"Authorization": "Bearer " + key, "Content-Type": "application/json"}
+                server.request("POST", "/v1/" + path, json.dumps({"model": "gpt-4o", **body}), headers)
+                return server.getresponse().read().decode()
+            def chat(messages, **more):
+                return json.loads(post("chat/completions", messages=messages, **more))["choices"][0]["message"]
+            asked = [{"role": "user", "content": row["question"]}]
+
+            """
+
+        /// It continues its conversation once, and then begins another.
+        private static let talker = """
+            first = chat(asked, max_tokens=3)
+            second = chat(asked + [first, {"role": "user", "content": "<b>again</b>"}], max_tokens=3)
+            chat([{"role": "user", "content": "other"}], max_tokens=2)
+            print("a line of its own")
+            print(json.dumps({"score": sum(map(ord, first["content"] + second["content"])) % 2}))
+            """
+
+        private static let evaluation = ["eval", "--model", "seedling", "--task", "goals.jsonl", "--k", "1", "--agent", "python3 -S agent.py"]
+
+        private func with(_ agent: String, rows: Int = 120, episode: String = "", _ work: (Workplace) async throws -> Void) async throws {
+            try await Workplace.with { place in
+                let goals = (0..<rows).map { "{\"question\": \"\($0) + 1\", \"n\": \($0)\($0 % 10 == 0 ? episode : "")}\n" }
+                try Data(goals.joined().utf8).write(to: place.folder.appendingPathComponent("goals.jsonl"))
+                try Data((Self.prelude + agent).utf8).write(to: place.folder.appendingPathComponent("agent.py"))
+                try await work(place)
+            }
+        }
+
+        private func text(_ name: String, in place: Workplace) throws -> String {
+            try String(contentsOf: place.folder.appendingPathComponent(name), encoding: .utf8)
+        }
+
+        @Test("a killed run resumes to the same weights; its report shows the turns, and its episodes are exported")
+        func run() async throws {
+            try await with(Self.talker) { place in
+                let arguments =
+                    ["run", "grpo", "--task", "goals.jsonl", "--agent", "python3 -S agent.py", "--no-gate", "--generations", "2", "--json"]
+                    + ["--progress", "--set", "recipe.steps=1", "recipe.problemsPerStep=3", "recipe.samplesPerProblem=4"]
+                    + ["evaluation.problems=3", "evaluation.sealedProblems=3", "evaluation.samplesPerProblem=1", "retention.tasks="]
+                let whole = try await Program.run(arguments + ["--store", "whole"], in: place.folder)
+                let result = try #require(try json(whole.output) as? [String: Any], "\(whole)")
+                let report = try String(contentsOfFile: try #require(result["report"] as? String), encoding: .utf8)
+                for part in ["&lt;b&gt;again", "in a new conversation", "put back in 6 of 12 later calls", "calls/joined"] {
+                    #expect(report.contains(part), "\(part)")
+                }
+                let running = place.start(arguments)
+                #expect(await running.reaches { $0.lowercased().contains("generation 2") })
+                running.send(SIGKILL)
+                _ = try await running.end()
+                let script = try text("agent.py", in: place), file = place.folder.appendingPathComponent("agent.py")
+                try Data((script + "\n# changed").utf8).write(to: file)
+                #expect(try await place.run("run", "--resume", "last").failed(2, naming: "put the old program back"))
+                try Data(script.utf8).write(to: file)
+                let resumed = try await place.run("run", "--resume", "last", "--json")
+                #expect((try json(resumed.output) as? [String: Any])?["weightsHash"] as? String == result["weightsHash"] as? String, "\(resumed)")
+                let exported = try await place.run("export", "last", "--episodes", "out.jsonl")
+                #expect(try exported.code == 0 && text("out.jsonl", in: place).contains("other"), "\(exported)")
+                #expect(try await place.run("runs", "verify").code == 0)
+            }
+        }
+
+        @Test("improve learns from recorded episodes, and shows whole episodes")
+        func improve() async throws {
+            let agent = "print(json.dumps({'correct': chat(asked)['content'].strip() == 'done'}))"
+            try await with(agent, rows: 60, episode: #", "episode": ["done"]"#) { place in
+                let outcome = try await place.run(
+                    "improve", "goals.jsonl", "--agent", "python3 -S agent.py", "--model", "seedling", "--time", "5h", "--maximum-tokens", "8",
+                    "--json")
+                let result = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
+                #expect(outcome.errors.contains("6 of them with a recorded episode") && outcome.errors.contains("Stage 1 was kept"), "\(outcome)")
+                #expect(try String(contentsOfFile: try #require(result["report"] as? String), encoding: .utf8).contains("to the model"))
+                #expect(try await place.run("apply", "last", "goals.jsonl", "--output", "out.jsonl").failed(2, naming: "autodidact serve"))
+            }
+        }
+
+        @Test("streams, responses with a previous one, formats and several choices work, and only with the episode's key")
+        func interface() async throws {
+            let agent = """
+                assert "invalid_api_key" in post("chat/completions", key="sk-other", messages=asked)
+                events = [line[6:] for line in post("chat/completions", messages=asked, stream=True, n=2, max_tokens=3).split("\\n") if line]
+                assert events[-1] == "[DONE]" and {json.loads(event)["choices"][0]["index"] for event in events[:-1]} == {0, 1}
+                first = json.loads(post("responses", input="a", max_output_tokens=3, reasoning={"effort": "high"}))
+                second = json.loads(post("responses", input="b", max_output_tokens=3, previous_response_id=first["id"]))
+                assert second["usage"]["input_tokens"] > first["usage"]["total_tokens"]
+                form = {"type": "json_schema", "json_schema": {"name": "a", "schema": {"enum": ["17"]}}}
+                print(json.dumps({"correct": json.loads(chat(asked, response_format=form)["content"]) == "17"}))
+                """
+            try await with(agent) { place in
+                let outcome = try await Program.run(Self.evaluation + ["--problems", "2", "--json"], in: place.folder)
+                let result = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
+                #expect((result["meanAtK"] as? [String: Any])?["value"] as? Double == 1, "\(outcome)")
+                #expect(outcome.errors.contains("4 episodes made 20 model calls; sampled tokens were put back in 4 of 16"), "\(outcome)")
+            }
+        }
+
+        @Test("without a verdict the row's verifier judges the output")
+        func verifier() async throws {
+            try await with("chat(asked, max_tokens=1)\nprint('It is', row['n'])") { place in
+                let few = Self.evaluation + ["--problems", "3", "--json"]
+                let judged = try await Program.run(few + ["--verifier", "number", "--answer-field", "n"], in: place.folder)
+                #expect(((try json(judged.output) as? [String: Any])?["meanAtK"] as? [String: Any])?["value"] as? Double == 1, "\(judged)")
+                let unjudged = try await Program.run(few, in: place.folder)
+                #expect(unjudged.code != 0 && unjudged.errors.contains("is not a verdict, and the rows have no verifier"), "\(unjudged)")
+            }
+        }
+
+        @Test("a crash and a time-out are unscorable, and no process outlives them", arguments: ["sys.exit(3)", "time.sleep(1000)"])
+        func failure(ending: String) async throws {
+            let agent = """
+                chat(asked, max_tokens=1)
+                try: os.mkdir("once")
+                except FileExistsError: print('{"correct": true}'); sys.exit()
+                child = os.fork()
+                if child == 0: os.setsid(); time.sleep(1000)
+                open("child", "w").write(str(child)); print('{"correct": false}', flush=True)
+                \(ending)
+                """
+            try await with(agent) { place in
+                let outcome = try await Program.run(Self.evaluation + ["--problems", "2", "--step-timeout", "8s"], in: place.folder)
+                #expect(outcome.code == 0 && outcome.output.contains("1 unscorable") && outcome.output.contains("100.0"), "\(outcome)")
+                #expect(kill(try #require(Int32(try text("child", in: place))), 0) != 0)
+            }
+        }
+
+        @Test(
+            "an agent that cannot work is refused before the work, with the row and a remedy",
+            arguments: [
+                ("raise KeyError('mine')", "", "KeyError: 'mine'"), ("print('{\"correct\": true}')", "", "OPENAI_BASE_URL"),
+                ("chat(asked, logprobs=True)", "", "'logprobs' is not available"), ("print('{\"correct\": 1}')", "", "must be true or false"),
+                ("chat(asked); print('{\"correct\": false}')", #", "episode": ["x"]"#, "recorded episode ends wrong"),
+            ])
+        func broken(agent: String, episode: String, remedy: String) async throws {
+            try await with(agent, episode: episode) { place in
+                let outcome = try await Program.run(Self.evaluation, in: place.folder)
+                #expect(outcome.failed(2, naming: "goals.jsonl:", remedy), "\(outcome)")
+            }
+        }
+
+        @Test(
+            "wrong usage is refused with a remedy",
+            arguments: [
+                (["--agent", "./agent.py"], "--task FILE"), (["--task", "goals.jsonl", "--agent", "./agent.py"], "chmod +x"),
+                (["--task", "goals.jsonl", "--agent", "agent.py"], "'./agent.py'"), (["--max-turns", "3"], "no effect without"),
+                (["--task", "goals.jsonl", "--agent", "a", "--tools", "python"], "give one"),
+            ])
+        func usage(arguments: [String], remedy: String) async throws {
+            try await with("") { place in
+                let outcome = try await Program.run(["run"] + arguments, in: place.folder)
+                #expect(outcome.failed(2, naming: remedy), "\(outcome)")
+            }
+        }
+    }
+}
