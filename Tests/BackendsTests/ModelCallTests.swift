@@ -60,11 +60,16 @@ struct ModelCallTests {
         #expect(policy.encode(episode.turns[1].text ?? "") != episode.turns[1].tokens)
         let sequence = TrainingExample(episode).sequence, scored = try await policy.logprobs(of: [ScoredSequence(sequence)])[0]
         #expect(sequence.restarts.isEmpty && sequence.trainedTokens == episode.sampledTokens)
-        #expect(sequence.targets.indices.allSatisfy { !sequence.isTrained($0) || abs(scored.values[$0] - (sequence.behavior?.values[$0] ?? 0)) < 1e-5 })
+        #expect(
+            sequence.targets.indices.allSatisfy {
+                !sequence.isTrained($0) || abs(scored.values[$0] - (sequence.behavior?.values[$0] ?? 0)) < 1e-5
+            })
         #expect(CallCounts(of: [episode])?.sentence == "1 episode made 2 model calls; sampled tokens were put back in 1 of 1 later call")
     }
 
-    @Test("a tool's result follows the call as the chat template writes it, and is not learned", arguments: [ConversationFormat.chatML, .lines])
+    @Test(
+        "a tool's result follows the call as the chat template writes it, and is not learned",
+        arguments: [ConversationFormat.chatML, .lines])
     func toolResult(format: ConversationFormat) async throws {
         let policy = try policy(format), opening = AskedConversation([ConversationTurn(.user, "a")], tools: Self.tools)
         var whole = opening, reply = ConversationTurn(.assistant, "")
@@ -122,11 +127,12 @@ struct ModelCallTests {
 
     @Test("episodes do not depend on how many run at once, and all are closed")
     func concurrency() async throws {
-        let (policy, closed) = (try policy(), Mutex(0))
+        let policy = try policy(), closed = Mutex(0)
         var agent = Agent(closed: { closed.withLock { $0 += 1 } }) { $0.count == 2 ? nil : Self.call(["a"] + $0.flatMap { [$0, "b"] }) }
         let together = try await episodes(of: agent, by: policy, count: 9)
         agent.episodesAtOnce = 1
-        #expect(try await episodes(of: agent, by: policy, count: 9).map { $0.turns.map(\.tokens) } == together.map { $0.turns.map(\.tokens) })
+        #expect(
+            try await episodes(of: agent, by: policy, count: 9).map { $0.turns.map(\.tokens) } == together.map { $0.turns.map(\.tokens) })
         #expect(closed.withLock { $0 } == 18 && Set(together.map(\.response)).count > 1)
     }
 

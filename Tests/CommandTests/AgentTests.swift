@@ -28,7 +28,9 @@ extension CommandLineTests {
             print(json.dumps({"score": sum(map(ord, first["content"] + second["content"])) % 2}))
             """
 
-        private static let evaluation = ["eval", "--model", "seedling", "--task", "goals.jsonl", "--k", "1", "--agent", "python3 -S agent.py"]
+        private static let evaluation = [
+            "eval", "--model", "seedling", "--task", "goals.jsonl", "--k", "1", "--agent", "python3 -S agent.py",
+        ]
 
         private func with(_ agent: String, rows: Int = 120, episode: String = "", _ work: (Workplace) async throws -> Void) async throws {
             try await Workplace.with { place in
@@ -65,7 +67,9 @@ extension CommandLineTests {
                 #expect(try await place.run("run", "--resume", "last").failed(2, naming: "put the old program back"))
                 try Data(script.utf8).write(to: file)
                 let resumed = try await place.run("run", "--resume", "last", "--json")
-                #expect((try json(resumed.output) as? [String: Any])?["weightsHash"] as? String == result["weightsHash"] as? String, "\(resumed)")
+                #expect(
+                    (try json(resumed.output) as? [String: Any])?["weightsHash"] as? String == result["weightsHash"] as? String,
+                    "\(resumed)")
                 let exported = try await place.run("export", "last", "--episodes", "out.jsonl")
                 #expect(try exported.code == 0 && text("out.jsonl", in: place).contains("other"), "\(exported)")
                 #expect(try await place.run("runs", "verify").code == 0)
@@ -77,10 +81,13 @@ extension CommandLineTests {
             let agent = "print(json.dumps({'correct': chat(asked)['content'].strip() == 'done'}))"
             try await with(agent, rows: 60, episode: #", "episode": ["done"]"#) { place in
                 let outcome = try await place.run(
-                    "improve", "goals.jsonl", "--agent", "python3 -S agent.py", "--model", "seedling", "--time", "5h", "--maximum-tokens", "8",
+                    "improve", "goals.jsonl", "--agent", "python3 -S agent.py", "--model", "seedling", "--time", "5h", "--maximum-tokens",
+                    "8",
                     "--json")
                 let result = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
-                #expect(outcome.errors.contains("6 of them with a recorded episode") && outcome.errors.contains("Stage 1 was kept"), "\(outcome)")
+                #expect(
+                    outcome.errors.contains("6 of them with a recorded episode") && outcome.errors.contains("Stage 1 was kept"),
+                    "\(outcome)")
                 #expect(try String(contentsOfFile: try #require(result["report"] as? String), encoding: .utf8).contains("to the model"))
                 #expect(try await place.run("apply", "last", "goals.jsonl", "--output", "out.jsonl").failed(2, naming: "autodidact serve"))
             }
@@ -139,7 +146,8 @@ extension CommandLineTests {
             "an agent that cannot work is refused before the work, with the row and a remedy",
             arguments: [
                 ("raise KeyError('mine')", "", "KeyError: 'mine'"), ("print('{\"correct\": true}')", "", "OPENAI_BASE_URL"),
-                ("chat(asked, logprobs=True)", "", "'logprobs' is not available"), ("print('{\"correct\": 1}')", "", "must be true or false"),
+                ("chat(asked, logprobs=True)", "", "'logprobs' is not available"),
+                ("print('{\"correct\": 1}')", "", "must be true or false"),
                 ("chat(asked); print('{\"correct\": false}')", #", "episode": ["x"]"#, "recorded episode ends wrong"),
             ])
         func broken(agent: String, episode: String, remedy: String) async throws {

@@ -79,7 +79,8 @@ struct BuiltInLossTests {
             scored.restarts = [1..<2]
             let before = try await policy.logprobs(ofEpisodes: [ScoredSequence(scored)])[0]
             var episode = TrainingSequence(
-                context: scored.context, targets: scored.targets, mask: [true, false, true, true], advantages: [1, 0, 1, 1], behavior: before)
+                context: scored.context, targets: scored.targets, mask: [true, false, true, true], advantages: [1, 0, 1, 1],
+                behavior: before)
             episode.restarts = scored.restarts
             _ = try await policy.learn(
                 fromEpisodes: TrainingBatch([episode]), objective: GroupRelative(), parameters: OptimizerParameters(learningRate: 0.05))
