@@ -53,7 +53,16 @@ public struct AgentGym: ImitationRecipe {
     public func remedy(without need: TaskNeed) -> String? { need == .answers ? "set recipe.demonstrations=0" : "set recipe.leastReward=1" }
 
     public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
-        settings.problems == 0 ? [] : waiving(.answers, by: "recipe.demonstrations", "0", on: family, levels: levels)
+        if settings.problems == 0 { return [] }
+        return waiving(.answers, by: "recipe.demonstrations", "0", on: family, levels: levels) + allRecorded(of: family, levels: levels)
+    }
+
+    /// The default that draws all goals of a file in which only a few have a recorded episode, so that none of those is missed.
+    private func allRecorded(of family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        guard family.harness != nil else { return [] }
+        let goals = Array(family.searchedProblems(levels: levels)), recorded = goals.count { !family.knownTurns(for: $0).isEmpty }
+        guard recorded > 0, recorded <= settings.demonstrations, settings.demonstrations < goals.count else { return [] }
+        return [TaskDefault("recipe.demonstrations", "\(goals.count)", because: "only \(recorded) of the goals have a recorded episode")]
     }
 
     public var pool: RoundSchedule.Pool { .accumulated }

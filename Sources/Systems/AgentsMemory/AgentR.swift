@@ -67,7 +67,7 @@ public struct AgentR: Recipe {
             "most training examples of a generation, splices first, then good episodes, drawn at random; 0 = all (paper)",
             0...CountLimits.items)
         public var lessons = 0
-        @Setting("the text of the revision, an action that changes nothing (paper: one of about ten thoughts)")
+        @Setting("the text of the revision, an action that the environment accepts and ignores (paper: one of about ten thoughts)")
         public var revision = "wait"
         @Setting(.epochs, paper: "not confirmed") public var epochs = 2
         @Setting(.sequencesPerStep, paper: "not confirmed") public var sequencesPerStep = 32
@@ -92,6 +92,20 @@ public struct AgentR: Recipe {
     let settings: Settings
 
     public init(settings: Settings) { self.settings = settings }
+
+    public var taskNeeds: [TaskNeed] { [.replay] }
+
+    public func remedy(without need: TaskNeed) -> String? {
+        "let the environment declare itself repeatable if it is, or choose 'agentgym', which never returns to an earlier state"
+    }
+
+    public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
+        guard family.harness != nil else { return [] }
+        let turns = family.card.maximumTurns
+        let rounds = TaskDefault("recipe.searchRounds", "\(2 * turns)", because: "a round takes one step, and episodes have up to \(turns)")
+        let plain = TaskDefault("recipe.transition", "none", because: "with tools, a revision without a call would be the final answer")
+        return (settings.searchRounds < 2 * turns ? [rounds] : []) + (family.toolbox == nil ? [] : [plain])
+    }
 
     public var budget: GenerationBudget { budget(ofGeneration: 1, stepsPerEpisode: 1) }
 
@@ -153,11 +167,11 @@ public struct AgentR: Recipe {
             let revision = try Turn.written(settings.revision, as: workshop.policy, isTrainable: true)
             let (before, rest) = (bad.steps.prefix(steps), good.state.steps.dropFirst(min(bad.stepsShared(with: good.state), steps)))
             guard let last = before.last else { return nil }
-            var spans = [Span(.context, bad.prompt)] + before.flatMap { [Span($0.turn, as: .wrong), Span(.context, $0.observed)] }
+            var spans = [Span(bad.opening)] + before.flatMap { [Span($0.turn, as: .wrong), Span($0.reply)] }
             // The revision changes nothing, so the last observation answers it.
             let answer = try workshop.policy.followUp(to: last.observation, isClosed: true)
             spans += [Span(revision, as: .repair), Span(.context, answer)]
-            spans += rest.flatMap { [Span($0.turn), Span(.context, $0.observed)] }
+            spans += rest.flatMap { [Span($0.turn), Span($0.reply)] }
             return (SpanSample(question: bad.problem.question, spans: spans), steps, rest.count)
         }
         let splice = try await workshop.splice(
@@ -200,9 +214,7 @@ public struct AgentR: Recipe {
     func leavingPoints(of states: [InteractionState], in workshop: Workshop) async throws -> [Int?] {
         // After its last step an episode is over, so nothing can follow it.
         guard settings.transition == .judged else { return states.map { max(0, $0.steps.count - 1) } }
-        let probes = states.map { state in
-            state.steps.indices.dropLast().map { LabelProbe.isGoodStep(transcript: state.transcript(steps: $0 + 1)) }
-        }
+        let probes = states.map(EpisodeText.init).map { text in text.steps.indices.dropLast().map(text.probe) }
         return try await probes.mapTogether { try await workshop.probability(of: $0, by: workshop.policy) }.map { words in
             guard let step = words.firstIndex(where: { $0 ?? 0 < 0.5 }) else { return words.count }
             return words[step] == nil ? nil : step + 1

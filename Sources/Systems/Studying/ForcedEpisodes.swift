@@ -15,53 +15,71 @@ extension StudyBench {
         on problems: [Problem], of family: any TaskFamily, afterForced forced: Int, actions: [String], thought: String? = nil,
         options: SamplingOptions
     ) async throws -> [InteractionState] {
-        let root = SeedTree(root: 0x666F_7263_6564)
-        var states: [InteractionState] = []
-        for problem in problems {
+        let (root, policy) = (SeedTree(root: 0x666F_7263_6564), policy)
+        let atOnce = family.episodesAtOnce(on: problems)
+        let turns = family.card.maximumTurns * (thought == nil ? 1 : 2)
+        return try await InteractionState.finished(problems.count, atOnce: atOnce, turns: turns, by: policy) { index in
+            let problem = problems[index]
             var generator = root("actions", forced)(named: problem.id).generator
+            let first = try (0..<forced).map { _ in
+                try Turn.written(actions[generator.index(below: actions.count)], as: policy, isTrainable: false)
+            }
             let environment = ThinkingEnvironment(family.environment(for: problem), thought: thought)
             var state = try await InteractionState(starting: problem, environment: environment, policy: policy)
-            for _ in 0..<forced where state.outcome == nil {
-                let action = actions[generator.index(below: actions.count)]
-                state = try await state.after(try .written(action, as: policy, isTrainable: false), stopReason: .endOfText, by: policy)
-            }
-            states.append(state)
-        }
-        for turn in 0..<family.card.maximumTurns * (thought == nil ? 1 : 2) {
-            let open = states.indices.filter { states[$0].outcome == nil }
-            if open.isEmpty { break }
+            for turn in first where state.outcome == nil { state = try await state.after(turn, stopReason: .endOfText, by: policy) }
+            return state
+        } sample: { open, turn in
             let requests = open.map {
-                SamplingRequest(prompt: states[$0].tokens, count: 1, key: root("turn", turn, forced)(named: problems[$0].id))
+                SamplingRequest(prompt: $0.state.tokens, count: 1, key: root("turn", turn, forced)(named: $0.state.problem.id))
             }
             let completions = try await policy.sample(requests, options: options).compactMap(\.first)
             count(evaluated: completions.reduce(0) { $0 + $1.tokens.count })
-            for (place, completion) in zip(open, completions) { states[place] = try await states[place].after(completion, by: policy) }
+            return completions
         }
-        return states
     }
 }
 
 /// An environment in which one text is a thought: it gets the last observation again and costs no turn, unless it is repeated.
-struct ThinkingEnvironment: Environment {
+///
+/// After a model call, the thought and the call's last message are appended to its conversation.
+struct ThinkingEnvironment: ExternalEnvironment {
     private var inner: any Environment
     private let thought: String?
     private var hasThought = false
-    private var observation = ""
+    /// The answer to a thought; nil before the reset and after the outcome.
+    private var repetition: Transition?
 
     init(_ inner: any Environment, thought: String?) { (self.inner, self.thought) = (inner, thought) }
 
-    mutating func observe() -> String {
-        let prompt = inner.observe()
-        observation = prompt.lastLine
-        return prompt
+    var episodesAtOnce: Int? { inner.episodesAtOnce }
+
+    mutating func reset() async -> Transition {
+        let transition = await inner.reset()
+        repetition = repeating(transition)
+        // The prompts of built-in tasks state the goal above the first observation.
+        if case .observation(let prompt, _) = transition, episodesAtOnce == nil { repetition = .observation(prompt.lastLine) }
+        return transition
     }
 
-    mutating func act(_ response: String) async -> EnvironmentStep {
-        hasThought = !hasThought && response == thought
-        if hasThought { return .observation(observation) }
-        let step = await inner.act(response)
-        if case .observation(let text, _) = step { observation = text }
-        return step
+    mutating func step(_ action: Action) async -> Transition {
+        hasThought = !hasThought && action.text == thought
+        if hasThought, let repetition { return repetition }
+        let transition = await inner.step(action)
+        repetition = repeating(transition)
+        return transition
+    }
+
+    func close() async { await inner.close() }
+
+    private func repeating(_ transition: Transition) -> Transition? {
+        switch transition {
+        case .outcome: return nil
+        case .observation(let text, _): return .observation(text)
+        case .call(var call, _):
+            let last = call.conversation.turns.last?.text ?? ""
+            call.conversation.turns += [ConversationTurn(.assistant, thought ?? ""), ConversationTurn(.user, last)]
+            return .call(call)
+        }
     }
 }
 
