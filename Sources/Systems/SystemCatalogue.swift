@@ -4,7 +4,8 @@ public import Autodidact
 public enum SystemCatalogue {
     /// Every system, by family, the plainest first.
     public static let all: [SystemEntry] =
-        baselines + selfTraining + preferences + reinforcement + critics + search + agents + monitoring + beyondLanguage
+        baselines + selfTraining + preferences + reinforcement + replaying + critics + search + agents + staged + monitoring
+        + beyondLanguage
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
@@ -26,6 +27,7 @@ public enum SystemCatalogue {
         SystemEntry(SEC.self), SystemEntry(SCoRe.self), SystemEntry(SSRZero.self), SystemEntry(CoPG.self),
     ]
 
+    private static let replaying = [SystemEntry(ReMix.self), SystemEntry(SPEAR.self)]
     private static let critics = [
         SystemEntry(InternalConsistency.self), SystemEntry(ConfidenceCritique.self), SystemEntry(RewardRanker.self),
         SystemEntry(PTrueStudy.self), SystemEntry(CriticBenchStudy.self), SystemEntry(CorrectBenchStudy.self),
@@ -51,6 +53,7 @@ public enum SystemCatalogue {
         SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
     ]
 
+    private static let staged = [SystemEntry(NExTSearch.self)]
     private static let beyondLanguage = [
         SystemEntry(GroupwiseRegretStudy.self), SystemEntry(FairOneSidedStudy.self), SystemEntry(OnlineMatchingStudy.self),
         SystemEntry(ReLoop2Study.self), SystemEntry(MateChoiceGPStudy.self), SystemEntry(RLGStudy.self),
