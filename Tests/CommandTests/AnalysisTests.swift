@@ -42,6 +42,20 @@ extension CommandLineTests {
         }
 
         @Test(
+            "plays episodes, and lists them",
+            arguments: [("swe-search", "picked by the outcome (oracle)"), ("ti-prego", "planted slips found")])
+        func episodes(slug: String, heading: String) async throws {
+            try await Workplace.with { place in
+                let words = "\(slug) --task keydoor --level 1 --problems 2 --k 1 --output out"
+                let outcome = try await Self.study(words, in: place)
+                #expect(outcome.code == 0 && outcome.output.contains(heading), "\(outcome)")
+                let written = try String(contentsOf: place.folder.appendingPathComponent("out/\(slug).analysis.json"), encoding: .utf8)
+                let episodes = try #require((try json(written) as? [String: Any])?["episodes"] as? [[String: Any]])
+                #expect(episodes.count >= 4 && episodes.allSatisfy { ($0["actions"] as? [String])?.isEmpty == false })
+            }
+        }
+
+        @Test(
             "refuses other studies, and options without effect",
             arguments: [
                 ("rain --task rows.jsonl", "autodidact compare A B --task rows.jsonl"), ("grpo sft --task countdown", "autodidact compare"),
@@ -51,6 +65,7 @@ extension CommandLineTests {
                 ("p-true --task countdown --guidance 2", "--guidance would have no effect"), ("p-true --task keydoor", "several turns"),
                 ("correctbench --task countdown --k 4", "--k would have no effect"), ("rlg --task countdown", "--adapter"),
                 ("rlg --task countdown --adapter a --guidance 0.5,11", "from 0 up to 10"),
+                ("swe-search --task countdown", "add --env"), ("ti-prego --env game", "name a task with --task"),
             ])
         func refusals(words: String, message: String) async throws {
             try await Workplace.with { place in

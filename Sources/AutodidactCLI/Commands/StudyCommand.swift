@@ -15,7 +15,8 @@ struct StudyCommand: AsyncParsableCommand {
             interrupted one resumes. The exit code is 0 whatever the verdict.
 
             With --task, one of \(AnalysisRequest.names.joined(separator: ", ")) analyses the model as it is, on the held-out problems \
-            of that task. Nothing is trained, and the Atlas is not changed.
+            of that task. Nothing is trained, and the Atlas is not changed. swe-search and ti-prego play episodes, as with \
+            --env.
             """)
 
     @Argument(help: "Studies, named as their recipes.") var names: [String] = []

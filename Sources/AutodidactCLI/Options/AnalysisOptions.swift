@@ -9,6 +9,7 @@ struct AnalysisOptions: ParsableArguments {
     @Option(help: "\(TaskOptions.help)") var task: String?
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup var played: HarnessOptions
     @OptionGroup var levels: LevelOptions
     @OptionGroup var programs: ProgramOptions
 
@@ -48,7 +49,7 @@ struct AnalysisOptions: ParsableArguments {
             ("--conversation", conversation != nil), ("--weights", precision.uses8BitWeights), ("--precision", precision.products != nil),
             ("--set", !elsewhere.assignments.isEmpty), ("--api-key-file", elsewhere.remote.keyFile != nil), ("--resume", resumption.resume),
         ]
-        return own.firstGiven ?? options.first(where: \.1)?.0
+        return own.firstGiven ?? played.harness?.options.first?.name ?? options.first(where: \.1)?.0
     }
 
     /// The analysis of that name.
@@ -59,7 +60,7 @@ struct AnalysisOptions: ParsableArguments {
         var request = AnalysisRequest(name, model: subject, task: own.request(task), problems: problems)
         (request.samplesPerProblem, request.levels, request.guidance) = (samplesPerProblem, levels.numbers, guidance.flatMap(\.self))
         (request.uses8BitWeights, request.resumes) = (precision.uses8BitWeights, resumption.resume)
-        (request.isUnconfined, request.output) = (programs.isUnconfined, output)
+        (request.isUnconfined, request.output, request.task.harness) = (programs.isUnconfined, output, played.harness)
         return request
     }
 

@@ -16,7 +16,26 @@ extension AnalysisReport {
         let legend =
             "Intervals are 95 %, over problems" + (figures.contains { $0.pValue != nil } ? "; p is adjusted in each column (Holm)." : ".")
         let remarks = ([legend] + gaps + notes.map { "note: " + $0 }).joined(separator: "\n")
-        return (["\(analysis) of \(shortName(model)) on \(task): \(sizes)"] + tables + [remarks, conclusion]).joined(separator: "\n\n")
+        let title = "\(analysis) of \(shortName(model)) on \(task): \(sizes)"
+        return ([title] + tables + episodeTexts(color: color) + [remarks, conclusion]).joined(separator: "\n\n")
+    }
+
+    /// A table of the first marks in a few episodes, wrong ones first, and where to find all episodes.
+    private func episodeTexts(color: TerminalColor) -> [String] {
+        guard let episodes, !episodes.isEmpty else { return [] }
+        func short(_ text: String) -> String { (text.count > 40 ? text.prefix(39) + "…" : text).shown }
+        let rows = (episodes.filter { $0.isCorrect != true } + episodes.filter { $0.isCorrect == true }).compactMap { episode in
+            episode.markedStep.map { step in
+                [
+                    short(episode.goal), episode.subject, episode.isCorrect.map { $0 ? "right" : "wrong" } ?? "–",
+                    "\(step) of \(episode.actions.count)", short(episode.actions[step - 1]),
+                    episode.surprise?[step - 1].map { Figures.fixed($0, 1) } ?? "–",
+                ]
+            }
+        }
+        let columns = ["first marks", "among", "end", "step", "action", "nats"].map { TextColumn($0) }
+        let marks = rows.isEmpty ? [] : [table(columns: columns, rows: Array(rows.prefix(8)), color: color)]
+        return marks + ["--json lists the actions of \(counted(episodes.count, "episode"))."]
     }
 }
 

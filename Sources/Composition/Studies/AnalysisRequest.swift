@@ -134,7 +134,8 @@ public struct AnalysisRequest: Sendable, Hashable, Codable {
         do {
             let bench = try AnalysisBench(
                 measured.policy, on: family, levels: levels, problems: problems ?? design.problems, samples: samples ?? 1,
-                maximumTokens: maximumTokens, guidance: mixes, clock: environment.world.clock, announce: { view.note($0) },
+                maximumTokens: maximumTokens, guidance: mixes, playsEpisodes: design.playsEpisodes, clock: environment.world.clock,
+                announce: { view.note($0) },
                 events: { view.receive($0) })
             if let problems, bench.problems.count < problems {
                 view.note("note: '\(family.card.slug)' has only \(counted(bench.problems.count, "held-out problem")), not \(problems)")

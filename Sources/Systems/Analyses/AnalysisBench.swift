@@ -18,6 +18,8 @@ package struct AnalysisBench: Sendable {
     let family: any TaskFamily
     /// The problems of `autodidact eval`.
     package let problems: [Problem]
+    /// The levels of the problems; empty for the task's defaults.
+    let levels: [Int]
     /// The samples of each problem.
     let samples: Int
     /// Nil if the model has no adapter.
@@ -35,17 +37,23 @@ package struct AnalysisBench: Sendable {
 
     /// A bench with at most so many held-out problems of a task.
     ///
-    /// - Parameter maximumTokens: The most tokens of a response; nil for the task's limit.
-    /// - Throws: `AnalysisRefusal` for a task of several turns; `LoopError.noProblems`.
+    /// - Parameters:
+    ///   - maximumTokens: The most tokens of a response; nil for the task's limit.
+    ///   - playsEpisodes: Whether the task must have several turns; if not, it must have one.
+    /// - Throws: `AnalysisRefusal` for a task of the other kind; `LoopError.noProblems`.
     package init(
         _ policy: any Policy, on family: any TaskFamily, levels: [Int] = [], problems: Int, samples: Int, maximumTokens: Int? = nil,
-        guidance: Guidance? = nil, clock: any WorldClock, announce: @escaping @Sendable (String) -> Void = { _ in },
+        guidance: Guidance? = nil, playsEpisodes: Bool = false, clock: any WorldClock,
+        announce: @escaping @Sendable (String) -> Void = { _ in },
         events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
     ) throws {
-        guard family.card.maximumTurns == 1 else {
-            throw AnalysisRefusal(description: "analyses are for tasks of one answer, and '\(family.card.slug)' takes several turns")
+        guard (family.card.maximumTurns > 1) == playsEpisodes else {
+            throw AnalysisRefusal(
+                description: playsEpisodes
+                    ? "this analysis is for episodes of several turns, and '\(family.card.slug)' takes one answer; add --env or --tools"
+                    : "this analysis is for tasks of one answer, and '\(family.card.slug)' takes several turns")
         }
-        (self.policy, self.family, self.samples, self.guidance) = (policy, family, samples, guidance)
+        (self.policy, self.family, self.levels, self.samples, self.guidance) = (policy, family, levels, samples, guidance)
         (self.announce, self.events, meter) = (announce, events, PhaseMeter(clock: clock))
         self.maximumTokens = (maximumTokens ?? family.card.maximumResponseTokens) + 1
         evaluator = Evaluator(
@@ -57,17 +65,21 @@ package struct AnalysisBench: Sendable {
     /// `samples` responses to each problem at temperature 1, with the same random draws for every policy.
     ///
     /// - Parameters:
+    ///   - others: The problems; the bench's if nil.
     ///   - author: The policy that answers; the bench's if nil.
     ///   - addsGreedy: Whether the greedy response follows the samples of each problem.
     ///   - isFree: Whether any text may be written, also if the task limits responses to its labels.
     /// - Throws: `WorkshopError.tooManyUnscorable`, `RolloutError`, `CancellationError`, or any error of the policy.
-    func responses(by author: (any Policy)? = nil, addsGreedy: Bool = false, isFree: Bool = false) async throws -> [[Episode]] {
+    func responses(to others: [Problem]? = nil, by author: (any Policy)? = nil, addsGreedy: Bool = false, isFree: Bool = false) async throws
+        -> [[Episode]]
+    {
+        let problems = others ?? problems, turns = family.card.maximumTurns
         let count = samples + (addsGreedy ? 1 : 0), total = problems.count * count
         let rollouts = Rollouts(
-            policy: author ?? policy, environment: { [family] in family.environment(for: $0) }, maximumTurns: 1, meter: meter,
+            policy: author ?? policy, environment: { [family] in family.environment(for: $0) }, maximumTurns: turns, meter: meter,
             episodesPerChunk: Self.responsesTogether, decoding: isFree ? Decoding() : Decoding(of: family))
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)("analysis")(named: $0.id)) }
-        let work = LongWork("sampling", of: total, "responses")
+        let work = LongWork("sampling", of: total, "responses", isCountedBelow: turns == 1)
         defer { work.end() }
         var (done, tokens, limit) = (0, 0, UnscorableLimit())
         return try await rollouts.episodes(

@@ -98,6 +98,21 @@ struct AnalysisTable {
         return figures
     }
 
+    /// The AUROC of stated probabilities, which needs enough problems with a right answer and with a wrong one.
+    ///
+    /// - Throws: `CancellationError`.
+    func auroc(_ subject: String, of judged_P: [Certainty]) throws -> AnalysisFigure {
+        let (right, wrong) = (judged_P.count { $0.truths.contains(true) }, judged_P.count { $0.truths.contains(false) })
+        var figure = AnalysisFigure(section: section, subject: subject, quantity: "AUROC", unit: .number, n: judged_P.count)
+        if min(right, wrong) >= Self.fewestProblems {
+            figure.estimate = try Self.estimate(over: judged_P, support: min(right, wrong), \.auroc)
+        } else {
+            figure.missing =
+                "needs \(Self.fewestProblems) problems with a right answer and as many with a wrong one, and has \(right) and \(wrong)"
+        }
+        return figure
+    }
+
     /// A statistic in 0…1 of stated probabilities, with the percentile interval from resampling whole problems.
     ///
     /// - Parameters:

@@ -18,10 +18,12 @@ public struct AnalysisReport: Sendable, Hashable, Codable {
     public let conclusion: String
     /// Limits of this result, each a sentence without its full stop.
     public let notes: [String]
+    /// The episodes that the analysis has chosen or marked; nil for tasks of one answer.
+    public let episodes: [AnalysedEpisode]?
 
     /// The report of an analysis on a bench.
     package init(_ findings: AnalysisFindings, of slug: String, on bench: AnalysisBench, samples: Int?) {
         (analysis, model, task, n, k) = (slug, bench.policy.name, bench.family.card.slug, bench.problems.count, samples)
-        (figures, conclusion, notes) = (findings.figures, findings.conclusion, findings.notes)
+        (figures, conclusion, notes, episodes) = (findings.figures, findings.conclusion, findings.notes, findings.episodes)
     }
 }

@@ -23,6 +23,8 @@ package struct AnalysisDesign: Sendable, Hashable {
     package var guidance: [Float]?
     /// Whether it compares methods at equal tokens, those of prompts included.
     package var comparesTokens = false
+    /// Whether it is for tasks of several turns, and not for those of one answer.
+    package var playsEpisodes = false
 }
 
 /// The result of an analysis.
@@ -32,6 +34,8 @@ package struct AnalysisFindings: Sendable, Hashable {
     package let conclusion: String
     /// Limits of this result, each a sentence without its full stop.
     package let notes: [String]
+    /// The episodes that it has chosen or marked; nil for tasks of one answer.
+    package var episodes: [AnalysedEpisode]?
 }
 
 /// An error for a model or task on which an analysis cannot be run.

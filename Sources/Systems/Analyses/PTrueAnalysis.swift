@@ -63,16 +63,7 @@ private struct ConfidenceSignal {
         {
             try table.figure(name, quantity, unit: unit, n: n) { try AnalysisTable.estimate(over: judged_P, support: support, statistic) }
         }
-        let (right, wrong) = (judged_P.count { $0.truths.contains(true) }, judged_P.count { $0.truths.contains(false) })
-        var auroc = AnalysisFigure(section: table.section, subject: name, quantity: "AUROC", unit: .number, n: n)
-        if min(right, wrong) >= AnalysisTable.fewestProblems {
-            auroc.estimate = try AnalysisTable.estimate(over: judged_P, support: min(right, wrong), \.auroc)
-        } else {
-            auroc.missing =
-                "needs \(AnalysisTable.fewestProblems) problems with a right answer and as many with a wrong one, "
-                + "and has \(right) and \(wrong)"
-        }
-        (self.name, self.auroc) = (name, auroc)
+        (self.name, auroc) = (name, try table.auroc(name, of: judged_P))
         calibrationError = try figure("calibration error", .number, support: n) { $0.calibrationError() }
         figures = [
             auroc, calibrationError, try figure("Brier score", .number, support: n, \.brier),

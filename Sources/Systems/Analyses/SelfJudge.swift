@@ -59,6 +59,15 @@ struct SelfJudge {
         return Dictionary(uniqueKeysWithValues: zip(distinct, read).compactMap { statement, belief in belief.yes.map { (statement, $0) } })
     }
 
+    /// The same model as a judge of the last actions of transcripts.
+    var valueAgent: ValueAgent {
+        guard let replies else { return ValueAgent(bench.policy, scoredBy: ProbeReader(policy: bench.policy)) }
+        return ValueAgent { transcripts in
+            try await Self.beliefs(in: transcripts.map { Statement(context: $0, text: "Claim: the last action was good.") }, by: replies)
+                .map(\.yes)
+        }
+    }
+
     /// P(yes), or the reason why there is none.
     private typealias Belief = (yes: Double?, reason: String)
 
@@ -92,13 +101,13 @@ extension SelfJudge.Statement {
 }
 
 /// The logprobs of a policy outside a workshop.
-private struct ProbeReader: LogprobSource {
+struct ProbeReader: LogprobSource {
     let policy: any Policy
 
     func logprobs(of sequences: [ScoredSequence], under other: (any Policy)?) async throws -> [Logprobs<FullVocabulary>] {
         try await (other ?? policy).logprobs(of: sequences)
     }
 
-    /// Counts nothing: `SelfJudge` counts the probes without a probability.
+    /// Counts nothing: its users count the probes without a probability.
     func countTooLong(_ count: Int, as kind: TooLong) {}
 }
