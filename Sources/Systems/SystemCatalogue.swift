@@ -44,7 +44,8 @@ public enum SystemCatalogue {
 
     private static let search = [
         SystemEntry(AlphaLLM.self), SystemEntry(ReSTMCTS.self), SystemEntry(SelfDebugStudy.self),
-        SystemEntry(IterativeDeepeningStudy.self), SystemEntry(RAINStudy.self), SystemEntry(SEAgentStudy.self), SystemEntry(SWESearchStudy.self),
+        SystemEntry(IterativeDeepeningStudy.self), SystemEntry(RAINStudy.self), SystemEntry(SEAgentStudy.self),
+        SystemEntry(SWESearchStudy.self),
     ]
 
     private static let agents = [
