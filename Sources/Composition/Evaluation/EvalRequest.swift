@@ -157,8 +157,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             try opened.checkHeldOut(levels: levels)
             if let option, opened.family.card.maximumTurns > 1 {
                 throw BadInput(
-                    "\(option) is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns; to search its episodes, use "
-                        + "'autodidact study swe-search' with the same task")
+                    "\(option) is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns; to search its episodes, "
+                        + "use 'autodidact study swe-search' with the same task")
             }
             let shelf = try await environment.shelf(with: [model, compare])
             let names = try [model, compare].compactMap(\.self).map { name throws(BadInput) in try ModelName(name, on: shelf) }

@@ -53,11 +53,13 @@ extension SWESearchStudy: ModelAnalysis {
         guard ways.contains(where: { $0.found_P.contains(1) }) else {
             return "No episode was right, so no method can be told from another; use problems of which the model solves some."
         }
-        if let best = overRollouts.filter(\.isGain).max(by: { $0.estimate?.value ?? 0 < $1.estimate?.value ?? 0 }) {
+        // A bad judge picks worse than chance, so a tree may beat its pick among the rollouts and still be of no use.
+        let winners = zip(overRollouts, overOne.dropFirst()).filter { $0.isGain && $1.isGain }.map(\.0)
+        if let best = winners.max(by: { $0.estimate?.value ?? 0 < $1.estimate?.value ?? 0 }) {
             return "Further steps are better spent on the \(best.subject) than on independent rollouts."
         }
         let pick = overOne[0].isGain ? "let the model pick among them" : "pick among them by their outcome if you can see it"
-        return "The search is not shown to beat independent rollouts at equal steps: use rollouts, and \(pick)."
+        return "The search is not shown to beat both one rollout and several at equal steps: use rollouts, and \(pick)."
     }
 }
 

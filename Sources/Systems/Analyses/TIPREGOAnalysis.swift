@@ -3,7 +3,7 @@ import Foundation
 import Randomness
 import Texts
 
-/// The first step that a model did not anticipate, in its own episodes and in recorded ones, and how much such marks say (arXiv:2411.02570).
+/// The first step that a model did not anticipate, in its own episodes and in recorded ones(arXiv:2411.02570).
 ///
 /// Each kind of episode has its own threshold, from the right episodes of training problems.
 extension TIPREGOStudy: ModelAnalysis {
