@@ -23,7 +23,10 @@ extension AnalysisReport {
     /// A table of the first marks in a few episodes, wrong ones first, and where to find all episodes.
     private func episodeTexts(color: TerminalColor) -> [String] {
         guard let episodes, !episodes.isEmpty else { return [] }
-        func short(_ text: String) -> String { (text.count > 40 ? text.prefix(39) + "…" : text).shown }
+        func short(_ text: String) -> String {
+            let line = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            return (line.count > 40 ? line.prefix(39) + "…" : line).shown
+        }
         let rows = (episodes.filter { $0.isCorrect != true } + episodes.filter { $0.isCorrect == true }).compactMap { episode in
             episode.markedStep.map { step in
                 [
