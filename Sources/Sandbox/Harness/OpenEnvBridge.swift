@@ -88,7 +88,7 @@ enum OpenEnvBridge {
                     raise BridgeError(f"OpenEnv needs the Python package websockets; run {sys.executable} -m pip install 'websockets>=15'")
                 self.dial, self.faults = connect, (OSError, WebSocketException, HTTPException, ValueError)
                 url = urllib.parse.urlsplit(address)
-                secure, path = "s" if url.scheme.endswith("s") else "", url.path.rstrip("/").removesuffix("/ws")
+                secure, path = "s" if url.scheme in ("https", "wss") else "", url.path.rstrip("/").removesuffix("/ws")
                 self.socket_url = url._replace(scheme="ws" + secure, path=path + "/ws").geturl()
                 self.schema_url = url._replace(scheme="http" + secure, path=path + "/schema").geturl()
                 if url.hostname in ("localhost", "127.0.0.1", "::1"):
