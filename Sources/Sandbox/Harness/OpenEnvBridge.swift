@@ -120,7 +120,7 @@ enum OpenEnvBridge {
             def try_session(self, stack: contextlib.ExitStack) -> Any:
                 """Returns a session that ends with the stack, or None if the server is full."""
                 with self.reaching(self.socket_url), contextlib.ExitStack() as own:
-                    # The library's thread answers the server's pings while the model computes. We send none, since a step may block the server.
+                    # The library's thread answers pings while the model computes. We send none, since a step may block the server.
                     session = own.enter_context(self.dial(self.socket_url, open_timeout=PATIENCE, ping_interval=None, max_size=None))
                     code, data = self.ask(session, {"type": "state"})
                     if code == "CAPACITY_REACHED":
