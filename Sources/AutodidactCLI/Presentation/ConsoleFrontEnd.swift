@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Serving
+import Tensors
 
 extension RunEnvironment {
     /// The environment that a command's options describe; it prints to this console.
