@@ -7,7 +7,9 @@ import Testing
 
 @Suite("MCP servers")
 struct MCPServerTests {
-    /// Answers as the package mcp does: `old` as 1.x, `new` as 2.x. A call runs its argument `code`, in which `done` answers it.
+    /// A server that answers as the package mcp does, `old` as version 1 and `new` as version 2.
+    ///
+    /// A call runs its argument `code`, in which `done` answers it.
     private static let source = """
         #!\(PythonRunner.interpreter) -ISB
         import json, os, sys, time
