@@ -4,7 +4,7 @@ public import Autodidact
 public struct OwnUse: Sendable, Hashable, Encodable {
     /// The kind of rows in `my.jsonl`.
     public enum Rows: String, Sendable, Hashable, Encodable, CaseIterable {
-        case answers, choices, levels, programs
+        case answers, choices, levels, programs, goals
         case workedSolutions = "worked-solutions"
 
         /// The rows, as text that completes "my.jsonl has …".
@@ -14,17 +14,18 @@ public struct OwnUse: Sendable, Hashable, Encodable {
             case .choices: "multiple-choice rows; rows with labels need '--verifier label'"
             case .levels: "rows with a prompt, a number as its answer, and a level"
             case .programs: "Python tasks whose prompts show assertions or doctests, as MBPP and HumanEval do"
+            case .goals: "a row for each goal of your environment or agent, with any fields"
             case .workedSolutions: "rows whose answer is a worked solution with one calculation a line, as in GSM8K"
             }
         }
 
         /// The options that name the file and its verifier.
         fileprivate var options: String {
-            "--task my.jsonl --verifier " + (self == .choices ? "choice" : self == .programs ? "python-tests" : "number")
+            "--task my.jsonl" + (self == .goals ? "" : " --verifier " + (self == .choices ? "choice" : self == .programs ? "python-tests" : "number"))
         }
     }
 
-    /// A command, in which `DIR`, `TEACHER` and `ADAPTER` stand for folders and `pairs.jsonl` for a file of preferences.
+    /// A command, in which `DIR`, `TEACHER` and `ADAPTER` stand for folders, and other names for the user's files.
     public struct Command: Sendable, Hashable, Encodable {
         /// The command line.
         public let line: String
@@ -68,6 +69,10 @@ extension SystemEntry {
         if let recipe { return Self.use(ofRecipe: recipe) }
         if let solver = SolverCatalogue.solver(named: slug) { return Self.use(ofSolver: solver) }
         if let analysis {
+            if analysis.design.playsEpisodes {
+                let study = "study \(slug) \(OwnUse.Rows.goals.options) --env ./env.py --model DIR"
+                return OwnUse([.init(study, "analyse your model's episodes in your environment; nothing is trained")], on: .goals)
+            }
             let adapter = analysis.design.guidance == nil ? "" : " --adapter ADAPTER"
             return OwnUse([.init("study \(slug) \(own)\(adapter)", "analyse your model on your rows; nothing is trained")])
         }
@@ -88,13 +93,8 @@ extension SystemEntry {
     }
 
     private static func use<R: Recipe>(ofRecipe recipe: R.Type) -> OwnUse {
-        if R.card.interaction == .environment {
-            return OwnUse(
-                absentBecause:
-                    "the recipe needs an environment of several turns, so it refuses a file of questions; an environment of your "
-                    + "own is a TaskFamily in Swift")
-        }
         let needs = R.defaultTaskNeeds
+        if R.card.interaction == .environment || needs.contains(.tools) { return use(inHarness: R.card.slug, needs: needs) }
         let rows: OwnUse.Rows =
             needs.contains(.choices) ? .choices : needs.contains(.steps) ? .workedSolutions : needs.contains(.levels) ? .levels : .answers
         let own = "\(rows.options) --model DIR", run = "run \(R.card.slug) \(own)"
@@ -103,10 +103,24 @@ extension SystemEntry {
             commands.append(.init("\(run) --preferences pairs.jsonl", "learn from your preferences; the gate measures on your rows"))
         }
         if R.teacherAssignment != nil { commands.append(.init("\(run) --teacher TEACHER", "learn another model's verified answers")) }
+        if [SPEAR.card.slug, ReMix.card.slug, AgentGym.card.slug].contains(R.card.slug) {
+            commands += use(inHarness: R.card.slug, needs: needs).commands
+        }
         if R.self == RewardRanker.self {
             commands.append(.init("eval \(own) --solver rerank --critic last", "pick the best of several answers by that run's ranker"))
         }
         return OwnUse(commands, on: rows, needs: needs)
+    }
+
+    private static func use(inHarness slug: String, needs: [TaskNeed]) -> OwnUse {
+        if needs.contains(.tools) {
+            let tools = ["reseek": "search:docs", "symagent": "graph:facts.csv"][slug] ?? "python"
+            let run = "run \(slug) \(OwnUse.Rows.answers.options) --tools \(tools) --model DIR"
+            return OwnUse([.init(run, "train your chat model to use the tool on your rows")], needs: needs)
+        }
+        let isAgent = slug == NExTSearch.card.slug
+        let run = "run \(slug) \(OwnUse.Rows.goals.options) \(isAgent ? "--agent ./agent.py" : "--env ./env.py") --model DIR"
+        return OwnUse([.init(run, "train your model in your \(isAgent ? "agent" : "environment")")], on: .goals, needs: needs)
     }
 
     private static func use<Named: NamedSolver>(ofSolver solver: Named.Type) -> OwnUse {

@@ -21,7 +21,7 @@ enum OwnRowsFiles {
         sums.map { sum in
             let (a, b, c) = sum, result = a + b - c
             return switch kind {
-            case .answers: #"{\#(prompt(sum)), "answer": \#(result)}"#
+            case .answers, .goals: #"{\#(prompt(sum)), "answer": \#(result)}"#
             case .levels: #"{\#(prompt(sum)), "answer": \#(result), "level": \#(1 + a % 2)}"#
             case .workedSolutions: #"{\#(prompt(sum)), "answer": "\#(a)+\#(b)=\#(a + b)\n\#(a + b)-\#(c)=\#(result)\n#### \#(result)"}"#
             case .choices: #"{\#(prompt(sum)), "choices": \#((0..<3 + a % 3).map { "\(result + $0)" }), "answer": "A"}"#
@@ -31,6 +31,34 @@ enum OwnRowsFiles {
     }
 
     static let pairs = sums.map { #"{\#(prompt($0)), "chosen": "\#($0.a + $0.b - $0.c)", "rejected": "0"}"# }
+
+    /// An environment and an agent that take any row, and documents and a graph for tools.
+    static func writeHarnesses(in place: Workplace) throws {
+        let environment = """
+            while read -r request; do
+                case $request in
+                *'"describe"'*) echo '{"repeatable": true}' ;;
+                *'"reset"'*) turn=0; echo '{"observation": "arithmetic 1+2"}' ;;
+                *) turn=$((turn + 1))
+                   if [ $turn = 1 ]; then echo '{"observation": "again"}'; else echo '{"score":' $((${#request} % 2)) '}'; fi ;;
+                esac
+            done
+            """
+        let agent = """
+            exec python3 -S -c 'import http.client, json, os
+            server = http.client.HTTPConnection(os.environ["OPENAI_BASE_URL"].split("/")[2])
+            headers = {"Authorization": "Bearer " + os.environ["OPENAI_API_KEY"], "Content-Type": "application/json"}
+            server.request("POST", "/v1/responses", json.dumps({"model": "m", "input": json.loads(input())["prompt"]}), headers)
+            print(json.dumps({"correct": json.load(server.getresponse())["usage"]["output_tokens"] % 2 == 0, "feedback": "call 1"}))'
+            """
+        for (name, script) in ["env.py": environment, "agent.py": agent] {
+            let file = place.folder.appendingPathComponent(name)
+            try Data(("#!/bin/sh\n" + script + "\n").utf8).write(to: file)
+            try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: file.path)
+        }
+        try SumsFile.write(in: place, named: "docs", ["Ten plus two minus one is 11."])
+        try SumsFile.write(in: place, named: "facts.csv", sums.map { "\($0.a),gives,\($0.a + $0.b - $0.c)" })
+    }
 
     /// Rows that meet no need: they have neither solutions, choices, levels nor partial credit.
     static let bare = sums.map { #"{\#(prompt($0)), "pattern": "[0-9]+"}"# }
@@ -48,6 +76,7 @@ extension CommandLineTests {
                 let printed = try await place.run("recipes", "show", slug).output.split(separator: "\n")
                 if let rows = use.rows { try SumsFile.write(in: place, named: "my.jsonl", OwnRowsFiles.rows(rows)) }
                 try SumsFile.write(in: place, named: "pairs.jsonl", OwnRowsFiles.pairs)
+                try OwnRowsFiles.writeHarnesses(in: place)
                 for name in ["DIR", "TEACHER"] {
                     try FileManager.default.createSymbolicLink(
                         at: place.folder.appendingPathComponent(name), withDestinationURL: Self.seedling)
@@ -59,12 +88,12 @@ extension CommandLineTests {
             }
         }
 
-        @Test("has a command, unless it is a simulation, a survey or needs an environment")
+        @Test("has a command, unless it is a simulation or a survey")
         func absent() {
             let absent = SystemCatalogue.all.filter { $0.ownUse.commands.isEmpty }
             #expect(
                 absent.filter { $0.form != .survey }.map(\.slug) == [
-                    "agent-r", "groupwise-regret", "fair-one-sided", "online-matching", "reloop2", "mate-choice-gp",
+                    "groupwise-regret", "fair-one-sided", "online-matching", "reloop2", "mate-choice-gp",
                 ])
             #expect(absent.allSatisfy { $0.ownUse.remarks.first?.hasPrefix("None yet: ") == true })
         }
@@ -72,6 +101,8 @@ extension CommandLineTests {
         /// Each recipe with the settings that make it need something, and the words of the refusal.
         static let refusals: [(words: String, message: String)] =
             RecipeCatalogue.all.compactMap { recipe in
+                // These refuse a task of one turn for that reason.
+                if recipe.card.interaction == .environment { return nil }
                 // Settings that the user states are not fitted to the task.
                 let stated = recipe.settingLines.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
                 return recipe.defaultTaskNeeds.first.map { ("\(recipe.card.slug) --set \(stated)", "needs \($0.inWords)") }
@@ -123,7 +154,7 @@ extension CommandLineTests {
                     #expect(try await server.answer("/v1/chat/completions", body: body).contains(#""content":"Ada""#))
                 }
             }
-            if words.contains("python-tests") && !OwnRowsFiles.hasSandbox { return print("SKIPPED \(words): no sandbox can be made here") }
+            if words.contains(where: ["python-tests", "python"].contains) && !OwnRowsFiles.hasSandbox { return print("SKIPPED \(words): no sandbox can be made here") }
             if words.contains("ADAPTER") {
                 let adapter = LowRankAdapter(try ModelDirectory(seedling).transformer.architecture, AdapterConfiguration(rank: 2, alpha: 2))
                 try adapter.save(to: place.folder.appendingPathComponent("ADAPTER"), baseModel: "DIR")
@@ -139,7 +170,8 @@ extension CommandLineTests {
 
         /// The options that make a command small.
         private static func sizes(of words: [String]) throws -> [String] {
-            let tokens = ["--maximum-tokens", "24"]
+            // `seedling` has no chat template, and tools need a format.
+            let tokens = ["--maximum-tokens", "24"] + (words.contains("--tools") ? ["--conversation", "lines"] : [])
             guard words[0] == "run" else { return words[0] == "check" ? [] : tokens + ["--problems", "5"] }
             let recipe = try RecipeCatalogue.recipe(named: words[1])
             var implied = words.contains("--teacher") ? [recipe.teacherAssignment].compactMap(\.self) : []
