@@ -186,7 +186,7 @@ extension UIGenie: Studied {
                     "The judge is measured on one random step of the imperfect demonstrator on each sealed problem. The step keeps the "
                         + "episode solvable if the exit is still within reach of the turns that are left; continuations estimate that.",
                     "'nearer auroc' ranks the same steps by whether they bring the exit nearer, which the base model was taught to judge "
-                        + "and the paper's labels do not ask.",
+                        + "and the paper's labels do not ask. If only the other figure rises, the judge may have learned to count turns.",
                 ], seeds: 3),
             criteria: [
                 .isPositive("can judge", other, on: "solvable auroc", above: 0.5, weight: .presupposed),
