@@ -32,7 +32,8 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
     static let all: [FuzzTarget] =
         settingsTargets + taskTargets + checkpointTargets + ggufTargets + configurationTargets + tokenizerTargets + adapterTargets
         + answerTargets + tableTargets
-        + recordTargets + storeTargets + nameTargets + commandTargets + serverTargets + apiTargets + cardTargets + endpointTargets
+        + recordTargets + storeTargets + nameTargets + commandTargets + environmentTargets + serverTargets + apiTargets + cardTargets
+        + endpointTargets
         + protobufTargets + encoderTargets
 }
 

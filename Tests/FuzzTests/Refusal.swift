@@ -41,7 +41,7 @@ enum Refusal {
         switch error {
         case is SettingsError, is TaskFileError, is UnknownTask, is SafetensorsError, is ConfigurationError, is TokenizerError,
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
-            is ComparisonError, is CommandAnswerError, is BadInput,
+            is ComparisonError, is CommandAnswerError, is EnvironmentReplyError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,
             is TableFault, is TinkerError, is EncoderError:
             true

@@ -37,7 +37,10 @@ public struct CallCounts: Sendable, Hashable, Codable {
 
     /// Counts the calls of episodes; nil if they made none, as in tasks without an agent or tools.
     public init?(of all: some Sequence<Episode>) {
-        let links = all.map { $0.turns.compactMap(\.call?.link) }.filter { !$0.isEmpty }
+        // After a first call, an environment may go on with plain observations, which always follow the sampled tokens.
+        let links = all.filter { $0.turns.first?.call != nil }.map { episode in
+            episode.turns.filter { $0.role == .environment }.map { $0.call?.link ?? .continued }
+        }
         if links.isEmpty { return nil }
         (episodes, calls, joined) = (links.count, links.joined().count, links.joined().count { $0 == .continued || $0 == .branched })
     }

@@ -86,6 +86,7 @@ extension Advice {
             "the base is right already (\(Figures.percent(right)) on the \(manifest.resultSplit.rawValue) problems), so there is "
             + "\(right < 1 ? "little" : "nothing") to learn"
         guard let file = manifest.taskFile else { return finding + "; take harder problems (--level), another task or a smaller model" }
+        if file.harness != nil { return finding + "; take harder goals, or read in the report whether wrong episodes are judged right" }
         return finding
             + "; take harder problems, or see whether verifier \(file.verifier.shown) rejects wrong answers: \(file.checkCommand())"
     }

@@ -35,7 +35,7 @@ let recordTargets = [
                 let summary = try coding.value(RunSummary.self, from: input.text, record: "the summary")
                 _ = HTMLReport.html(
                     for: RunDossier(manifest: SampleRecords.manifest, generations: [SampleRecords.generation()], summary: summary))
-            default: _ = try coding.value(TurnVerdicts.self, from: input.text, record: "an episode")
+            default: _ = try coding.value(TurnDetails.self, from: input.text, record: "an episode")
             }
         }),
     FuzzTarget(
