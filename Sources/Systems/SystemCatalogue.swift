@@ -4,7 +4,7 @@ public import Autodidact
 public enum SystemCatalogue {
     /// Every system, by family, the plainest first.
     public static let all: [SystemEntry] =
-        baselines + selfTraining + preferences + reinforcement + critics + search + agents + monitoring + beyondLanguage
+        baselines + selfTraining + preferences + reinforcement + critics + search + agents + toolSkills + monitoring + beyondLanguage
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
@@ -50,6 +50,8 @@ public enum SystemCatalogue {
     private static let agents = [
         SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
     ]
+
+    private static let toolSkills = [SystemEntry(CoSC.self), SystemEntry(SMART.self)]
 
     private static let beyondLanguage = [
         SystemEntry(GroupwiseRegretStudy.self), SystemEntry(FairOneSidedStudy.self), SystemEntry(OnlineMatchingStudy.self),
