@@ -25,7 +25,8 @@ struct BM25Index: Sendable {
         // A fixed order of the sums keeps their last bits, and so the ties.
         for term in Set(Self.terms(in: query)).sorted() {
             guard let found = postings[term] else { continue }
-            let weight = log(1 + (Double(lengths.count - found.count) + 0.5) / (Double(found.count) + 0.5))
+            let (with, without) = (Double(found.count), Double(lengths.count - found.count))
+            let weight: Double = log1p((without + 0.5) / (with + 0.5))
             for (text, frequency) in found {
                 let saturation = Self.k1 * (1 - Self.b + Self.b * Double(lengths[Int(text)]) / meanLength)
                 scores[text, default: 0] += weight * Double(frequency) * (Self.k1 + 1) / (Double(frequency) + saturation)
