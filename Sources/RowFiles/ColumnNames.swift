@@ -6,6 +6,8 @@ package struct ColumnNames {
     private let named: Set<String>
     /// Others that may hold a prompt in rows of another kind than a task's.
     private let whole: Set<String>
+    /// The columns of delimited text without a header; empty if a header is needed.
+    private(set) var implied: [String] = []
 
     /// Names of fields that hold a prompt in rows of some trainer or data set.
     private static let prompts: Set<String> = [
@@ -23,7 +25,10 @@ package struct ColumnNames {
     }
 
     /// Names of columns that hold prompts with their responses, or related values.
-    package init(whole names: Set<String>) { (named, whole) = ([], names) }
+    package init(whole names: Set<String>, implied: [String] = []) {
+        (named, whole) = ([], names)
+        self.implied = implied
+    }
 
     /// Whether a field of that name may hold a prompt.
     func isPrompt(_ name: String) -> Bool {

@@ -21,6 +21,7 @@ package final class ProgramHost: ProgramRunner {
 
     private struct State {
         var isNeeded = false
+        var sandbox: ProgramSandbox?
         var runner: PythonRunner?
         /// Judges that are not connected yet.
         var judges: [EndpointJudge] = []
@@ -57,6 +58,9 @@ package final class ProgramHost: ProgramRunner {
 
     /// The confinement for the manifest; nil if no task runs programs.
     package var recorded: Confinement? { state.withLock { $0.isNeeded } ? confinement : nil }
+
+    /// The sandbox of programs; nil before `prepare`, and if no task runs programs.
+    var sandbox: ProgramSandbox? { state.withLock { $0.sandbox } }
 
     /// Marks the program runner as needed, and returns the host as that runner.
     package func needed() -> any ProgramRunner {
@@ -127,8 +131,9 @@ package final class ProgramHost: ProgramRunner {
             throw BadInput("--unsafe-exec would have no effect: no task here runs programs")
         }
         guard state.withLock({ $0.runner == nil }) else { return }
-        let runner = try PythonRunner(confinement == .sandbox ? try await .confined() : try .unconfined())
-        state.withLock { $0.runner = runner }
+        let sandbox: ProgramSandbox = confinement == .sandbox ? try await .confined() : try .unconfined()
+        let runner = try PythonRunner(sandbox)
+        state.withLock { ($0.sandbox, $0.runner) = (sandbox, runner) }
         if confinement == .none { environment.notify("warning: programs that the model writes run without a sandbox (--unsafe-exec)") }
     }
 

@@ -26,6 +26,7 @@ struct DelimitedHeader: Sendable {
     ///
     /// `settle` must be called next.
     static func read(_ text: ArraySlice<UInt8>, columns: ColumnNames) -> (header: DelimitedHeader, reader: RecordReader) {
+        if let implied = implied(in: text, columns: columns) { return (implied, RecordReader(text)) }
         var reader = header(in: text, names: columns)
         var first = reader.nextLine
         let separator: UInt8
@@ -90,6 +91,20 @@ struct DelimitedHeader: Sendable {
     /// The text of a cell that a spreadsheet protects from conversion by a formula, such as `="02100"`.
     private static func withoutFormula(_ cell: String) -> String {
         cell.hasPrefix("=\"") && cell.hasSuffix("\"") && cell.count > 3 ? String(cell.dropFirst(2).dropLast()) : cell
+    }
+
+    /// The header that `columns` implies if the first record is a row with as many cells; nil otherwise.
+    private static func implied(in text: ArraySlice<UInt8>, columns: ColumnNames) -> DelimitedHeader? {
+        guard !columns.implied.isEmpty else { return nil }
+        // Cells between tabs or bars often contain commas.
+        let records = "\t|;,".utf8.map { separator in
+            var reader = RecordReader(text)
+            return (separator: separator, cells: reader.nextRecord(between: separator)?.cells ?? [])
+        }
+        guard !records.contains(where: { $0.cells.count { columns.isRead($0.withoutOuterSpace) } > 1 }),
+            let separator = records.first(where: { $0.cells.count == columns.implied.count })?.separator
+        else { return nil }
+        return DelimitedHeader(separator: separator, line: 1, written: [], names: columns.implied, mayBeQuiz: false, text: "")
     }
 
     /// Returns a reader that begins at the header, below any title or export notes.
