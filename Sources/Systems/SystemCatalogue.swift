@@ -23,7 +23,7 @@ public enum SystemCatalogue {
     ]
 
     private static let reinforcement = [
-        SystemEntry(SEC.self), SystemEntry(SCoRe.self), SystemEntry(SSRZero.self), SystemEntry(CoPG.self),
+        SystemEntry(SEC.self), SystemEntry(SCoRe.self), SystemEntry(SSRZero.self), SystemEntry(CoPG.self), SystemEntry(ReSeek.self),
     ]
 
     private static let critics = [
@@ -49,6 +49,7 @@ public enum SystemCatalogue {
 
     private static let agents = [
         SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
+        SystemEntry(SymAgent.self),
     ]
 
     private static let beyondLanguage = [

@@ -47,6 +47,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
 
     static let all: [BudgetCase] =
         older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed + teaching
+        + lookingUp
 
     private static let older: [BudgetCase] = [
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {
