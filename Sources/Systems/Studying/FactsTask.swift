@@ -40,7 +40,7 @@ struct FactsTask: TaskFamily {
             return (tool, problems)
         })
 
-    /// - Parameter isDemonstration: Whether the same questions are asked in a world of other facts, for an imperfect demonstrator's episodes.
+    /// - Parameter isDemonstration: Whether the questions are asked in a world of other facts, for the episodes of a demonstrator.
     init(_ tool: Tool, isDemonstration: Bool = false) throws(HarnessError) {
         card = TaskCard(
             slug: "facts-\(tool)" + (isDemonstration ? "-demonstrations" : ""), summary: "Look up invented facts.",
