@@ -50,6 +50,8 @@ struct FinalTest {
         let calibration: Calibration?
         /// The improved model on the rows of `after`, free to write any text; nil unless the job has labels.
         var unconstrained: [Episode]?
+        /// The reason for each episode of `after` that got no verdict, and counts as wrong.
+        var unscorable: [String] = []
     }
 
     /// The rows that are answered however short the time is.
@@ -63,8 +65,9 @@ struct FinalTest {
         try await policy.restore(weights)
         let tested = try answers.problems(.sealed, atMost: CountLimits.items)
         let hasLabels = if case .labels = family.responseSpace { true } else { false }
-        let after = try await episodes(
+        let played = try await episodes(
             on: tested, "testing", until: (hasLabels ? 0.55 : 0.62) * seconds, of: watch, atLeast: Self.fewestRows)
+        let after = played.map(Self.wrongIfUnscorable)
         let unconstrained = hasLabels ? try await withoutConstraint(after) : nil
 
         // Only `apply` states a confidence, and it plays no episodes.
@@ -82,8 +85,18 @@ struct FinalTest {
             try await policy.restore(base)
             before = try await episodes(on: after.map(\.problem), "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
         }
+        try family.verifier.confirm()
         return Measurement(
-            after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating), unconstrained: unconstrained)
+            after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating), unconstrained: unconstrained,
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback))
+    }
+
+    /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
+    private static func wrongIfUnscorable(_ episode: Episode) -> Episode {
+        guard episode.verdict.reward == nil else { return episode }
+        return Episode(
+            problem: episode.problem, turns: episode.turns, response: episode.response, stopReason: episode.stopReason,
+            verdict: .wrong("no verdict: \(episode.verdict.feedback)"), origin: episode.origin)
     }
 
     /// The episodes as they are without the constraint to labels.

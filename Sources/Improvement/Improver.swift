@@ -90,7 +90,7 @@ final class Improver {
     init(resuming folder: ImprovementFolder, record: ImprovementRecord, in store: RunStore, host: ProgramHost) async throws {
         (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
         lock = try store.ledger(folder.id)
-        let opened = try OpenedTask(TaskRequest(folder.jobFile.path), programs: host).with(maximumTokens: record.maximumTokens)
+        let opened = try OpenedTask(storedJob: folder.jobFile.path, programs: host).with(maximumTokens: record.maximumTokens)
         guard let job = opened.rows as? JobTask else {
             throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
         }
@@ -227,6 +227,11 @@ final class Improver {
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
+        if let reason = measured.unscorable.first {
+            let note = "\(measured.unscorable.count) of \(counted(measured.after.count, "test row")) got no verdict and count as wrong"
+            result.notes.append("\(note): \(reason)")
+            environment.notify("warning: \(note): \(reason)")
+        }
         result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
         result.suspects = record.contradictions + result.suspects
         if let goals = task.family as? GoalTask, let harness = goals.harness {

@@ -9,6 +9,9 @@ package struct ColumnNames {
     /// The columns of delimited text without a header; empty if a header is needed.
     private(set) var implied: [String] = []
 
+    /// Whether the first record of a table is its header, whatever its names are.
+    package var acceptsAnyName = false
+
     /// Names of fields that hold a prompt in rows of some trainer or data set.
     private static let prompts: Set<String> = [
         "prompt", "messages", "conversations", "instruction", "question", "problem", "question_stem", "ctx", "input", "text", "body",
@@ -32,7 +35,7 @@ package struct ColumnNames {
 
     /// Whether a field of that name may hold a prompt.
     func isPrompt(_ name: String) -> Bool {
-        named.contains(name) || Self.prompts.contains(name.lowercased()) || whole.contains(name.lowercased())
+        acceptsAnyName || named.contains(name) || Self.prompts.contains(name.lowercased()) || whole.contains(name.lowercased())
     }
 
     /// Whether a field of that name is read.

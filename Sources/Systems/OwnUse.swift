@@ -21,7 +21,8 @@ public struct OwnUse: Sendable, Hashable, Encodable {
 
         /// The options that name the file and its verifier.
         fileprivate var options: String {
-            "--task my.jsonl" + (self == .goals ? "" : " --verifier " + (self == .choices ? "choice" : self == .programs ? "python-tests" : "number"))
+            "--task my.jsonl"
+                + (self == .goals ? "" : " --verifier " + (self == .choices ? "choice" : self == .programs ? "python-tests" : "number"))
         }
     }
 

@@ -63,6 +63,8 @@ extension RecipeCatalogue {
     ) throws(RecipeMismatch) {
         let misfits = card.misfits(with: task, capabilities: capabilities)
         guard !misfits.isEmpty else { return }
+        // No built-in task has tools.
+        let tasks = all.contains { $0.card.slug == card.slug && $0.defaultTaskNeeds.contains(.tools) } ? [] : tasks
         throw RecipeMismatch(
             recipe: card.slug, task: task.slug, misfits: misfits,
             fitting: fitting(task, capabilities: capabilities).map(\.slug),
@@ -86,6 +88,7 @@ public struct RecipeMismatch: Error, Hashable, Sendable, CustomStringConvertible
     /// One sentence for people.
     public var description: String {
         "recipe '\(recipe)' on task '\(task)' needs " + misfits.map(\.description).joined(separator: "; and ")
+            + (misfits.contains(.needsEnvironment) ? "; a task file gets turns from --tools, --env or --agent" : "")
             + (fitting.isEmpty ? noFit : "; recipes that fit this task: \(fitting.joined(separator: ", "))")
             + (fittingTasks.isEmpty ? "" : "; tasks that fit this recipe: \(fittingTasks.joined(separator: ", "))")
     }

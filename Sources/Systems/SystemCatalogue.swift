@@ -4,7 +4,7 @@ public import Autodidact
 public enum SystemCatalogue {
     /// Every system, by family, the plainest first.
     public static let all: [SystemEntry] =
-        baselines + selfTraining + preferences + reinforcement + critics + search + agents + toolSkills + monitoring + beyondLanguage
+        baselines + selfTraining + preferences + reinforcement + critics + search + agents + monitoring + beyondLanguage
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
@@ -23,7 +23,8 @@ public enum SystemCatalogue {
     ]
 
     private static let reinforcement = [
-        SystemEntry(SEC.self), SystemEntry(SCoRe.self), SystemEntry(SSRZero.self), SystemEntry(CoPG.self), SystemEntry(ReMix.self), SystemEntry(SPEAR.self),
+        SystemEntry(SEC.self), SystemEntry(SCoRe.self), SystemEntry(SSRZero.self), SystemEntry(CoPG.self), SystemEntry(ReMix.self),
+        SystemEntry(SPEAR.self), SystemEntry(ReSeek.self),
     ]
 
     private static let critics = [
@@ -49,10 +50,10 @@ public enum SystemCatalogue {
     ]
 
     private static let agents = [
-        SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self), SystemEntry(GUIReflection.self), SystemEntry(UIGenie.self), SystemEntry(WebEvolver.self), SystemEntry(NExTSearch.self),
+        SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
+        SystemEntry(GUIReflection.self), SystemEntry(UIGenie.self), SystemEntry(WebEvolver.self), SystemEntry(NExTSearch.self),
+        SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self),
     ]
-
-    private static let toolSkills = [SystemEntry(CoSC.self), SystemEntry(SMART.self)]
 
     private static let beyondLanguage = [
         SystemEntry(GroupwiseRegretStudy.self), SystemEntry(FairOneSidedStudy.self), SystemEntry(OnlineMatchingStudy.self),

@@ -90,6 +90,11 @@ extension CommandLineTests {
                     "\(outcome)")
                 #expect(try String(contentsOfFile: try #require(result["report"] as? String), encoding: .utf8).contains("to the model"))
                 #expect(try await place.run("apply", "last", "goals.jsonl", "--output", "out.jsonl").failed(2, naming: "autodidact serve"))
+                // A job file never chooses the command that runs.
+                let job = URL(fileURLWithPath: try #require(result["report"] as? String)).deletingLastPathComponent().path + "/task.job"
+                #expect(try await place.run("plan", "grpo", "--task", job).failed(2, naming: "made with --agent"))
+                let planned = try await place.run("plan", "grpo", "--task", job, "--agent", "python3 -S agent.py")
+                #expect(planned.code == 0, "\(planned)")
             }
         }
 
@@ -110,6 +115,31 @@ extension CommandLineTests {
                 let result = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
                 #expect((result["meanAtK"] as? [String: Any])?["value"] as? Double == 1, "\(outcome)")
                 #expect(outcome.errors.contains("4 episodes made 20 model calls; sampled tokens were put back in 4 of 16"), "\(outcome)")
+            }
+        }
+
+        @Test("episodes that hold a lock during their calls take turns")
+        func lock() async throws {
+            let agent =
+                "import fcntl\nfcntl.flock(held := open('lock', 'w'), fcntl.LOCK_EX)\nchat(asked, max_tokens=1)\nprint('{\"correct\": true}')"
+            try await with(agent) { place in
+                let outcome = try await Program.run(Self.evaluation + ["--problems", "3"], in: place.folder)
+                #expect(outcome.code == 0 && outcome.output.contains("0 unscorable") && outcome.output.contains("100.0"), "\(outcome)")
+            }
+        }
+
+        @Test("test episodes that crash count as wrong")
+        func crashedTest() async throws {
+            let agent =
+                "reply = chat(asked)['content'].strip()\nif row['n'] >= 1006: sys.exit(1)\nprint(json.dumps({'correct': reply == 'done'}))"
+            try await with(agent, rows: 60, episode: #", "episode": ["done"]"#) { place in
+                let tested = (1000..<1012).map { "{\"question\": \"\($0 - 930) + 1\", \"n\": \($0)}\n" }
+                try Data(tested.joined().utf8).write(to: place.folder.appendingPathComponent("test.jsonl"))
+                let outcome = try await place.run(
+                    "improve", "goals.jsonl", "--test", "test.jsonl", "--agent", "python3 -S agent.py", "--model", "seedling", "--time",
+                    "5h",
+                    "--maximum-tokens", "8")
+                #expect(outcome.errors.contains("6 of 12 test rows got no verdict") && outcome.output.contains("50.0"), "\(outcome)")
             }
         }
 
@@ -147,7 +177,7 @@ extension CommandLineTests {
             arguments: [
                 ("raise KeyError('mine')", "", "KeyError: 'mine'"), ("print('{\"correct\": true}')", "", "OPENAI_BASE_URL"),
                 ("chat(asked, logprobs=True)", "", "'logprobs' is not available"),
-                ("print('{\"correct\": 1}')", "", "must be true or false"),
+                ("print('{\"correct\": 1}')", "", "must be true or false"), ("print({'correct': True})", "", "is not a verdict: "),
                 ("chat(asked); print('{\"correct\": false}')", #", "episode": ["x"]"#, "recorded episode ends wrong"),
             ])
         func broken(agent: String, episode: String, remedy: String) async throws {

@@ -154,7 +154,9 @@ extension CommandLineTests {
                     #expect(try await server.answer("/v1/chat/completions", body: body).contains(#""content":"Ada""#))
                 }
             }
-            if words.contains(where: ["python-tests", "python"].contains) && !OwnRowsFiles.hasSandbox { return print("SKIPPED \(words): no sandbox can be made here") }
+            if words.contains(where: ["python-tests", "python"].contains) && !OwnRowsFiles.hasSandbox {
+                return print("SKIPPED \(words): no sandbox can be made here")
+            }
             if words.contains("ADAPTER") {
                 let adapter = LowRankAdapter(try ModelDirectory(seedling).transformer.architecture, AdapterConfiguration(rank: 2, alpha: 2))
                 try adapter.save(to: place.folder.appendingPathComponent("ADAPTER"), baseModel: "DIR")

@@ -47,7 +47,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
 
     static let all: [BudgetCase] =
         older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed + teaching
-        + guiAgents + replayAndBlame
+        + guiAgents + replayAndBlame + toolSkills + lookingUp
 
     private static let older: [BudgetCase] = [
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {

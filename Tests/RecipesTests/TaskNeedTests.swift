@@ -43,7 +43,9 @@ struct TaskNeedTests {
         #expect(
             needs.filter { !$1.isEmpty } == [
                 "sft": [.answers], "pseudo-labels": [.answers], "cream": [.answers], "self-reinforce": [.answers], "agentgym": [.answers],
-                "list": [.choices, .answers], "self-sampled-solutions": [.steps], "sec": [.levels], "agent-r": [.replay], "gui-reflection": [.replay], "ui-genie": [.replay], "cosc": [.tools], "smart": [.tools], "reseek": [.tools], "symagent": [.tools, .replay],
+                "list": [.choices, .answers], "self-sampled-solutions": [.steps], "sec": [.levels], "agent-r": [.replay],
+                "gui-reflection": [.replay], "ui-genie": [.replay], "cosc": [.tools], "smart": [.tools], "reseek": [.tools],
+                "symagent": [.tools, .replay],
             ])
     }
 

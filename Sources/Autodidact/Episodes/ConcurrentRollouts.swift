@@ -2,8 +2,8 @@ import Randomness
 
 /// Plays episodes whose environments run outside the process, a limited number at a time, and samples their turns in batches.
 ///
-/// A batch is sampled once nearly all running episodes wait for the policy, so a slow one does not hold up the others. Draws are keyed by
-/// problem, sample and turn, so the composition of batches changes no result.
+/// A batch is sampled once nearly all running episodes wait for the policy, or if the others have stalled: they may be slow, or wait
+/// for a lock that a waiting episode holds. Draws are keyed by problem, sample and turn, so the composition of batches changes no result.
 struct ConcurrentRollouts: Sendable {
     /// An episode to play.
     struct Order: Sendable {
@@ -13,6 +13,15 @@ struct ConcurrentRollouts: Sendable {
     }
 
     private typealias Progress = (index: Int, state: InteractionState)
+
+    private enum Event {
+        case progress(Int, InteractionState)
+        /// The end of a pause that began after so many events of progress.
+        case pause(Int)
+    }
+
+    /// The time without progress after which running episodes count as stalled.
+    private static let patience = Duration.milliseconds(250)
 
     let policy: any Policy
     let environment: @Sendable (Problem) -> any Environment
@@ -24,44 +33,59 @@ struct ConcurrentRollouts: Sendable {
 
     /// The final state of each episode, in order; every environment is closed when this returns or throws.
     func states(of orders: [Order], options: SamplingOptions) async throws -> [InteractionState] {
-        try await withThrowingTaskGroup(of: Progress.self) { tasks in
+        try await withThrowingTaskGroup(of: Event.self) { tasks in
             var (finished, waiting) = ([Progress](), [Progress]())
-            var (started, busy) = (0, 0)
+            var (started, busy, progress) = (0, 0, 0)
+            var (isPausing, hasStalled) = (false, false)
             do {
                 while finished.count < orders.count {
                     while started < orders.count && busy + waiting.count < episodesAtOnce {
                         let (index, problem) = (started, orders[started].problem)
                         tasks.addTask {
-                            (index, try await InteractionState(starting: problem, environment: environment(problem), policy: policy))
+                            .progress(
+                                index, try await InteractionState(starting: problem, environment: environment(problem), policy: policy))
                         }
                         (started, busy) = (started + 1, busy + 1)
                     }
-                    if waiting.count > 7 * busy {
+                    if waiting.count > 7 * busy || hasStalled {
                         didWait()
                         waiting.sort { $0.index < $1.index }
                         let completions = try await sample(waiting, of: orders, options: options)
                         didSample()
                         for (episode, completion) in zip(waiting, completions) {
-                            tasks.addTask { (episode.index, try await episode.state.after(completion, by: policy)) }
+                            tasks.addTask { .progress(episode.index, try await episode.state.after(completion, by: policy)) }
                         }
-                        (busy, waiting) = (busy + waiting.count, [])
-                    } else if let next = try await tasks.next() {
-                        busy -= 1
-                        let isOver = next.state.outcome != nil || next.state.steps.count >= maximumTurns
-                        if isOver { finished.append(next) } else { waiting.append(next) }
-                        if isOver && next.state.outcome == nil { await next.state.close() }
+                        (busy, waiting, hasStalled) = (busy + waiting.count, [], false)
+                        continue
+                    }
+                    if !waiting.isEmpty && !isPausing {
+                        tasks.addTask { [progress] in
+                            try await Task.sleep(for: Self.patience)
+                            return .pause(progress)
+                        }
+                        isPausing = true
+                    }
+                    switch try await tasks.next() {
+                    case .pause(let earlier): (isPausing, hasStalled) = (false, earlier == progress && !waiting.isEmpty)
+                    case .progress(let index, let state):
+                        (busy, progress) = (busy - 1, progress + 1)
+                        let isOver = state.outcome != nil || state.steps.count >= maximumTurns
+                        if isOver { finished.append((index, state)) } else { waiting.append((index, state)) }
+                        if isOver && state.outcome == nil { await state.close() }
                         try Task.checkCancellation()  // a cancelled environment's verdict is invalid
-                        if let outcome = next.state.outcome { try watch(outcome) }
+                        if let outcome = state.outcome { try watch(outcome) }
+                    case nil: preconditionFailure("an unfinished episode is neither running nor waiting")
                     }
                 }
             } catch {
                 tasks.cancelAll()
                 while let result = await tasks.nextResult() {
-                    if case .success(let episode) = result { waiting.append(episode) }
+                    if case .success(.progress(let index, let state)) = result { waiting.append((index, state)) }
                 }
                 for episode in waiting { await episode.state.close() }
                 throw error
             }
+            tasks.cancelAll()  // only a pause can be left
             didWait()
             return finished.sorted { $0.index < $1.index }.map(\.state)
         }

@@ -93,11 +93,11 @@ public struct InteractionState: Sendable {
 
     /// The finished episode, with `outcome` as its verdict if it has not ended by itself; nil without an outcome.
     ///
-    /// An episode that ended before the policy's first turn gets an empty turn.
+    /// An episode that ended before the policy's first turn gets an empty turn, and has no tokens: its opening may exceed the context.
     package func episode(origin: EpisodeOrigin, orElse outcome: Verdict? = nil) -> Episode? {
         guard let verdict = self.outcome ?? outcome, self.outcome != nil || !steps.isEmpty else { return nil }
         let silence = Turn(role: .policy, tokens: [], logprobs: Logprobs([]), isTrainable: true, text: "")
-        var turns = steps.isEmpty ? [opening, silence] : Array(turns.dropLast())
+        var turns = steps.isEmpty ? [.environment([], text: opening.text), silence] : Array(turns.dropLast())
         // The episode has the texts of a single response anyway.
         if steps.count == 1 && opening.call == nil && opening.text == problem.prompt { turns = turns.map { $0.saying(nil) } }
         return Episode(

@@ -104,6 +104,8 @@ extension GroupRelative: NormalizedObjective {}
 extension ClippedSpans: NormalizedObjective {}
 
 extension TrainingBatch {
+    /// The batch as the model reads it: one sequence for each conversation of an episode.
+    package var splitAtRestarts: TrainingBatch { SplitBatch(self, for: SupervisedFineTuning())?.parts ?? self }
     /// The batch with weights under which each sequence counts alike, if the objective would count tokens instead.
     func weighingSequencesAlike(under objective: any Objective) -> TrainingBatch {
         guard (objective as? any NormalizedObjective)?.normalization == .tokens else { return self }

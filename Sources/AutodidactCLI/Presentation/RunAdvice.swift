@@ -39,6 +39,7 @@ extension Advice {
         if 2 * course.cutOff >= course.responses, course.cutOff > 0, let room = room(of: manifest) {
             if let advice = cutByContext(summary.before) { return advice }
             return cutOff("\(course.cutOff) of \(counted(course.responses, "training response"))", at: room)
+                + (manifest.taskFile?.harness?.agent == nil ? "" : ownLimit)
         }
         // Given answers can teach a candidate problems that the base never solved.
         let hasGained = records.contains { $0.decision.comparison.meanAtK.value > 0 }

@@ -79,7 +79,9 @@ extension OpenedTask {
         }
         var recorded = TaskFile(of: rows, path: path, contentHash: ContentHash.hexadecimal(of: bytes), fields: fields)
         recorded.harness = harness
-        self.init(family: try GoalTask(rows, goals: goals, harness: harness, programs: programs), file: recorded)
+        var task = try GoalTask(rows, goals: goals, harness: harness, programs: programs)
+        task.noteOnRows = file.note
+        self.init(family: task, file: recorded)
     }
 
     /// Tries the harness, so that a broken one is found before the work.

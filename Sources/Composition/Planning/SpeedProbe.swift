@@ -149,7 +149,7 @@ package struct SpeedProbe: Sendable {
             if !sequences.isEmpty && tokens > most { break }
             sequences.append(sequence)
         }
-        return TrainingBatch(sequences)
+        return TrainingBatch(sequences).splitAtRestarts
     }
 
     /// An optimiser step that changes no weight.

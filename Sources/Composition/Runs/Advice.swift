@@ -24,7 +24,7 @@ package enum Advice {
 
     /// Whether a recipe makes a task of one turn into one of several.
     package static func asksTwice(_ recipe: any Recipe, at task: any TaskFamily) -> Bool {
-        recipe.usage(of: task).maximumTurns > task.card.maximumTurns
+        task.card.maximumTurns == 1 && recipe.usage(of: task).maximumTurns > 1
     }
 
     /// Advice after an evaluation in which many responses were truncated at the token limit; nil if few were.
@@ -39,7 +39,17 @@ package enum Advice {
         let finding =
             "\(cutOff) of \(counted(responses, "response")) were cut off at the limit of \(counted(maximumTokens, "token")), which a model "
             + "that thinks first may use up before it answers"
-        return finding + (takesLimit ? "; allow more with --maximum-tokens" : "")
+        return finding + (takesLimit ? "; allow more with --maximum-tokens" : "") + (result.calls == nil ? "" : ownLimit)
+    }
+
+    /// The addition to advice on truncated responses if an agent may have set a lower limit.
+    package static let ownLimit = "; if an agent's request has a lower max_tokens, raise that"
+
+    /// A warning for a run on a task file whose parent is a stage of `improve`, which splits a file in its own way; nil for other runs.
+    static func otherSplits(of file: TaskFile?, than parent: RunManifest) -> String? {
+        guard let file, let job = parent.taskFile, job.path.hasSuffix("/task.job"), job.contentHash != file.contentHash else { return nil }
+        return "warning: run \(parent.runID) may have trained on rows that are held out or sealed here, since 'improve' splits a file "
+            + "differently; to keep its splits, use --task \(job.path.shellWord)"
     }
 
     /// Advice if the model's context length has truncated most of the unfinished responses; nil otherwise.

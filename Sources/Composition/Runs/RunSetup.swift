@@ -40,6 +40,7 @@ package struct RunSetup: Sendable {
         let vote = try request.vote()
         var asked = try request.composed(
             programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences, parent: parent?.manifest)
+        if let parent, let warning = Advice.otherSplits(of: asked.task.file, than: parent.manifest) { notify(warning) }
         let named = try await RunTeacher(request.teacher, environment: environment)
         asked.teacherPlace = named?.model.place
         trained = try await TrainedPolicy.of(

@@ -65,9 +65,26 @@ extension OpenedTask {
         return OpenedTask(family: family, file: file)
     }
 
-    /// Reads a job file.
-    init(jobFile bytes: [UInt8], path: String, programs: ProgramHost) throws {
-        let job = try Job(file: bytes, named: path)
+    /// Reads the job file of an improvement in the user's store, which is trusted to name the programs of a harness.
+    package init(storedJob path: String, programs: ProgramHost) throws {
+        let bytes = try Self.bytes(of: path)
+        guard Job.isFile(bytes) else { throw BadInput("\(path) is damaged; start 'autodidact improve' anew") }
+        try self.init(try Job(file: bytes, named: path), bytes: bytes, path: path, programs: programs)
+    }
+
+    /// Reads a job file from anywhere; its episodes are played in the given harness, because a task file must not choose commands.
+    init(jobFile bytes: [UInt8], path: String, harness: Harness?, programs: ProgramHost) throws {
+        var job = try Job(file: bytes, named: path)
+        guard job.header.harness?.option == harness?.option else {
+            let remedy =
+                job.header.harness.map { "with \($0.option); give that option again" } ?? "without a harness; leave that option out"
+            throw BadInput("\(path) is a job file that was made \(remedy)")
+        }
+        job.header.harness = harness
+        try self.init(job, bytes: bytes, path: path, programs: programs)
+    }
+
+    private init(_ job: Job, bytes: [UInt8], path: String, programs: ProgramHost) throws {
         self = try OpenedTask(try JobTask(job, programs: programs), programs: programs).saved(as: job.header, path: path, bytes: bytes)
     }
 }

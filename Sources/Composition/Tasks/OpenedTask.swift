@@ -38,8 +38,8 @@ extension OpenedTask {
         }
         let verifier = try options.rowVerifier(programs: programs), bytes = try Self.bytes(of: name, asTask: options.fields)
         if Job.isFile(bytes) {
-            try self.init(jobFile: bytes, path: name, programs: programs)
-            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier), options.harness == nil else {
+            try self.init(jobFile: bytes, path: name, harness: options.harness?.anchored, programs: programs)
+            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
                 throw BadInput("\(name) is a job file, which states its verifier and its fields; leave those options out")
             }
             return
@@ -78,7 +78,7 @@ extension OpenedTask {
         let bytes = try Self.bytes(of: path)
         try manifest.check(bytes, of: path, isMoved: moved, hash: file.contentHash, use: practised, option: "--task")
         if Job.isFile(bytes) {
-            try self.init(jobFile: bytes, path: path, programs: programs)
+            try self.init(jobFile: bytes, path: path, harness: file.harness, programs: programs)
             return
         }
         let rows = try verifier.map { try programs.verifier($0, rubric: file.rubric) } ?? NoRowVerifier()

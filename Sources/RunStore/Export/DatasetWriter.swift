@@ -34,6 +34,8 @@ struct DatasetWriter {
             count.unscorable += 1
             return
         }
+        // An agent may reach its verdict without calling the model.
+        if episode.response.isEmpty && episode.turns.allSatisfy(\.tokens.isEmpty) { return }
         let turns = try episode.exportedTurns(reader)
         switch form {
         case .messages: try addConversation(episode, turns)

@@ -150,7 +150,8 @@ private struct AgentEnvironment: ExternalEnvironment {
             // An answer in JSON may have a field 'score' of its own, but a faulty verdict must not be judged as an answer.
             let fields = JSONNode.parts(of: line)?.compactMap(\.name) ?? []
             if fields.contains("correct") || fields.contains("unscorable")
-                || fields.contains("score") && Set(fields).isSubset(of: CommandAnswer.fields)
+                || fields.contains("score") && Set(fields).isSubset(of: CommandAnswer.fields) || fields == ["reward"]
+                || fields.isEmpty && line.contains(/^\{\s*['"]?(correct|score|reward|unscorable)['"]?\s*:/)
             {
                 return .unscorable(reason: "the last line of the agent \(name) is not a verdict: \(error)")
             }

@@ -20,6 +20,10 @@ package struct GoalFile: Sendable {
     private let file: RowFile
     private let fields: RowFields
     private var rows: [(number: Int, members: [String: JSONNode])] = []
+    /// The prompt of each row; nil if it has none.
+    private var prompts: [String?] = []
+    /// Whether a goal is identified by its prompt, so that rows with the same prompt count once; otherwise by its whole row.
+    package private(set) var isKeyedByPrompt = false
 
     /// The field of a recorded episode.
     private static let episodeField = "episode"
@@ -28,10 +32,19 @@ package struct GoalFile: Sendable {
 
     /// Reads a file of any form that task files have.
     ///
+    /// - Parameter training: The training file, if this is a test file; both then identify their goals in the same way.
     /// - Throws: `TaskFileError` for the first faulty row.
-    package init(_ bytes: [UInt8], named name: String, fields: RowFields) throws(TaskFileError) {
-        (file, self.fields) = (try RowFile(bytes, named: name, fields: fields), fields)
-        var (faults, isRewritten) = (file.faults, false)
+    package init(_ bytes: [UInt8], named name: String, fields: RowFields, testing training: GoalFile? = nil) throws(TaskFileError) {
+        var (columns, isRewritten) = (ColumnNames(fields), false)
+        self.fields = fields
+        let read: RowFile
+        do { read = try RowFile(bytes, named: name, columns: columns) } catch {
+            guard [".csv", ".tsv"].contains(where: name.lowercased().hasSuffix) else { throw error }
+            (columns.acceptsAnyName, isRewritten) = (true, true)
+            read = try RowFile(bytes, named: name, columns: columns)
+        }
+        file = read
+        var faults = file.faults
         for row in file.rows {
             do throws(TaskFileFault) {
                 var members = try row.members()
@@ -40,6 +53,7 @@ package struct GoalFile: Sendable {
                 // Several objects on one line have one number.
                 let number = max(row.number, (rows.last?.number ?? 0) + 1)
                 isRewritten = isRewritten || episode != nil || number != row.number
+                prompts.append(try Self.prompt(in: members, fields: fields))
                 rows.append((number, members))
                 goals[number] = Goal(row: JSONNode.object(members).text, episode: episode?.isEmpty == true ? nil : episode)
             } catch {
@@ -50,6 +64,23 @@ package struct GoalFile: Sendable {
             throw TaskFileError(file: name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
         }
         self.bytes = isRewritten ? Self.lines(rows) : bytes
+        // A few prompts for many rows, such as "win" with a seed, are too few to split by.
+        let distinct = Set(prompts.compactMap(\.self)).count
+        isKeyedByPrompt =
+            training?.isKeyedByPrompt ?? (fields.prompt != nil || distinct >= min(JobSplits.fewestRows, rows.count * 9 / 10 + 1))
+    }
+
+    /// The text that identifies each row's goal.
+    private var keys: [String] { zip(rows, prompts).map { (isKeyedByPrompt ? $1 : nil) ?? JSONNode.object($0.members).text } }
+
+    /// The note on rows that share a prompt; nil if none do.
+    package var note: String? {
+        let named = prompts.compactMap(\.self), repeated = named.count - Set(named).count
+        guard repeated > 0 else { return nil }
+        let finding = "\(counted(repeated, "row")) of \(file.name) repeat an earlier prompt"
+        return isKeyedByPrompt
+            ? "\(finding) and are left out; if they are different goals, name a field that tells them apart with --prompt-field"
+            : "\(finding); each row is a goal of its own, so a prompt may occur in training and in the test"
     }
 
     /// The task of the rows if a verifier judges the episodes.
@@ -64,21 +95,14 @@ package struct GoalFile: Sendable {
 
     /// The task of the rows if the harness gives all verdicts.
     ///
-    /// A goal is identified by its prompt if nearly all rows have one of their own, and otherwise by its whole row.
+
     /// - Parameter reason: Why no verifier was inferred, for the message if a verdict is missing.
     package func unverifiedTask(named name: String? = nil, because reason: String? = nil) throws(TaskFileError) -> JSONLTask {
-        var prompts: [String?] = []
-        for (number, members) in rows {
-            do throws(TaskFileFault) { prompts.append(try prompt(in: members)) } catch {
-                throw TaskFileError(file: file.name, line: number, unit: file.unit, fault: error)
-            }
-        }
-        let hasPrompts = !prompts.contains(nil) && covers(Set(prompts).count)
         // An environment may have levels of its own kind, such as 0 or "hard".
         let hasLevels = fields.level != nil || rows.allSatisfy { (try? TaskRow.level(in: $0.members, fields: fields)) != nil }
         let level = fields.level ?? RowFields.defaultLevel
-        let plain = zip(rows, prompts).map { row, prompt in
-            var members: [String: JSONNode] = ["prompt": .string((hasPrompts ? prompt : nil) ?? JSONNode.object(row.members).text)]
+        let plain = zip(rows, keys).map { row, key in
+            var members: [String: JSONNode] = ["prompt": .string(key)]
             if hasLevels { members[RowFields.defaultLevel] = try? TaskRow.value(at: level, in: row.members, option: "") }
             return (row.number, members)
         }
@@ -89,12 +113,16 @@ package struct GoalFile: Sendable {
     }
 
     /// Whether so many problems represent the file; a reader of prompts and answers may have merged or dropped its rows.
-    package func covers(_ problems: Int) -> Bool { 10 * problems >= 9 * rows.count }
+    package func covers(_ problems: Int) -> Bool { 10 * problems >= 9 * Set(keys).count }
 
-    private func prompt(in written: [String: JSONNode]) throws(TaskFileFault) -> String? {
+    private static func prompt(in written: [String: JSONNode], fields: RowFields) throws(TaskFileFault) -> String? {
         let members = JobFields(written)
         if let named = fields.prompt {
-            return try TaskRow.value(at: members.name(of: named) ?? named, in: members.members, option: "--prompt-field").anything
+            // `improve` takes several fields, separated by commas.
+            let names = members.name(of: named).map { [$0] } ?? named.split(separator: ",").map { String($0).withoutOuterSpace }
+            return try names.map { name throws(TaskFileFault) in
+                try TaskRow.value(at: members.name(of: name) ?? name, in: members.members, option: "--prompt-field").anything
+            }.joined(separator: "\n")
         }
         return Self.promptFields.lazy.compactMap { members[$0]?.anything.withoutOuterSpace }.first
     }

@@ -10,6 +10,8 @@ package struct GoalTask: TaskFamily {
     package let harness: Harness?
     /// The time for which the harness has been at work.
     package let stopwatch: HarnessStopwatch
+    /// A note on how unverified rows were told apart; nil if none is needed.
+    package var noteOnRows: String?
 
     private let goals: [Problem.ID: Goal]
     private let program: any HarnessProgram
@@ -40,7 +42,7 @@ package struct GoalTask: TaskFamily {
     package var verifier: any Verifier { HarnessVerifier(rows: base.verifier, program: program) }
     package var toolbox: (any Toolbox)? { program.toolbox }
     package var isRepeatable: Bool { program.isRepeatable }
-    package var caveats: [String] { isVerified ? base.caveats : [] }
+    package var caveats: [String] { isVerified ? base.caveats : [noteOnRows].compactMap(\.self) }
 
     package func problems(_ split: Split, levels: [Int], key: SeedTree) -> ProblemStream { base.problems(split, levels: levels, key: key) }
 

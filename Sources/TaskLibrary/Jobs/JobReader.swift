@@ -289,7 +289,7 @@ extension JobReader {
         verifier: (JobKind) throws -> any RowVerifier
     ) async throws {
         let main = try GoalFile(file.bytes, named: file.name, fields: fields)
-        let tested = try test.map { (name: $0.name, goals: try GoalFile($0.bytes, named: $0.name, fields: fields)) }
+        let tested = try test.map { (name: $0.name, goals: try GoalFile($0.bytes, named: $0.name, fields: fields, testing: main)) }
         let namesVerifier = kind != nil || hasDatabase || fields.answer != nil
         if harness.environment != nil && namesVerifier {
             throw JobError("--kind, --database and --answer-field would have no effect: the environment judges its episodes")
@@ -328,9 +328,11 @@ extension JobReader {
         // Splitting anew keeps rows with a recorded episode for training, if the others are enough to measure on.
         let own = try rows(of: main, isTest: false), splits = JobSplits(own, test: try tested.map { try rows(of: $0.goals, isTest: true) })
         job.rows = splits.rows
-        if verified == nil, case let dropped = main.goals.count - job.rows.count(where: { test == nil || $0.split != .sealed }), dropped > 0
-        {
-            notes.append("\(counted(dropped, "row")) left out that repeat an earlier goal or a test goal")
+        if verified == nil {
+            notes += [main.note].compactMap(\.self)
+            if splits.testTwins > 0 {
+                notes.append("\(counted(splits.testTwins, "test goal")) also occur in \(file.name), and are not trained on")
+            }
         }
         try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (test == nil ? 0 : JobSplits.fewestMeasured))
     }

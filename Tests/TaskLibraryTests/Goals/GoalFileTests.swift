@@ -36,6 +36,21 @@ struct GoalFileTests {
         #expect(Set(task.problems.map(\.problem.id)).count == 50 && Set(task.problems.map(\.problem.split)).count == 3)
     }
 
+    @Test("a log that repeats its questions has each once, and a test file identifies its goals in the same way")
+    func log() throws {
+        let lines = (0..<300).map { "{\"id\": \($0), \"question\": \"q\($0 % 100)\"}" }, log = try file(lines.joined(separator: "\n"))
+        #expect(try log.unverifiedTask().problems.count == 100 && log.covers(100) && log.note?.contains("200 rows") == true)
+        let seeds = (0..<60).map { "{\"seed\": \($0), \"goal\": \"g\($0 % 20)\"}" }, training = try file(seeds.joined(separator: "\n"))
+        let test = try GoalFile(Array(seeds.prefix(20).joined(separator: "\n").utf8), named: "t", fields: RowFields(), testing: training)
+        #expect(try test.unverifiedTask().problems.map(\.problem.id) == training.unverifiedTask().problems.prefix(20).map(\.problem.id))
+    }
+
+    @Test("a table may have any columns", arguments: ["seed\n1\n2\n", "seed,size\n1,3\n2,3\n"])
+    func anyColumns(text: String) throws {
+        let goals = try file(text, named: "goals.csv").goals
+        #expect(goals.count == 2 && goals[2]?.row.contains("seed") == true)
+    }
+
     @Test("a table gives the goals of the same rows in JSON")
     func table() throws {
         let table = try file("\u{FEFF}goal;city\r\nfly;Köln\r\nswim;Oslo\r\n", named: "goals.csv")
