@@ -100,6 +100,11 @@ final class Improver {
         model = try await StageModel(
             record.exactModel, request: request, instruction: record.instruction, endsLines: record.header.keepsConversations, host: host)
         try await host.prepare(backend: model.backend)
+        if opened.family.harness != nil, let stage = record.stages.last,
+            try store.run(stage.summary.runID).manifest.versions["verifier"] != opened.family.verifier.version
+        {
+            throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")
+        }
         let clock = host.environment.world.clock
         let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
@@ -155,7 +160,7 @@ final class Improver {
         settings.merge(model.overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
         settings.merge(counts.mapValues { "\($0)" }) { $1 }
         var task = TaskRequest(folder.jobFile.path)
-        task.maximumTokens = record.maximumTokens
+        (task.maximumTokens, task.harness) = (record.maximumTokens, job.job.header.harness)
         return RunRequest(
             recipe: plan.recipe, model: record.stages.isEmpty ? record.exactModel : nil, task: task,
             preferences: plan.recipe == DPO.card.slug ? folder.preferencesFile.path : nil, parentRun: record.stages.last?.summary.runID,

@@ -217,7 +217,7 @@ extension Job {
             if harness.agent != nil {
                 "the agent, "
                     + (header.isUnverified == true
-                        ? "which must end with a verdict" : "whose output \(verifier) judges unless it ends with a verdict")
+                        ? "which must end with a verdict" : "judged by its verdict, or else by \(verifier) on its output")
             } else {
                 harness.environment != nil ? "the environment" : "a model with tools, judged by \(verifier)"
             }

@@ -122,6 +122,11 @@ public struct ServeRequest: Sendable {
         let model = try await opened(environment: environment, storeOption: storeOption) { try openStore(false) }
         if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
         options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
+        // An unchanged agent should get the decoding that was tested.
+        if model.run?.taskFile?.harness != nil && solver == nil {
+            options.isGreedyByDefault = true
+            environment.notify("note: the run was trained in a harness, so requests without a temperature are answered greedily")
+        }
         let isUnconfined = isUnconfined || learning?.isUnconfined == true
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { [options] programs in
             var options = options

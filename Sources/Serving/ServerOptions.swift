@@ -11,6 +11,8 @@ package struct ServerOptions: Sendable {
     package var origins = AllowedOrigins()
     /// The solver of chat requests that state no reasoning effort; nil to answer them directly.
     package var solver: ServedSolver?
+    /// Whether a request for one completion that states no temperature is answered greedily.
+    package var isGreedyByDefault = false
     /// The model behind `/v1/embeddings`; nil if there is none.
     package var encoder: (any SentenceEncoder)?
     /// Receives the encoder's errors, which clients do not see.

@@ -94,7 +94,18 @@ extension CommandLineTests {
                 let job = URL(fileURLWithPath: try #require(result["report"] as? String)).deletingLastPathComponent().path + "/task.job"
                 #expect(try await place.run("plan", "grpo", "--task", job).failed(2, naming: "made with --agent"))
                 let planned = try await place.run("plan", "grpo", "--task", job, "--agent", "python3 -S agent.py")
-                #expect(planned.code == 0, "\(planned)")
+                #expect(planned.code == 0 && "\(result["stages"] ?? "")".contains("--agent"), "\(planned)")
+                try await LocalServer.with(["last", "--name", "m"], in: place) { server in
+                    let body = #"{"model": "m", "input": "7 + 1"}"#
+                    #expect(try await server.answer("/v1/responses", body: body).contains(/"temperature":0(\.0)?[,}]/))
+                }
+                // An improvement that was killed before its test is not finished with another agent.
+                let record = URL(fileURLWithPath: job).deletingLastPathComponent().appendingPathComponent("record.json")
+                var unfinished = try #require(try JSONSerialization.jsonObject(with: Data(contentsOf: record)) as? [String: Any])
+                unfinished["result"] = nil
+                try JSONSerialization.data(withJSONObject: unfinished).write(to: record)
+                try Data((try text("agent.py", in: place) + "\n# changed").utf8).write(to: place.folder.appendingPathComponent("agent.py"))
+                #expect(try await place.run("improve", "--resume", "last").failed(2, naming: "put the old ones back"))
             }
         }
 
@@ -178,6 +189,7 @@ extension CommandLineTests {
                 ("raise KeyError('mine')", "", "KeyError: 'mine'"), ("print('{\"correct\": true}')", "", "OPENAI_BASE_URL"),
                 ("chat(asked, logprobs=True)", "", "'logprobs' is not available"),
                 ("print('{\"correct\": 1}')", "", "must be true or false"), ("print({'correct': True})", "", "is not a verdict: "),
+                ("print('{\"correct\": true}'); print('done')", "", "'done' after its verdict"),
                 ("chat(asked); print('{\"correct\": false}')", #", "episode": ["x"]"#, "recorded episode ends wrong"),
             ])
         func broken(agent: String, episode: String, remedy: String) async throws {

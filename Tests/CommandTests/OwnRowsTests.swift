@@ -104,7 +104,7 @@ extension CommandLineTests {
                 // These refuse a task of one turn for that reason.
                 if recipe.card.interaction == .environment { return nil }
                 // Settings that the user states are not fitted to the task.
-                let stated = recipe.settingLines.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
+                let stated = recipe.settingLines.filter { !$0.value.contains(" ") }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
                 return recipe.defaultTaskNeeds.first.map { ("\(recipe.card.slug) --set \(stated)", "needs \($0.inWords)") }
             } + [
                 ("agentgym --set recipe.leastReward=0.5", TaskNeed.gradedRewards.inWords),
@@ -180,7 +180,10 @@ extension CommandLineTests {
             if words.contains("--preferences"), case .ownOrGiven(let setting)? = recipe.preferences { implied.append("\(setting)=given") }
             // The second generation is the first in which some recipes sample.
             let generations = recipe is any SeededPreferenceRecipe.Type ? "2" : "1"
-            return tokens + ["--generations", generations, "--set"] + (try smallest(of: recipe, after: implied))
+            // These are refused if they are stated for a task without turns, or for goals without recorded episodes.
+            let unused = words.contains("--env") ? "recipe.demonstrations=" : "recipe.bonusSteps="
+            return tokens + ["--generations", generations, "--set"]
+                + (try smallest(of: recipe, after: implied).filter { !$0.hasPrefix(unused) })
                 + ["evaluation.problems=10", "evaluation.samplesPerProblem=2", "evaluation.sealedProblems=4"]
         }
 

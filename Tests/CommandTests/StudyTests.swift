@@ -118,7 +118,7 @@ extension CommandLineTests {
             let card = try String(contentsOf: Program.root.appendingPathComponent("Atlas/\(slug).md"), encoding: .utf8)
             let commands = card.split(separator: "\n").filter { $0.hasPrefix("autodidact run ") }
             // What is no recipe has only its study.
-            let fewest = SystemCatalogue.system(named: slug)?.recipe == nil ? 0 : 2
+            let fewest = SystemCatalogue.system(named: slug)?.recipe == nil ? 0 : 1
             #expect(commands.count >= fewest && card.contains("\nautodidact study \(slug)"))
             // `OwnRowsTests` runs the commands for one's own rows, each on a file of its kind.
             let own = try #require(SystemCatalogue.system(named: slug)).ownUse.commands.map(\.line)

@@ -25,14 +25,14 @@ struct GoldenImprovementTests {
         return store
     }
 
-    @Test("a finished one gives its result", arguments: [1, 2])
+    @Test("a finished one gives its result", arguments: [1, 2, 3])
     func finished(format: Int) async throws {
         let store = try store(record: "finished.json", format: format)
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
         #expect(result.headline.hasPrefix("Better") && result.after.n == 16 && result.stages.map(\.recipe) == ["sft"])
     }
 
-    @Test("one that was killed in its first stage goes on to its end", arguments: [1, 2])
+    @Test("one that was killed in its first stage goes on to its end", arguments: [1, 2, 3])
     func killed(format: Int) async throws {
         let store = try store(record: "killed.json", format: format)
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment)

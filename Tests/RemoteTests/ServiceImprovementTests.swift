@@ -8,7 +8,7 @@ import TaskLibrary
 import TestSupport
 import Testing
 
-@Suite("An improvement at a training service")
+@Suite("Improvements and runs at a training service")
 struct ServiceImprovementTests {
     private static let seedling = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../Models/seedling").standardized
 
@@ -56,5 +56,42 @@ struct ServiceImprovementTests {
         #expect(result.after.accuracy.value == 1 && result.before.accuracy.value < 0.6)
         let answered = try String(contentsOf: output, encoding: .utf8).split(whereSeparator: \.isNewline).dropFirst()
         #expect(answered.count == 160 && answered.map { $0.split(separator: ",") }.allSatisfy { $0[1] == $0[2] })
+    }
+
+    @Test(
+        "recipes for agents train there in an outside environment",
+        arguments: [
+            ("spear", "steps=2 problemsPerStep=8"), ("remix", "steps=2 problemsPerStep=8 mixedSteps=2"), ("agentgym", "problems=16"),
+            ("gui-reflection", "problems=16"), ("ui-genie", "problems=8"), ("webevolver", "problems=16"), ("agent-r", "problems=8"),
+        ])
+    func agents(recipe: String, sizes: String) async throws {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try Self.writeTokenizer(to: folder)
+        let (file, game) = (folder.appendingPathComponent("goals.jsonl"), folder.appendingPathComponent("game.py"))
+        try Data((0..<100).map { "{\"seed\": \($0)}\n" }.joined().utf8).write(to: file)
+        // About half of the episodes are won, by the second action.
+        let script = """
+            import json, sys
+            for request in map(json.loads, sys.stdin):
+                if request["type"] == "describe": reply = {"repeatable": True}
+                elif request["type"] == "reset": turn, reply = 0, {"observation": str(request["row"]["seed"])}
+                elif turn == 0: turn, reply = 1, {"observation": "B"}
+                else: reply = {"correct": request["action"] < "L"}
+                print(json.dumps(reply))
+            """
+        try Data(script.utf8).write(to: game)
+        var (traits, task) = (FakeTraits.plain, TaskRequest(file.path, maximumTokens: 2))
+        (traits.looks, task.harness) = (0, Harness(environment: "python3 -S \(game.path)"))
+        let settings =
+            sizes.split(separator: " ").map { "recipe." + $0 } + ["backend.tokenizer=\(folder.path)", "generations=1"]
+            + ["evaluation.problems=8", "evaluation.sealedProblems=0", "evaluation.samplesPerProblem=1", "gate.enabled=false"]
+        let store = try RunStore(folder: folder.appendingPathComponent("store"))
+        let run = try await FakeTinkerServer(service: FakeService(traits), faults: FaultPlan()).serving { [task] url in
+            try await RunRequest(recipe: recipe, model: "tinker+\(url)/\(FakeService.baseModel)", task: task, settings: settings).run(
+                in: store)
+        }
+        #expect(run.summary.before.weightsHash != run.summary.after.weightsHash)
     }
 }

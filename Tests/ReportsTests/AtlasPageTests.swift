@@ -187,12 +187,12 @@ struct AtlasPageTests {
         }
     }
 
-    @Test("a card of an environment's recipe promises no file of questions")
+    @Test("a card of an environment's recipe asks for an environment")
     func environment() throws {
         let text = Self.record.replacing("\"slug\": \"nft\"", with: "\"slug\": \"agent-r\"")
         let record = try JSONDecoder().decode(StudyRecord.self, from: Data(text.utf8))
         let card = try AtlasCard.markdown(record, page: "ATLAS.md")
-        #expect(!card.contains("my.jsonl") && card.contains("refuses a file of questions") && card.contains("(atlas/agent-r.svg)"))
+        #expect(card.contains("--env ./env.py") && !card.contains("OwnTask") && card.contains("(atlas/agent-r.svg)"))
     }
 
     @Test("every card has its system's commands for own rows, with their needs, or the reason why there is none")

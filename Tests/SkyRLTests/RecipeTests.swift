@@ -48,8 +48,10 @@ extension SkyRLTests {
         func copying(slug: String) async throws { try await train(slug, generations: 2) }
 
         @Test(
-            "every other recipe trains there by the code that it trains by here",
-            arguments: RecipeCatalogue.all.map { $0.card.slug }.filter { !copiers.contains($0) })
+            "every other recipe that needs no tools trains there by the code that it trains by here",
+            arguments: RecipeCatalogue.all.filter { !$0.defaultTaskNeeds.contains(.tools) }.map { $0.card.slug }.filter {
+                !copiers.contains($0)
+            })
         func every(slug: String) async throws { try await train(slug, generations: 1) }
 
         private func train(_ slug: String, generations: Int) async throws {

@@ -80,7 +80,7 @@ struct InteractionFiguresTests {
     @Test("a thought costs no turn, unless it is repeated", arguments: [(1, true), (2, false)])
     func thoughts(count: Int, getsOut: Bool) async throws {
         let policy = SpellingPolicy(), environment = ThinkingEnvironment(KeydoorFamily().environment(for: Self.problem), thought: "wait")
-        var state = try InteractionState(Self.problem, environment: environment, policy: policy)
+        var state = try await InteractionState(starting: Self.problem, environment: environment, policy: policy)
         for action in Self.way.flatMap({ Array(repeating: "wait", count: count) + [$0] }) where state.outcome == nil {
             state = try await state.after(try .written(action, as: policy, isTrainable: false), stopReason: .endOfText, by: policy)
         }

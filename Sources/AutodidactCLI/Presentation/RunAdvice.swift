@@ -52,8 +52,8 @@ extension Advice {
     static func timeLimit(for manifest: RunManifest, seconds: Double) -> String? {
         guard seconds >= 3600, let file = manifest.taskFile else { return nil }
         let harness = (file.harness?.options ?? []).map { CommandPlaces.option($0.name, $0.value) }.joined()
-        return "; for a result within a time limit: 'autodidact improve \(file.path.shellWord)\(harness) --model "
-            + "\(manifest.model.shellWord) --time 20m'"
+        let model = manifest.model.shellWord
+        return "; for a result within a time limit: 'autodidact improve \(file.path.shellWord + harness) --model \(model) --time 20m'"
     }
 
     /// A base that is right so often leaves next to nothing to learn, and less to prove.

@@ -54,7 +54,7 @@ public enum ConversationError: Error, Hashable, Sendable, CustomStringConvertibl
         case .textAlone(let format):
             return
                 "the format \(format) supports only text messages; choose the model's own, \(ConversationFormat.ownTemplate), or "
-                + "for tools any other but plain."
+                + "for tools another, such as --conversation lines"
         case .noDefaultTemplate(let file, let names):
             return
                 "\(file) holds the chat templates \(names.joined(separator: ", ").shown) and none called default; choose a format by name, "

@@ -44,7 +44,8 @@ public enum AtlasCard {
 
     private static func run(_ record: StudyRecord) -> String {
         let settings = record.recipeArm?.settings ?? [:]
-        let command = "autodidact run \(record.slug) --task \(settings["task"] ?? "countdown")"
+        guard let task = record.builtInTask else { return "## Run it\n\n```sh\n\(record.command)  # repeats the study\n```" }
+        let command = "autodidact run \(record.slug) --task \(task)"
         let changed = ["generations", "levels"].compactMap { key in settings[key].map { "\(key)=\($0)" } }
         let lines = [
             (command, "with the recipe's defaults; 'plan' in place of 'run' estimates the cost"),
@@ -59,7 +60,11 @@ public enum AtlasCard {
     private static func ownUse(_ system: SystemEntry) -> String {
         let use = system.ownUse
         var sentences = use.remarks
-        if use.rows != nil { sentences.append("Rows, verifiers and an example: [OwnTask](../Examples/OwnTask/README.md).") }
+        if use.rows == .goals {
+            sentences.append("Protocols and examples: [AGENTS](../docs/AGENTS.md).")
+        } else if use.rows != nil {
+            sentences.append("Rows, verifiers and an example: [OwnTask](../Examples/OwnTask/README.md).")
+        }
         if system.recipe?.card.feedback == FeedbackSource.none {
             sentences.append("Answers are read by the gate alone; the recipe learns without them.")
         }

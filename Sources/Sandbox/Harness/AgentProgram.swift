@@ -142,7 +142,7 @@ private struct AgentEnvironment: ExternalEnvironment {
 
     /// The verdict on the last line of the agent's output, or else the verifier's on all of it.
     private func verdict(on output: String, of name: String) async -> Verdict {
-        let line = String(output.withoutOuterSpace.split(whereSeparator: \.isNewline).last ?? "")
+        let lines = output.withoutOuterSpace.split(whereSeparator: \.isNewline), line = String(lines.last ?? "")
         do {
             let verdict = try CommandAnswer(Array(line.withoutByteOrderMark.utf8), id: nil).verdict
             return verdict.reward == nil ? .unscorable(reason: "the agent \(name): \(verdict.feedback)") : verdict
@@ -156,8 +156,14 @@ private struct AgentEnvironment: ExternalEnvironment {
                 return .unscorable(reason: "the last line of the agent \(name) is not a verdict: \(error)")
             }
         }
-        let verdict = await verifier.verdict(on: output.withoutOuterSpace, for: problem)
-        guard verdict.reward == nil else { return verdict }
-        return .unscorable(reason: "the last line of the agent \(name), '\(line.shown)', is not a verdict, and \(verdict.feedback)")
+        if lines.contains(where: { $0.starts(with: "{\"correct\":") }) {
+            return .unscorable(reason: "the agent \(name) printed '\(line.shown)' after its verdict; write logs to standard error")
+        }
+        switch await verifier.verdict(on: output.withoutOuterSpace, for: problem) {
+        case .wrong(let score, let feedback): return .wrong(score: score, feedback: "output ending '\(line.shown)': \(feedback)")
+        case .unscorable(let reason):
+            return .unscorable(reason: "the last line of the agent \(name), '\(line.shown)', is not a verdict, and \(reason)")
+        case let correct: return correct
+        }
     }
 }

@@ -97,7 +97,9 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let work = journal?.answering()
         // The questions that the owner tries on the page are not those of users.
         let journal = head.isOfOwnPage && bearer.admitsOwner(head) ? nil : journal
-        let asked = try CompletionRequest(body: body, for: endpoint, solver: options.solver)
+        var parsed = try CompletionRequest(body: body, for: endpoint, solver: options.solver)
+        if options.isGreedyByDefault && !parsed.statesTemperature && parsed.samples == 1 { parsed.temperature = 0 }
+        let asked = parsed
         guard model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
         let root = entropy()
         var plan = try CompletionPlan(asked, for: engine, root: root)

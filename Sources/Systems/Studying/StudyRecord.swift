@@ -1,4 +1,5 @@
 public import Autodidact
+import TaskLibrary
 
 /// The record of a finished study, with everything needed to run it again; stored as `Atlas/SLUG.json`.
 public struct StudyRecord: Sendable, Hashable, Codable {
@@ -144,6 +145,12 @@ extension StudyRecord {
     /// The arm that is the recipe as the study has it: the one of its name, else the first that follows it.
     public var recipeArm: StudyArmRecord? {
         arms.first { $0.name == slug } ?? arms.first { $0.settings["recipe"] == slug }
+    }
+
+    /// The task of the recipe's arm; nil if only the study has it, so that no command can name it.
+    package var builtInTask: String? {
+        let task = recipeArm?.settings["task"] ?? "countdown"
+        return TaskCatalogue.families.contains { task.hasPrefix($0.card.slug) } ? task : nil
     }
 }
 

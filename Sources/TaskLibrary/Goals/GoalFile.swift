@@ -64,18 +64,22 @@ package struct GoalFile: Sendable {
             throw TaskFileError(file: name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
         }
         self.bytes = isRewritten ? Self.lines(rows) : bytes
-        // A few prompts for many rows, such as "win" with a seed, are too few to split by.
+        // A few prompts for many rows, such as "Win the game." with a seed, are too few to split by.
         let distinct = Set(prompts.compactMap(\.self)).count
         isKeyedByPrompt =
-            training?.isKeyedByPrompt ?? (fields.prompt != nil || distinct >= min(JobSplits.fewestRows, rows.count * 9 / 10 + 1))
+            training?.isKeyedByPrompt
+            ?? (fields.prompt != nil || 10 * distinct > 9 * rows.count || Set(sentences).count >= JobSplits.fewestRows)
     }
+
+    /// The prompts of several words; a number or a single word that rows share is a parameter, such as the room to reach.
+    private var sentences: [String] { prompts.compactMap(\.self).filter { $0.contains(" ") } }
 
     /// The text that identifies each row's goal.
     private var keys: [String] { zip(rows, prompts).map { (isKeyedByPrompt ? $1 : nil) ?? JSONNode.object($0.members).text } }
 
     /// The note on rows that share a prompt; nil if none do.
     package var note: String? {
-        let named = prompts.compactMap(\.self), repeated = named.count - Set(named).count
+        let named = isKeyedByPrompt ? prompts.compactMap(\.self) : sentences, repeated = named.count - Set(named).count
         guard repeated > 0 else { return nil }
         let finding = "\(counted(repeated, "row")) of \(file.name) repeat an earlier prompt"
         return isKeyedByPrompt

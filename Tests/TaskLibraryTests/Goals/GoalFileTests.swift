@@ -38,11 +38,17 @@ struct GoalFileTests {
 
     @Test("a log that repeats its questions has each once, and a test file identifies its goals in the same way")
     func log() throws {
-        let lines = (0..<300).map { "{\"id\": \($0), \"question\": \"q\($0 % 100)\"}" }, log = try file(lines.joined(separator: "\n"))
+        let lines = (0..<300).map { "{\"id\": \($0), \"question\": \"ask \($0 % 100)\"}" }, log = try file(lines.joined(separator: "\n"))
         #expect(try log.unverifiedTask().problems.count == 100 && log.covers(100) && log.note?.contains("200 rows") == true)
         let seeds = (0..<60).map { "{\"seed\": \($0), \"goal\": \"g\($0 % 20)\"}" }, training = try file(seeds.joined(separator: "\n"))
         let test = try GoalFile(Array(seeds.prefix(20).joined(separator: "\n").utf8), named: "t", fields: RowFields(), testing: training)
         #expect(try test.unverifiedTask().problems.map(\.problem.id) == training.unverifiedTask().problems.prefix(20).map(\.problem.id))
+    }
+
+    @Test("a number that rows share is not their prompt")
+    func parameter() throws {
+        let rooms = try file((0..<200).map { "{\"start\": \($0), \"goal\": \($0 % 50)}" }.joined(separator: "\n"))
+        #expect(try rooms.unverifiedTask().problems.count == 200 && rooms.note == nil)
     }
 
     @Test("a table may have any columns", arguments: ["seed\n1\n2\n", "seed,size\n1,3\n2,3\n"])
