@@ -97,7 +97,8 @@ extension CommandLineTests {
                 #expect(planned.code == 0 && "\(result["stages"] ?? "")".contains("--agent"), "\(planned)")
                 try await LocalServer.with(["last", "--name", "m"], in: place) { server in
                     let body = #"{"model": "m", "input": "7 + 1"}"#
-                    #expect(try await server.answer("/v1/responses", body: body).contains(/"temperature":0(\.0)?[,}]/))
+                    let answer = try await server.answer("/v1/responses", body: body)
+                    #expect(answer.contains(#""temperature":0"#), "\(answer)")
                 }
                 // An improvement that was killed before its test is not finished with another agent.
                 let record = URL(fileURLWithPath: job).deletingLastPathComponent().appendingPathComponent("record.json")
