@@ -54,6 +54,10 @@ struct RecipeFitTests {
             let text = "\(try #require(error))"
             #expect(text.contains("'\(card.slug)'") && text.contains("'\(task.slug)'") && !text.contains("\n"))
             #expect(fitting.allSatisfy { text.contains($0.slug) })
+            if RecipeCatalogue.all[index].defaultTaskNeeds.contains(.tools) {
+                #expect(error?.fittingTasks == [] && text.contains("--tools"))
+                return
+            }
             let tasks = Self.tasks.filter { card.misfits(with: $0).isEmpty }.map(\.slug)
             #expect(error?.fittingTasks == tasks && !tasks.isEmpty && text.hasSuffix(tasks.joined(separator: ", ")))
             return

@@ -78,7 +78,7 @@ struct ServiceImprovementTests {
                 if request["type"] == "describe": reply = {"repeatable": True}
                 elif request["type"] == "reset": turn, reply = 0, {"observation": str(request["row"]["seed"])}
                 elif turn == 0: turn, reply = 1, {"observation": "B"}
-                else: reply = {"correct": request["action"] < "L"}
+                else: reply = {"correct": sum(map(ord, request["action"])) % 2 == 0}
                 print(json.dumps(reply))
             """
         try Data(script.utf8).write(to: game)
@@ -92,6 +92,7 @@ struct ServiceImprovementTests {
             try await RunRequest(recipe: recipe, model: "tinker+\(url)/\(FakeService.baseModel)", task: task, settings: settings).run(
                 in: store)
         }
-        #expect(run.summary.before.weightsHash != run.summary.after.weightsHash)
+        let generations = try store.generations(of: run.manifest.runID)
+        #expect(run.summary.before.weightsHash != run.summary.after.weightsHash, "\(generations)")
     }
 }

@@ -15,7 +15,8 @@ struct RecipeSizing: Sendable {
     /// The keys that count steps, problems, and given answers; the last belong to the method, and never exceed their defaults.
     private static let stepKeys = keys("steps", "stageOneSteps"), givenKeys = keys("labels", "demonstrations")
     private static let problemKeys = keys(
-        "problems", "questions", "criticProblems", "labelledProblems", "probeProblems", "preferences", "given", "pairs", "beginnings")
+        "problems", "questions", "criticProblems", "labelledProblems", "probeProblems", "preferences", "given", "pairs", "beginnings",
+        "seedProblems")
     private static let sequenceKey = LineUp.recipePrefix + "sequencesPerStep", rolloutKeys = keys("problemsPerStep", "questionsPerStep")
     private static let replayKey = LineUp.recipePrefix + "replayedPerStep"
     /// The fewest problems of a generation or a rollout batch, and the fewest sequences of a generation.
