@@ -62,7 +62,9 @@ package struct Job: Sendable, Hashable {
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
         package var database: GivenFile?
 
-        /// The programs in which episodes are played; nil if responses are judged directly. A job with some has format 3.
+        /// The programs in which episodes are played; nil if responses are judged directly.
+        ///
+        /// A job with some has format 3.
         package var harness: Harness? {
             didSet { if harness != nil { autodidactJob = 3 } }
         }
