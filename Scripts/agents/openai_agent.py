@@ -4,8 +4,8 @@ import json
 import sys
 from typing import Any, Literal
 
-from openai import OpenAI
-from pydantic import BaseModel
+from openai import OpenAI  # type: ignore[import-not-found]
+from pydantic import BaseModel  # type: ignore[import-not-found]
 
 ARGUMENTS = {"type": "object", "properties": {"n": {"enum": [1, 2]}}, "required": ["n"], "additionalProperties": False}
 FUNCTION: Any = {"name": "double", "parameters": ARGUMENTS, "strict": True}
@@ -13,7 +13,7 @@ client, row = OpenAI(), json.loads(sys.stdin.readline())
 asked: list[Any] = [{"role": "user", "content": row["question"]}]
 
 
-class Choice(BaseModel):
+class Choice(BaseModel):  # type: ignore[misc]
     side: Literal["left", "right"]
 
 

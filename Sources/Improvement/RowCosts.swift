@@ -44,7 +44,8 @@ struct RowCosts: Sendable, Hashable {
         let (seconds, waiting) = (watch.seconds / Double(problems.count), (task.stopwatch.seconds - before) / Double(problems.count))
         if case let failed = episodes.filter({ $0.verdict.reward == nil }), failed.count > 1 {
             throw BadInput(
-                "\(failed.count) of \(episodes.count) trial episodes with model '\(policy.name)' got no verdict, and a run stops above 2 %: "
+                "\(failed.count) of \(episodes.count) trial episodes with model '\(policy.name)' got no verdict, "
+                    + "and a run stops above 2 %: "
                     + failed[0].verdict.feedback)
         }
         var played: [[Turn]] = []

@@ -114,7 +114,8 @@ extension CommandLineTests {
         func interface() async throws {
             let agent = """
                 assert "invalid_api_key" in post("chat/completions", key="sk-other", messages=asked)
-                events = [line[6:] for line in post("chat/completions", messages=asked, stream=True, n=2, max_tokens=3).split("\\n") if line]
+                stream = post("chat/completions", messages=asked, stream=True, n=2, max_tokens=3)
+                events = [line[6:] for line in stream.split("\\n") if line]
                 assert events[-1] == "[DONE]" and {json.loads(event)["choices"][0]["index"] for event in events[:-1]} == {0, 1}
                 first = json.loads(post("responses", input="a", max_output_tokens=3, reasoning={"effort": "high"}))
                 second = json.loads(post("responses", input="b", max_output_tokens=3, previous_response_id=first["id"]))
@@ -133,7 +134,8 @@ extension CommandLineTests {
         @Test("episodes that hold a lock during their calls take turns")
         func lock() async throws {
             let agent =
-                "import fcntl\nfcntl.flock(held := open('lock', 'w'), fcntl.LOCK_EX)\nchat(asked, max_tokens=1)\nprint('{\"correct\": true}')"
+                "import fcntl\nfcntl.flock(held := open('lock', 'w'), fcntl.LOCK_EX)\n"
+                + "chat(asked, max_tokens=1)\nprint('{\"correct\": true}')"
             try await with(agent) { place in
                 let outcome = try await Program.run(Self.evaluation + ["--problems", "3"], in: place.folder)
                 #expect(outcome.code == 0 && outcome.output.contains("0 unscorable") && outcome.output.contains("100.0"), "\(outcome)")

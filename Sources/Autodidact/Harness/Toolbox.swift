@@ -29,7 +29,8 @@ public struct ToolDefinition: Sendable, Hashable {
     public var json: String {
         AskedConversation.toolDefinition(
             ofFunction:
-                "{\"name\": \(JSONNode.string(name).text), \"description\": \(JSONNode.string(summary).text), \"parameters\": \(parameters)}"
+                "{\"name\": \(JSONNode.string(name).text), \"description\": \(JSONNode.string(summary).text), "
+                + "\"parameters\": \(parameters)}"
         )
     }
 }

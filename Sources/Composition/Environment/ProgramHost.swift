@@ -100,7 +100,7 @@ package final class ProgramHost: ProgramRunner {
     /// Registers the programs of a harness, which `prepare` starts.
     func willStart(_ program: any HarnessProgram) { state.withLock { $0.harnesses.append(program) } }
 
-    /// Starts the program runner and harnesses, connects to judges, and checks that the user's verifier of `task` answers, as far as each is needed.
+    /// Starts the program runner and harnesses, connects to judges, and tries the user's verifier of `task`, as far as each is needed.
     ///
     /// It may be called again for a later run: the runner is started once, and each judge is connected once.
     ///
