@@ -121,13 +121,15 @@ extension CommandLineTests {
                 second = json.loads(post("responses", input="b", max_output_tokens=3, previous_response_id=first["id"]))
                 assert second["usage"]["input_tokens"] > first["usage"]["total_tokens"]
                 form = {"type": "json_schema", "json_schema": {"name": "a", "schema": {"enum": ["17"]}}}
-                print(json.dumps({"correct": json.loads(chat(asked, response_format=form)["content"]) == "17"}))
+                formatted = chat(asked, response_format=form)
+                chat(asked + [formatted, {"role": "user", "content": "why"}], max_tokens=1)
+                print(json.dumps({"correct": json.loads(formatted["content"]) == "17"}))
                 """
             try await with(agent) { place in
                 let outcome = try await Program.run(Self.evaluation + ["--problems", "2", "--json"], in: place.folder)
                 let result = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
                 #expect((result["meanAtK"] as? [String: Any])?["value"] as? Double == 1, "\(outcome)")
-                #expect(outcome.errors.contains("4 episodes made 20 model calls; sampled tokens were put back in 4 of 16"), "\(outcome)")
+                #expect(outcome.errors.contains("4 episodes made 24 model calls; sampled tokens were put back in 8 of 20"), "\(outcome)")
             }
         }
 

@@ -19,10 +19,12 @@ struct CallHistory: Sendable {
     private var answered: [Answered] = []
 
     /// Records a reply; one that ended at a stop string is left out, because the agent never saw its last tokens.
-    mutating func add(_ reply: Action, to conversation: AskedConversation, tokens: [TokenID], step: Int) {
-        guard reply.stopReason != .stopString else { return }
+    mutating func add(_ reply: Action, to call: ModelCall, tokens: [TokenID], step: Int) {
+        // A completed grammar has the same stop reason, and nothing is cut from its text.
+        guard reply.stopReason != .stopString || call.stopStrings.isEmpty else { return }
         answered.append(
-            Answered(conversation: conversation, reply: reply.text, tokens: tokens, isClosed: reply.stopReason == .endOfText, step: step))
+            Answered(
+                conversation: call.conversation, reply: reply.text, tokens: tokens, isClosed: reply.stopReason == .endOfText, step: step))
     }
 
     /// The environment's turn that asks a conversation after `steps` turns of the policy.

@@ -155,7 +155,7 @@ public struct InteractionState: Sendable {
         precondition(outcome == nil, "the episode is over")
         var next = self
         let action = action(of: turn, stopReason: stopReason, by: policy)
-        if let pendingCall { next.history.add(action, to: pendingCall.conversation, tokens: tokens + turn.tokens, step: steps.count) }
+        if let pendingCall { next.history.add(action, to: pendingCall, tokens: tokens + turn.tokens, step: steps.count) }
         var (turn, reply) = (turn.saying(action.text), Self.noReply)
         next.pendingCall = nil
         do {
