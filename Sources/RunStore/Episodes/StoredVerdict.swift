@@ -87,7 +87,7 @@ struct TurnDetails: Codable {
     private let texts: [Int: String]?
     private let calls: [Int: RecordedCall]?
 
-    /// Those of an episode; nil if no turn has any.
+    /// The verdicts, texts and calls of an episode's turns; nil if no turn has any.
     init?(_ turns: [Turn]) {
         func byTurn<Value>(_ detail: (Turn) -> Value?) -> [Int: Value]? {
             let pairs = turns.enumerated().compactMap { index, turn in detail(turn).map { (index, $0) } }

@@ -19,11 +19,10 @@ package struct GoalFile: Sendable {
 
     private let file: RowFile
     private let fields: RowFields
-    private var rows: [(number: Int, members: [String: JSONNode])] = []
-    /// The prompt of each row; nil if it has none.
-    private var prompts: [String?] = []
+    /// The rows in their order; `prompt` is nil if a row has none.
+    private var rows: [(number: Int, members: [String: JSONNode], prompt: String?, goal: Goal)] = []
     /// Whether a goal is identified by its prompt, so that rows with the same prompt count once; otherwise by its whole row.
-    package private(set) var isKeyedByPrompt = false
+    private var isKeyedByPrompt = false
 
     /// The field of a recorded episode.
     private static let episodeField = "episode"
@@ -53,9 +52,9 @@ package struct GoalFile: Sendable {
                 // Several objects on one line have one number.
                 let number = max(row.number, (rows.last?.number ?? 0) + 1)
                 isRewritten = isRewritten || episode != nil || number != row.number
-                prompts.append(try Self.prompt(in: members, fields: fields))
-                rows.append((number, members))
-                goals[number] = Goal(row: JSONNode.object(members).text, episode: episode?.isEmpty == true ? nil : episode)
+                let goal = Goal(row: JSONNode.object(members).text, episode: episode?.isEmpty == true ? nil : episode)
+                rows.append((number, members, try Self.prompt(in: members, fields: fields), goal))
+                goals[number] = goal
             } catch {
                 faults.append(error.placed(in: row, unit: file.unit))
             }
@@ -63,23 +62,25 @@ package struct GoalFile: Sendable {
         if let first = faults.min(by: { $0.line < $1.line }) {
             throw TaskFileError(file: name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
         }
-        self.bytes = isRewritten ? Self.lines(rows) : bytes
+        self.bytes = isRewritten ? Self.lines(rows.map { ($0.number, $0.goal.row) }) : bytes
         // A few prompts for many rows, such as "Win the game." with a seed, are too few to split by.
-        let distinct = Set(prompts.compactMap(\.self)).count
+        let distinct = Set(prompts).count
         isKeyedByPrompt =
             training?.isKeyedByPrompt
             ?? (fields.prompt != nil || 10 * distinct > 9 * rows.count || Set(sentences).count >= JobSplits.fewestRows)
     }
 
+    private var prompts: [String] { rows.compactMap(\.prompt) }
+
     /// The prompts of several words; a number or a single word that rows share is a parameter, such as the room to reach.
-    private var sentences: [String] { prompts.compactMap(\.self).filter { $0.contains(" ") } }
+    private var sentences: [String] { prompts.filter { $0.contains(" ") } }
 
     /// The text that identifies each row's goal.
-    private var keys: [String] { zip(rows, prompts).map { (isKeyedByPrompt ? $1 : nil) ?? JSONNode.object($0.members).text } }
+    private var keys: [String] { rows.map { (isKeyedByPrompt ? $0.prompt : nil) ?? $0.goal.row } }
 
     /// The note on rows that share a prompt; nil if none do.
     package var note: String? {
-        let named = isKeyedByPrompt ? prompts.compactMap(\.self) : sentences, repeated = named.count - Set(named).count
+        let named = isKeyedByPrompt ? prompts : sentences, repeated = named.count - Set(named).count
         guard repeated > 0 else { return nil }
         let finding = "\(counted(repeated, "row")) of \(file.name) repeat an earlier prompt"
         return isKeyedByPrompt
@@ -99,7 +100,6 @@ package struct GoalFile: Sendable {
 
     /// The task of the rows if the harness gives all verdicts.
     ///
-
     /// - Parameter reason: Why no verifier was inferred, for the message if a verdict is missing.
     package func unverifiedTask(named name: String? = nil, because reason: String? = nil) throws(TaskFileError) -> JSONLTask {
         // An environment may have levels of its own kind, such as 0 or "hard".
@@ -108,7 +108,7 @@ package struct GoalFile: Sendable {
         let plain = zip(rows, keys).map { row, key in
             var members: [String: JSONNode] = ["prompt": .string(key)]
             if hasLevels { members[RowFields.defaultLevel] = try? TaskRow.value(at: level, in: row.members, option: "") }
-            return (row.number, members)
+            return (row.number, JSONNode.object(members).text)
         }
         return try JSONLTask(
             Self.lines(plain), file: file.name, name: name, fields: RowFields(level: fields.level.map { _ in RowFields.defaultLevel }),
@@ -151,10 +151,10 @@ package struct GoalFile: Sendable {
     }
 
     /// JSON lines, in which each row stands on the line of its number.
-    private static func lines(_ rows: [(number: Int, members: [String: JSONNode])]) -> [UInt8] {
+    private static func lines(_ rows: [(number: Int, json: String)]) -> [UInt8] {
         var (bytes, line) = ([UInt8](), 1)
-        for (number, members) in rows {
-            bytes += (String(repeating: "\n", count: number - line) + JSONNode.object(members).text).utf8
+        for (number, json) in rows {
+            bytes += (String(repeating: "\n", count: number - line) + json).utf8
             line = number
         }
         return bytes + [UInt8(ascii: "\n")]
