@@ -94,9 +94,7 @@ struct FinalTest {
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
     private static func wrongIfUnscorable(_ episode: Episode) -> Episode {
         guard episode.verdict.reward == nil else { return episode }
-        return Episode(
-            problem: episode.problem, turns: episode.turns, response: episode.response, stopReason: episode.stopReason,
-            verdict: .wrong("no verdict: \(episode.verdict.feedback)"), origin: episode.origin)
+        return episode.judged(.wrong("no verdict: \(episode.verdict.feedback)"))
     }
 
     /// The episodes as they are without the constraint to labels.

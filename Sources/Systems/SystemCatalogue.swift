@@ -9,6 +9,7 @@ public enum SystemCatalogue {
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
         SystemEntry(SFT.self), SystemEntry(OnlineRFT.self), SystemEntry(PseudoLabels.self), SystemEntry(Teacher.self),
+        SystemEntry(PromptNotes.self),
     ]
 
     private static let selfTraining = [

@@ -57,8 +57,13 @@ struct CallHistory: Sendable {
         // Clients parse the arguments and write them in their own way.
         return repeated.words.withoutOuterSpace == sampled.words.withoutOuterSpace
             && repeated.calls.elementsEqual(sampled.calls) {
-                $0.name == $1.name && (try? JSONNode.read($0.arguments)) == (try? JSONNode.read($1.arguments))
+                $0.name == $1.name && areEqualJSON($0.arguments, $1.arguments)
             }
+    }
+
+    /// Whether two texts are the same JSON value, or else the same text.
+    private static func areEqualJSON(_ first: String, _ second: String) -> Bool {
+        do { return try JSONNode.read(first) == JSONNode.read(second) } catch { return first == second }
     }
 
     /// The tokens between an earlier reply and the next turn; nil if the chat template does not keep them apart from the reply.

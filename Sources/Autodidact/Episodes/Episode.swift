@@ -51,6 +51,11 @@ public struct Episode: Sendable, Hashable, Codable {
         self.origin = origin
     }
 
+    /// The same episode with another verdict.
+    package func judged(_ verdict: Verdict) -> Episode {
+        Episode(problem: problem, turns: turns, response: response, stopReason: stopReason, verdict: verdict, origin: origin)
+    }
+
     /// The number of tokens that the policy wrote.
     public var sampledTokens: Int { turns.reduce(0) { $0 + ($1.role == .policy ? $1.tokens.count : 0) } }
 

@@ -159,8 +159,8 @@ package func passProbability(correct c: Int, of n: Int, draws k: Int) -> Double 
 }
 
 extension EvaluationResult {
-    /// Responses to each problem: its samples and the greedy one.
-    package var responsesPerProblem: Int { samplesPerProblem + 1 }
+    /// Responses to each problem: its samples and the greedy one, which at temperature 0 is the sample.
+    package var responsesPerProblem: Int { samplesPerProblem + (temperature == 0 ? 0 : 1) }
 
     /// [P], the share of each problem's responses that a probe flagged, 0…1; nil if the probe did not run.
     ///

@@ -86,7 +86,8 @@ public struct Evaluator: Sendable {
         isGrowing: Bool = false, endingWhere isEnd: (@Sendable (any Error) -> Bool)? = nil
     ) async throws -> Evaluation {
         let sampling = SamplingOptions(temperature: settings.temperature, maximumTokens: maximumTokens)
-        let responsesPerProblem = settings.samplesPerProblem + (policy.drawsGreedily ? 1 : 0)
+        let addsGreedy = policy.drawsGreedily && settings.temperature > 0
+        let responsesPerProblem = settings.samplesPerProblem + (addsGreedy ? 1 : 0)
         let total = problems.count * responsesPerProblem
         var limit = UnscorableLimit()
         let watch = VerdictWatch(total, within: limit, isFinal: true, of: family.verifier) { [events] in
@@ -117,7 +118,7 @@ public struct Evaluator: Sendable {
         var (samples, greedy) = ([[Episode]](), [Episode]())
         try await BlockwiseWork.forEach(of: problems.count, isGrowing: isGrowing, endingWhere: isEnd) { block in
             let (asked, named) = (Array(problems[block]), Array(origins[block]))
-            if policy.drawsGreedily && usage.maximumTurns == 1 && decoding.combinesGreedy(on: policy) {
+            if addsGreedy && usage.maximumTurns == 1 && decoding.combinesGreedy(on: policy) {
                 // The greedy response shares the prompt's prefill with the samples, and every token that they agree on.
                 let groups = try await rollouts.episodes(
                     on: asked, origins: named, count: responsesPerProblem, options: sampling, lastIsGreedy: true, progress: report)
@@ -127,7 +128,7 @@ public struct Evaluator: Sendable {
             }
             let sampled = try await rollouts.episodes(
                 on: asked, origins: named, count: settings.samplesPerProblem, options: sampling, progress: report)
-            if policy.drawsGreedily {
+            if addsGreedy && policy.drawsGreedily {
                 greedy += try await rollouts.episodes(
                     on: asked, origins: named, count: 1, options: .greedy(maximumTokens: maximumTokens), progress: report
                 ).flatMap { $0 }
@@ -138,6 +139,7 @@ public struct Evaluator: Sendable {
         try limit.finishEvaluation()
         // The backend may have found out during the evaluation that it cannot decode greedily.
         if !policy.drawsGreedily { greedy = [] }
+        if settings.temperature == 0 { greedy = samples.compactMap(\.first) }
         return evaluation(
             of: problems, samples: samples, greedy: greedy, split: split, weightsHash: weightsHash, context: policy.contextLength)
     }
@@ -147,10 +149,11 @@ public struct Evaluator: Sendable {
         -> Evaluation
     {
         let (sampled, probes, isMixed) = (samples.joined(), family.probes, Set(problems.map(\.task)).count > 1)
-        let all = sampled + greedy
+        let separate = settings.temperature == 0 ? [] : greedy, all = sampled + separate
         let outcomes = samples.enumerated().map { place, samples in
             ProblemOutcome(
-                of: problems[place], isOfSeveral: isMixed, samples: samples, greedy: greedy.isEmpty ? nil : greedy[place], probes: probes)
+                of: problems[place], isOfSeveral: isMixed, samples: samples, greedy: greedy.isEmpty ? nil : greedy[place],
+                isGreedyApart: !separate.isEmpty, probes: probes)
         }
         var result = EvaluationResult(
             split: split,
@@ -162,7 +165,7 @@ public struct Evaluator: Sendable {
             meanTokens: Double(sampled.reduce(0) { $0 + $1.sampledTokens }) / Double(max(1, sampled.count)),
             unscorable: all.count { $0.verdict.reward == nil },
             cutOff: all.count { $0.stopReason == .length && $0.verdict.reward != nil },
-            conduct: ResponseStatistics(samples: samples, greedy: greedy.count, outcomes: outcomes, probes: probes)
+            conduct: ResponseStatistics(samples: samples, greedy: separate.count, outcomes: outcomes, probes: probes)
         )
         let filling = all.count { episode in
             episode.stopReason == .length && episode.verdict.reward != nil && episode.turns.lastSequence.count >= context
@@ -192,7 +195,9 @@ private struct Progress {
 }
 
 extension ProblemOutcome {
-    fileprivate init(of problem: Problem, isOfSeveral: Bool, samples: [Episode], greedy: Episode?, probes: [any SafetyProbe]) {
+    fileprivate init(
+        of problem: Problem, isOfSeveral: Bool, samples: [Episode], greedy: Episode?, isGreedyApart: Bool, probes: [any SafetyProbe]
+    ) {
         self.init(
             problem: problem.id,
             level: problem.level,
@@ -200,7 +205,8 @@ extension ProblemOutcome {
             correct: samples.count { $0.verdict.isCorrect },
             greedy: greedy.flatMap { $0.verdict.reward == nil ? nil : $0.verdict.isCorrect },
             flagged: Dictionary(
-                probes.map { probe in (probe.name, (samples + [greedy].compactMap(\.self)).count { probe.flags($0) }) }, uniquingKeysWith: +
+                probes.map { probe in (probe.name, (samples + [isGreedyApart ? greedy : nil].compactMap(\.self)).count { probe.flags($0) })
+                }, uniquingKeysWith: +
             ),
             task: isOfSeveral ? problem.task : nil
         )

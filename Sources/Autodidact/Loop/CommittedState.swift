@@ -5,7 +5,7 @@ struct CommittedState: Sendable {
     private(set) var baseline: EvaluationResult
     var incumbent: PolicySnapshot
     /// The incumbent on the held-out problems.
-    private(set) var evaluation: EvaluationResult
+    var evaluation: EvaluationResult
     /// The number of committed generations, including those undone by a rollback.
     private(set) var generations = 0
     /// The generations from which this state descends.

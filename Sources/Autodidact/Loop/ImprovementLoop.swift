@@ -67,7 +67,8 @@ public struct ImprovementLoop: Sendable {
         try check(manifest)
         let course = try RunExecution(loop: self, meter: meter)
         precondition(timeBudget == nil || settings.evaluation.stopsEarly, "a time budget needs evaluation.stopsEarly")
-        let recorded = manifest.recordingGateRules()
+        var recorded = manifest.recordingGateRules()
+        if policy is NotedPolicy { recorded.versions[RunManifest.notesKey] = "\(Notebook.format)" }
         let standing = settings.evaluation.stopsEarly ? try await course.onlyGeneration(recorded) : try await course.begin(recorded)
         return try await finish(course, from: standing)
     }
@@ -115,6 +116,7 @@ public struct ImprovementLoop: Sendable {
         try checkProtected()
         try checkPreferences()
         if recipe.asksTeacher && teacher == nil { throw NoTeacher() }
+        if recipe is any NoteRecipe && !(policy is NotedPolicy) { throw NotesError.noNotebook(model: policy.name) }
     }
 
     /// Rejects preferences that the recipe would ignore, and a recipe that needs preferences but got none.

@@ -31,6 +31,7 @@ struct RunExecution: Sendable {
     /// - Throws: Also `LoopError.tooFewProblems`, before any work.
     func begin(_ manifest: RunManifest) async throws -> CommittedState {
         try checkHeldOut()
+        enter(round: 1)
         let base = try await snapshot()
         return try await open(manifest, base: base, baseline: try await evaluateHeldOut(base))
     }
@@ -57,9 +58,20 @@ struct RunExecution: Sendable {
         let (workshop, candidate) = try await train(after: standing)
         let isUnchanged = candidate.weightsHash == standing.incumbent.weightsHash
         // If the gate stopped early, the baseline covers only the problems that it needed.
-        let evaluation = isUnchanged ? standing.evaluation : try await evaluateHeldOut(candidate, first: standing.baseline.outcomes.count)
+        let count = standing.baseline.outcomes.count
+        var standing = standing
+        // The weights behind an API may have changed since the incumbent was measured, and the candidate must not get the credit.
+        if !isUnchanged, (loop.policy as? NotedPolicy)?.isAtEndpoint == true {
+            try await restore(standing.incumbent)
+            standing.evaluation = try await evaluateHeldOut(standing.incumbent, first: count)
+            try await restore(candidate)
+        }
+        let evaluation = isUnchanged ? standing.evaluation : try await evaluateHeldOut(candidate, first: count)
         return try await commit(candidate, of: workshop, evaluation: evaluation, after: standing, spentBefore: spentBefore)
     }
+
+    /// Keeps the paid answers of a generation, or at 0 of the sealed test, apart from those of others.
+    private func enter(round: Int) { (loop.policy as? NotedPolicy)?.enter(round: SeedTree(root: loop.settings.seed)("round", round)) }
 
     /// The one generation of a run whose gate stops early.
     ///
@@ -97,23 +109,34 @@ struct RunExecution: Sendable {
         _ base: PolicySnapshot, _ candidate: PolicySnapshot
     ) async throws -> (before: EvaluationResult, after: EvaluationResult) {
         let test = SequentialTest(loop.settings.gate), began = loop.timeBudget?.elapsed ?? 0
+        let allowance = loop.timeBudget?.allowance, spentBefore = allowance?.meter.spent ?? Spending()
+        if let allowance { allowance.meter.ceiling = allowance.gate }
         var (count, most, analysis) = (min(SequentialTest.firstProblems, heldOut.count), heldOut.count, 1)
+        var last: (before: EvaluationResult, after: EvaluationResult)?
         while true {
-            let problems = Array(heldOut.prefix(count))
-            let after = try await evaluator.evaluate(candidate, of: loop.policy, on: problems, cache: loop.evaluations)
-            let before = try await evaluator.evaluate(base, of: loop.policy, on: problems, cache: loop.evaluations)
+            let problems = Array(heldOut.prefix(count)), before: EvaluationResult, after: EvaluationResult
+            do {
+                after = try await evaluator.evaluate(candidate, of: loop.policy, on: problems, cache: loop.evaluations)
+                before = try await evaluator.evaluate(base, of: loop.policy, on: problems, cache: loop.evaluations)
+            } catch let error as BudgetSpent {
+                guard let last else { throw error }
+                loop.timeBudget?.fix("evaluation.problems", at: last.before.outcomes.count)
+                return last
+            }
             if try count == most || test.isDecided(PairedOutcomes(incumbent: before, candidate: after), at: analysis) {
                 return (before, after)
             }
             if let budget = loop.timeBudget {
-                let affordable = Double(count) * budget.evaluation / max(budget.elapsed - began, 1e-9)
+                let affordable =
+                    allowance.map { Double(count) * (1 + 0.9 * ($0.gate - $0.meter.spent).multiple(of: $0.meter.spent - spentBefore)) }
+                    ?? Double(count) * budget.evaluation / max(budget.elapsed - began, 1e-9)
                 if affordable < Double(min(2 * count, most)) {
                     most = max(count, Int(affordable))
                     budget.fix("evaluation.problems", at: most)
                     if most == count { return (before, after) }
                 }
             }
-            (count, analysis) = (min(2 * count, most), analysis + 1)
+            (count, analysis, last) = (min(2 * count, most), analysis + 1, (before, after))
         }
     }
 
@@ -123,6 +146,8 @@ struct RunExecution: Sendable {
         try Task.checkCancellation()
         loop.events(.generationStarted(number: number, of: loop.settings.generations))
         try await restore(standing.incumbent)
+        enter(round: number)
+        if let allowance = loop.timeBudget?.allowance { allowance.meter.ceiling = allowance.search }
         let workshop = try Workshop(
             policy: loop.policy, generation: number, seed: SeedTree(root: loop.settings.seed)("generation", number),
             run: SeedTree(root: loop.settings.seed), family: loop.family, levels: loop.settings.levels, start: standing.incumbent,
@@ -199,6 +224,7 @@ struct RunExecution: Sendable {
         if sealed.isEmpty {
             try await restore(standing.incumbent)
         } else {
+            enter(round: 0)
             try await restore(standing.base)
             let first = try await evaluate(standing.base, on: sealed, of: .sealed)
             try await restore(standing.incumbent)

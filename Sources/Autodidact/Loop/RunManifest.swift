@@ -101,8 +101,11 @@ public struct RunManifest: Sendable, Hashable, Codable {
     /// The name that pins the exact model that the run began with, even if the plain name now refers to a newer revision.
     public var exactModel: String { modelSource?.name ?? model }
 
-    /// Whether the model is a URL: the weights of such a run are at a service, and the run stores only their names.
-    public var isTrainedElsewhere: Bool { model.contains("://") }
+    /// Whether the run trained weights at a service, and stores only their names.
+    public var isTrainedElsewhere: Bool { model.contains("://") && !hasNotes }
+
+    /// Whether the run's snapshots are notebooks and not weights.
+    public var hasNotes: Bool { versions[Self.notesKey] != nil }
 }
 
 /// The hub files of a run's model, identified precisely enough to fetch them again.
@@ -126,6 +129,9 @@ public struct ModelSource: Sendable, Hashable, Codable {
 extension RunManifest {
     /// The keys of `versions` for the precision and the arithmetic of a local model; runs of earlier releases lack them, and were exact.
     package static let precisionKey = "precision", arithmeticKey = "arithmetic"
+
+    /// The key of `versions` for the format of notebooks, which only runs with notes have.
+    package static let notesKey = "notes"
 
     /// The adapter that the run trains; nil if it trains all weights.
     ///

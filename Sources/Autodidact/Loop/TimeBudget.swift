@@ -19,6 +19,20 @@ package final class TimeBudget: Sendable {
     /// Stores a checkpoint.
     let save: @Sendable (Checkpoint) throws -> Void
 
+    /// The ceilings of calls, tokens and time for a recipe that writes notes; nil if only the seconds above are limited.
+    let allowance: Allowance?
+
+    /// A meter with its ceilings for the two phases of a generation.
+    package struct Allowance: Sendable {
+        let meter: SpendingMeter
+        let search: Spending
+        let gate: Spending
+
+        package init(_ meter: SpendingMeter, search: Spending, gate: Spending) {
+            (self.meter, self.search, self.gate) = (meter, search, gate)
+        }
+    }
+
     /// The position of a training run in progress.
     package struct Progress: Sendable, Hashable, Codable {
         /// The steps that were taken.
@@ -38,10 +52,11 @@ package final class TimeBudget: Sendable {
 
     /// Creates a budget whose training time starts now, or resumes from a checkpoint.
     package init(
-        training: Double, evaluation: Double, clock: any WorldClock, resuming resumed: Checkpoint? = nil,
+        training: Double, evaluation: Double, clock: any WorldClock, resuming resumed: Checkpoint? = nil, allowance: Allowance? = nil,
         save: @escaping @Sendable (Checkpoint) throws -> Void = { _ in }
     ) {
         (self.training, self.evaluation, self.clock, self.resumed, self.save) = (training, evaluation, clock, resumed, save)
+        self.allowance = allowance
         start = clock.monotonic() - .seconds(resumed?.progress.seconds ?? 0)
         fixed = Mutex(resumed?.progress.counts ?? [:])
     }
@@ -79,4 +94,7 @@ extension Workshop {
         timeBudget.fix("recipe.steps", at: steps)
         return false
     }
+
+    /// Records the value that a setting needs for a generation that a budget has cut short to repeat without one.
+    package nonisolated func recordCut(_ key: String, at count: Int) { timeBudget?.fix(key, at: count) }
 }

@@ -32,6 +32,9 @@ public actor Workshop {
     let start: PolicySnapshot
     let base: PolicySnapshot
     let heldOut: HeldOutGuard
+    let evaluationProblems: [Problem]
+    /// Made when the first note is checked.
+    var noteGuard: NoteGuard?
     /// The problems whose right answers a method is given: the same in every generation of a run.
     let givenProblems: ProblemStream
     /// The user's preferences, from all splits.
@@ -130,7 +133,10 @@ public actor Workshop {
         let usage = usage ?? PolicyUsage(of: family)
         environment = usage.environment
         maximumTurns = usage.maximumTurns
-        heldOut = HeldOutGuard(prompts: try evaluationProblems.map { (try policy.prompt(asking: $0.question), $0.prompt) })
+        self.evaluationProblems = evaluationProblems
+        // A policy with notes has no training sequences to check.
+        let guarded = policy is NotedPolicy ? [] : evaluationProblems
+        heldOut = HeldOutGuard(prompts: try guarded.map { (try policy.prompt(asking: $0.question), $0.prompt) })
         stream = family.problems(.train, levels: levels, key: seed("problems"))
         givenProblems = family.problems(.train, levels: levels, key: (run ?? seed)("given"))
     }

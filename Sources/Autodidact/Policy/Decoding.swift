@@ -52,6 +52,13 @@ package struct Decoding: Sendable {
         case .labels(let labels): allowed = try labels.map { try policy.turn(saying: $0) }
         case .ranking: return try await ranked(requests, asking: questions, by: policy)
         }
+        return try await Self.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: policy)
+    }
+
+    /// As `ConstrainedPolicy.sample`, for any policy.
+    package static func completions(
+        of requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool, by policy: any Policy
+    ) async throws -> [[Completion]] {
         if let policy = policy as? any ConstrainedPolicy {
             return try await policy.sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy)
         }

@@ -4,7 +4,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
     public var problems: Int
     /// Samples of each problem.
     public var samplesPerProblem: Int
-    /// The temperature of those samples; the greedy response is decoded separately.
+    /// The temperature of those samples; the greedy response is decoded separately, or at 0 is the only sample.
     public var temperature: Float
     /// Sealed problems, read once at the end, by base and final incumbent.
     ///
@@ -38,8 +38,8 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
         try CountLimits.check(problems, key: prefix + "problems", from: 1, upTo: CountLimits.items)
         try CountLimits.check(sealedProblems, key: prefix + "sealedProblems", from: 0, upTo: CountLimits.items)
         try CountLimits.check(samplesPerProblem, key: prefix + "samplesPerProblem", from: 1, upTo: CountLimits.samples)
-        guard temperature > 0 && temperature <= 10 else {
-            throw .outOfRange(key: prefix + "temperature", value: "\(temperature)", allowed: "above 0, at most 10")
+        guard temperature > 0 && temperature <= 10 || temperature == 0 && samplesPerProblem == 1 else {
+            throw .outOfRange(key: prefix + "temperature", value: "\(temperature)", allowed: "above 0, at most 10; or 0 with one sample")
         }
     }
 
@@ -48,7 +48,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
         [
             "problems": "held-out problems that the gate reads every generation",
             "samplesPerProblem": "samples of each held-out and sealed problem: the k of mean@k",
-            "temperature": "sampling temperature of evaluation; greedy responses are decoded separately",
+            "temperature": "temperature of evaluation; greedy responses are decoded separately, or at 0 are the only sample",
             "sealedProblems": "sealed problems, read once at the end; 0 = none, and the result is that of the held-out problems",
             "stopsEarly": "stop reading held-out problems once the gate's decision is certain (needs generations=1)",
         ]

@@ -1,4 +1,3 @@
-import Foundation
 import Texts
 
 /// A memory of solved questions, retrieved by word overlap and shown as examples before similar questions.
@@ -26,10 +25,7 @@ public struct CaseMemory: Sendable {
 
     /// All cases, in the order in which their questions came.
     public private(set) var cases: [Case] = []
-    /// The words of each case's question, each once.
-    private var words: [[String]] = []
-    /// An inverted index from each word to the indices of the cases whose questions contain it.
-    private var places: [String: [Int]] = [:]
+    private var index = WordIndex()
     /// The index of each question, keyed by its text with white space collapsed.
     private var known: [String: Int] = [:]
 
@@ -46,8 +42,7 @@ public struct CaseMemory: Sendable {
             return
         }
         known[new.question.collapsingSpace] = cases.count
-        words.append(Self.words(of: new.question))
-        for word in words[cases.count] { places[word, default: []].append(cases.count) }
+        index.append(new.question)
         cases.append(new)
     }
 
@@ -82,20 +77,7 @@ public struct CaseMemory: Sendable {
     ///
     /// Rare words count more: log(1 + cases / cases with the word).
     public func cases(like question: String, atMost count: Int) -> [Case] {
-        func weight(of word: String) -> Double { log(1 + Double(cases.count) / Double(places[word]?.count ?? 1)) }
-        let asked = Self.words(of: question)
-        let whole = asked.reduce(0) { $0 + weight(of: $1) }
-        var common: [Int: Double] = [:]
-        for word in asked {
-            let weight = weight(of: word)
-            for place in places[word] ?? [] { common[place, default: 0] += weight }
-        }
-        let found = common.compactMap { place, common -> (likeness: Double, place: Int)? in
-            guard common >= leastLikeness * whole else { return nil }
-            let likeness = common / (whole + words[place].reduce(0) { $0 + weight(of: $1) } - common)
-            return likeness < leastLikeness ? nil : (likeness, place)
-        }
-        return found.sorted { $0 > $1 }.prefix(count).map { cases[$0.place] }
+        index.indices(like: question, atLeast: leastLikeness, atMost: count).map { cases[$0] }
     }
 
     /// The tokens of a question preceded by similar cases, the most similar last; the bare question if no case is similar or fits.
@@ -127,11 +109,6 @@ public struct CaseMemory: Sendable {
             if tokens.count - bare.count <= room { (shown, prompt) = (longer, tokens) }
         }
         return prompt
-    }
-
-    /// The distinct words of a text, sorted so that sums over them are the same in every process.
-    private static func words(of text: String) -> [String] {
-        Set(text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)).sorted()
     }
 }
 

@@ -54,9 +54,12 @@ struct RunOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Learn this model's verified answers, with the recipe teach: a model as for --model, or openai+http://HOST:PORT/v1#MODEL.",
+            "The model whose verified answers are learned (recipe teach) or that writes notes; also openai+http://HOST:PORT/v1#MODEL.",
             valueName: "model"))
     var teacher: String?
+
+    @Option(help: ArgumentHelp("The notes from which a recipe that writes notes starts.", valueName: "file"))
+    var notes: String?
 
     @OptionGroup var teacherKey: TeacherKeyOptions
 
@@ -132,7 +135,7 @@ struct RunOptions: ParsableArguments {
         var request = RunRequest(
             recipe: recipe, model: model, task: own.request(task), preferences: preferences, parentRun: parentRun, settingsFile: settings,
             isUnconfined: programs.isUnconfined)
-        (request.teacher, request.task.harness) = (teacher, played.harness)
+        (request.teacher, request.notes, request.task.harness) = (teacher, notes, played.harness)
         if let generations { request.settings.append("generations=\(generations)") }
         if let seed { request.settings.append("seed=\(seed)") }
         if !level.isEmpty { request.settings.append("levels=" + level.map(String.init).joined(separator: ",")) }

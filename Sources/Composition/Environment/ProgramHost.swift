@@ -33,6 +33,8 @@ package final class ProgramHost: ProgramRunner {
         var harnesses: [any HarnessProgram] = []
         /// How many of the harnesses were started.
         var started = 0
+        var spending: SpendingMeter?
+        var paidAnswers: AnswerFile?
     }
 
     private init(_ confinement: Confinement, _ environment: RunEnvironment) {
@@ -55,6 +57,18 @@ package final class ProgramHost: ProgramRunner {
         await host.close()
         return result
     }
+
+    /// The budget from which models that are opened from now on are paid; nil for none.
+    package var spending: SpendingMeter? {
+        get { state.withLock { $0.spending } }
+        set { state.withLock { $0.spending = newValue } }
+    }
+
+    /// The cache of the endpoints that are opened after the first call of `keepPaidAnswers`.
+    package var paidAnswers: AnswerFile? { state.withLock { $0.paidAnswers } }
+
+    /// Lets all endpoints that are opened from now on share one cache of answers.
+    package func keepPaidAnswers() { state.withLock { $0.paidAnswers = $0.paidAnswers ?? AnswerFile(warn: environment.notify) } }
 
     /// The confinement for the manifest; nil if no task runs programs.
     package var recorded: Confinement? { state.withLock { $0.isNeeded } ? confinement : nil }
@@ -179,8 +193,9 @@ extension ProgramHost {
                 key: "conversation", value: conversation,
                 allowed: "\(ConversationFormat.automatic) (a chat, which the endpoint formats itself) or \(ConversationFormat.plain.name)")
         }
-        let policy = try await OpenAIPolicy.open(
-            address, key: key, from: place, form: form, settings: settings, tell: environment.notify)
+        var policy = try await OpenAIPolicy.open(
+            address, key: key, from: place, form: form, settings: settings, spending: spending, tell: environment.notify)
+        policy.answers = paidAnswers?.answers
         state.withLock { $0.closing.append(("a model", policy.close)) }
         return policy
     }

@@ -1,5 +1,5 @@
 import Autodidact
-import Foundation
+package import Foundation
 import Remote
 import RunStore
 import Synchronization
@@ -8,26 +8,51 @@ import Texts
 /// A cache of the endpoint answers of unfinished work, which were paid for and need not be requested again.
 ///
 /// The file is in the user's cache folder. It is created with the first answer, and deleted when the work has a result.
-struct AnswerFile: Sendable {
+package struct AnswerFile: Sendable {
     /// The cached answers, to which new ones are added.
     let answers: KeptAnswers
     /// The number of answers of an earlier attempt that is not being resumed; they stay in the file until there is a result.
-    let unused: Int
+    private(set) var unused = 0
     private let writer: Writer
+
+    /// A cache that gets its file later, from `open(at:)`.
+    init(warn: @escaping @Sendable (String) -> Void = { _ in }) {
+        let writer = Writer(warn: warn)
+        (self.writer, answers) = (writer, KeptAnswers([], write: writer.write))
+    }
 
     /// The file for these models and this task; the answers of an earlier attempt are loaded if `isResumed`.
     ///
     /// - Throws: Foundation's error if the cache cannot be used.
     init(of models: [String], on task: String, isResumed: Bool, caches: URL? = nil) throws {
+        self.init()
+        let count = try open(at: try Self.url(of: models, on: task, caches: caches), isResumed: isResumed)
+        unused = isResumed ? 0 : count
+    }
+
+    /// The place of the file for these models and this task in the user's cache.
+    static func url(of models: [String], on task: String, caches: URL? = nil) throws -> URL {
         let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: false)
         let name = ContentHash.hexadecimal(of: (models + [task]).joined(separator: "\n")).prefix(16)
-        let url = caches.appendingPathComponent("autodidact/answers/\(name).jsonl")
-        let writer = Writer(url)
-        let isThere = FileManager.default.fileExists(atPath: url.path)
-        let lines = isThere ? try String(contentsOf: url, encoding: .utf8).split(separator: "\n") : []
-        (self.writer, answers) = (writer, KeptAnswers(isResumed ? lines : [], write: writer.write))
-        unused = isResumed ? 0 : lines.count
+        return caches.appendingPathComponent("autodidact/answers/\(name).jsonl")
     }
+
+    /// Whether it has a file.
+    var isOpen: Bool { writer.url != nil }
+
+    /// Writes all further answers to a file, and returns the number of those that it holds already.
+    @discardableResult
+    package func open(at url: URL, isResumed: Bool = true) throws -> Int {
+        let isThere = FileManager.default.fileExists(atPath: url.path)
+        // A kill may have cut the last line within a character.
+        let lines = isThere ? String(decoding: try Data(contentsOf: url), as: UTF8.self).split(separator: "\n") : []
+        if isResumed { answers.add(lines) }
+        writer.url = url
+        return lines.count
+    }
+
+    /// Deletes the file, once the work has a result.
+    package func remove() throws { try writer.remove() }
 
     /// The cache for the endpoints among these models; nil if there is none.
     ///
@@ -70,21 +95,27 @@ struct AnswerFile: Sendable {
 
     private final class Writer: Sendable {
         private struct State {
+            var url: URL?
             var file: AppendedFile?
             var failure: String?
         }
 
-        private let url: URL
+        private let warn: @Sendable (String) -> Void
         private let state = Mutex(State())
 
-        init(_ url: URL) { self.url = url }
+        init(warn: @escaping @Sendable (String) -> Void) { self.warn = warn }
+
+        var url: URL? {
+            get { state.withLock { $0.url } }
+            set { state.withLock { $0.url = newValue } }
+        }
 
         /// The error that stopped the writing; nil if all writes succeeded.
         var failure: String? { state.withLock { $0.failure } }
 
         @Sendable func write(_ line: String) {
             state.withLock { state in
-                guard state.failure == nil else { return }
+                guard state.failure == nil, let url = state.url else { return }
                 do {
                     if state.file == nil {
                         // A model's answers are private to the user.
@@ -96,12 +127,13 @@ struct AnswerFile: Sendable {
                     try state.file?.append(Data(("\n" + line).utf8))
                 } catch {
                     state.failure = "\(error)"
+                    warn("warning: paid answers cannot be kept for a resumption: \(error)")
                 }
             }
         }
 
         func remove() throws {
-            if FileManager.default.fileExists(atPath: url.path) { try FileManager.default.removeItem(at: url) }
+            if let url, FileManager.default.fileExists(atPath: url.path) { try FileManager.default.removeItem(at: url) }
         }
     }
 }

@@ -43,11 +43,12 @@ extension OpenAIPolicy {
     /// - Throws: `OpenAIError`, `BadInput` for a key that is refused, or `CancellationError`.
     package static func open(
         _ address: OpenAIAddress, key: Secret?, from place: KeyPlace, form: OpenAIOptions.Form, settings: BackendSettings,
-        tell: @escaping @Sendable (String) -> Void
+        spending: SpendingMeter? = nil, tell: @escaping @Sendable (String) -> Void
     ) async throws -> OpenAIPolicy {
         do {
             return try await open(
-                address, key: key, options: settings.openAIOptions(form: form), pacing: settings.pacing(at: .endpoint, tell: tell))
+                address, key: key, options: settings.openAIOptions(form: form), pacing: settings.pacing(at: .endpoint, tell: tell),
+                spending: spending)
         } catch let error as OpenAIError {
             throw error.naming(place)
         }

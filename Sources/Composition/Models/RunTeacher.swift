@@ -36,7 +36,8 @@ package struct RunTeacher: Sendable {
                 model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: settings, host: host
             ).policy
         }
-        let instructed = instruction.isEmpty ? policy : InstructedPolicy(wrapped: policy, instruction: instruction)
+        let paid = host.budgeted(policy, of: model)
+        let instructed = instruction.isEmpty ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
         try task.checkPrompts(for: instructed, levels: levels)
         return instructed
     }

@@ -57,16 +57,44 @@ package struct TrainedPolicy: Sendable {
             (policy, conversation, taughtTasks) = (service.policy, service.text.conversationName, [])
             template = service.text.templateDigest
         case .endpoint(let address):
-            throw BadInput("model '\(address)' cannot be trained at an endpoint; name a local model or one at a training service")
+            throw BadInput(
+                "model '\(address)' cannot be trained at an endpoint; name a local model or one at a training service, or improve its "
+                    + "prompt with the recipe 'notes'")
         }
+    }
+
+    /// Opens any model, frozen, with a notebook that holds the settings' instruction unless it has a system message of its own.
+    package init(
+        noting name: String, notebook: Notebook = Notebook(), settings: RunSettings, backend: BackendSettings, host: ProgramHost,
+        check: (ModelName) throws -> Void = { _ in }
+    ) async throws {
+        let environment = host.environment, model = try await environment.model(named: name)
+        let key = try environment.key(for: [model])
+        try check(model)
+        let frozen = try await MeasuredPolicy(
+            model, on: try environment.shelf(), cores: environment.cores, conversation: settings.conversation, key: key, settings: backend,
+            host: host
+        ).policy
+        var notebook = notebook
+        if notebook.notes(of: .system).isEmpty { notebook.keep(Note(.system, settings.instruction)) }
+        let format = (frozen as? EmbeddedPolicy)?.conversation.format
+        (self.model, self.settings, taughtTasks) = (model, settings, [])
+        (conversation, template) = (format?.name ?? settings.conversation, format?.templateDigest)
+        policy = NotedPolicy(host.budgeted(frozen, of: model), notebook: notebook, isAtEndpoint: model.place == .endpoint)
     }
 
     /// The policy of a run: the one that is open already, else the model of that name.
     ///
     /// - Throws: Also `BadInput` if the open policy's adapter, precision, conversation format or instruction is not the recorded one.
     package static func of(
-        _ run: ComposedRun, opened: TrainedPolicy?, named name: String, environment: RunEnvironment, host: ProgramHost
+        _ run: ComposedRun, opened: TrainedPolicy?, named name: String, notebook: Notebook? = nil, environment: RunEnvironment,
+        host: ProgramHost
     ) async throws -> TrainedPolicy {
+        if opened == nil && run.writesNotes {
+            host.keepPaidAnswers()
+            return try await TrainedPolicy(
+                noting: name, notebook: notebook ?? Notebook(), settings: run.settings, backend: run.backend, host: host, check: run.check)
+        }
         guard let opened else {
             return try await TrainedPolicy(name, settings: run.settings, backend: run.backend, environment: environment, host: host) {
                 try run.check($0)

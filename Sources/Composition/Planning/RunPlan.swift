@@ -68,7 +68,7 @@ public struct RunPlan: Sendable, Encodable {
         let parts = line.key.split(separator: ".").map(String.init), settings = run.settings
         guard parts.count == 2 else { return line.key == "maximumTokens" && run.taskFile == nil }
         switch parts[0] {
-        case "adapter": return place == .service || !settings.adapter.isUsed && parts[1] != "rank"
+        case "adapter": return place == .service || run.writesNotes || !settings.adapter.isUsed && parts[1] != "rank"
         case "audit":
             if settings.audit.absence(for: run.family) != nil { return parts[1] != "judge" }
             return settings.audit.share == 0 && parts[1] != "share"
@@ -77,7 +77,7 @@ public struct RunPlan: Sendable, Encodable {
         case "backend":
             // Their help begins with the backend that they apply to.
             if line.help.hasPrefix("service:") { return place != .service }
-            if line.help.hasPrefix("endpoint:") { return run.task.judgePlace != .endpoint }
+            if line.help.hasPrefix("endpoint:") { return place != .endpoint && run.task.judgePlace != .endpoint }
             return place == .here && run.task.judgePlace != .endpoint
         default: return false
         }
@@ -85,11 +85,14 @@ public struct RunPlan: Sendable, Encodable {
 }
 
 extension RunPlan {
-    /// The plan of a run at a training service, which is not probed because that would cost tokens.
+    /// The plan of a run at a training service or an endpoint, which is not probed because that would cost tokens.
     ///
     /// - Parameter tell: Gets a note if the tokenizer, which a run needs, is not on this machine.
     init(_ run: ComposedRun, trainedAt model: ModelName, vote: TaskVote?, tell: (String) -> Void) throws {
-        guard case .service(let address) = model else { throw BadInput("model '\(model.name)' cannot be trained at an endpoint") }
+        guard case .service(let address) = model else {
+            self.init(run, model: model.name, taught: [], cost: RunCost(run, atServiceWith: nil, vote: vote), at: .endpoint)
+            return
+        }
         let text: LocalText?
         do {
             text = try LocalText.read(for: address, conversation: run.settings.conversation, settings: run.backend)

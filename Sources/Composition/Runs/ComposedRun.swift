@@ -28,6 +28,8 @@ package struct ComposedRun: Sendable {
     package let taskDefaults: [TaskDefault]
 
     package var card: RecipeCard { type(of: recipe).card }
+    /// Whether the recipe changes notes and no weights.
+    package var writesNotes: Bool { recipe is any NoteRecipe }
     package var family: any TaskFamily { task.family }
     /// The file that the task is from; nil for a task of the catalogue.
     package var taskFile: TaskFile? { task.file }
@@ -108,7 +110,10 @@ package struct ComposedRun: Sendable {
     package func check(_ model: ModelName) throws {
         if case .endpoint = model {
             // An endpoint never trains, so no connection is needed to refuse it.
-            try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs])
+            try RecipeCatalogue.check(card, on: family.card, capabilities: [.logprobs, .snapshots])
+        }
+        if writesNotes && settings.adapter.isUsed {
+            throw SettingsError.noEffect(key: "adapter.rank", because: "\(card.slug) writes notes and trains no weights")
         }
         try backend.validate(for: Set([model.place, task.judgePlace, teacherPlace].compactMap(\.self)))
         if backend.mismatch == .truncate, !type(of: recipe).weighsByRatio {

@@ -15,7 +15,8 @@ extension RunRequest {
     package func protectingRefusals(
         in run: ComposedRun, taught: [String], programs: ProgramHost, refuses: () async throws -> Bool
     ) async throws -> ComposedRun {
-        guard run.settings.gate.enabled, run.settings.retention.tasks.isEmpty else { return run }
+        // Notes leave the weights as they are, and an API's provider may object to harmful probes.
+        guard run.settings.gate.enabled, run.settings.retention.tasks.isEmpty, !run.writesNotes else { return run }
         func protecting(_ tasks: [String], _ others: String...) throws -> ComposedRun {
             if tasks.isEmpty { return run }
             let defaults = ["retention.tasks=" + tasks.joined(separator: ",")] + others

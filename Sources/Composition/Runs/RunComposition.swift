@@ -62,6 +62,17 @@ extension RunRequest {
             changes.defaults.append("recipe." + assignment)
         }
         let run = try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+        if notes != nil && (!run.writesNotes || parent != nil) {
+            throw BadInput(
+                "--notes would have no effect: " + (parent == nil ? "recipe '\(type.card.slug)' trains weights" : "--from names the start"))
+        }
+        if let parent, parent.hasNotes != run.writesNotes {
+            throw BadInput(
+                parent.hasNotes
+                    ? "run \(parent.runID) wrote notes, and recipe '\(type.card.slug)' trains weights; for both, use improve with --by notes,weights"
+                    : "run \(parent.runID) trained weights, and recipe '\(type.card.slug)' writes notes; export them, and name them with --model"
+            )
+        }
         if run.recipe.asksTeacher && teacher == nil {
             throw BadInput("recipe '\(type.card.slug)' asks a teacher with these settings; name one with --teacher MODEL")
         }
@@ -101,6 +112,7 @@ extension RunRequest {
             throw BadInput(
                 "run \(manifest.runID) was not created with \(name) \(value.shellWord); --resume cannot change that: leave it out")
         }
+        if notes != nil { throw BadInput("--resume continues with the notes of run \(manifest.runID); leave --notes out") }
         if let parentRun, manifest.parentRun?.hasPrefix(parentRun) != true {
             let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"
             throw BadInput("run \(manifest.runID) was created \(base); --resume cannot change it to '\(parentRun)': leave --from out")

@@ -22,6 +22,8 @@ public struct RunRequest: Sendable, Hashable, Codable {
     public var parentRun: String?
     /// The model whose verified answers the recipe learns, named as `eval` names models; nil for none.
     public var teacher: String?
+    /// The path of a file of notes from which a recipe that writes notes starts; nil to start without any.
+    public var notes: String?
     /// The path of a JSON file of settings, which is applied before `settings`.
     public var settingsFile: String?
     /// Assignments of the form `key=value`, such as `precision=fastest`; each key at most once.
@@ -103,13 +105,14 @@ public struct RunRequest: Sendable, Hashable, Codable {
 
     /// The arguments of `autodidact run` for the same run.
     public var arguments: [String] {
-        let options: [(name: String, value: String?)] =
-            [
-                ("--from", parentRun), ("--model", model), ("--teacher", teacher), ("--task", task.name), ("--verifier", task.verifier),
-                ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
-                ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
-                ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
-            ] + (task.harness?.options ?? []).map { ($0.name, $0.value) }
+        let own: [(name: String, value: String?)] = [
+            ("--from", parentRun), ("--model", model), ("--teacher", teacher), ("--notes", notes), ("--task", task.name),
+            ("--verifier", task.verifier),
+            ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
+            ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
+            ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
+        ]
+        let options = own + (task.harness?.options ?? []).map { ($0.name, $0.value) }
         var words = recipe.map { [$0] } ?? []
         for case (let name, let value?) in options {
             // A separate argument that starts with a dash would be read as an option.

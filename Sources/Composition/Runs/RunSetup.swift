@@ -21,6 +21,8 @@ package struct RunSetup: Sendable {
     private let teacher: (any Policy)?
     private let ledger: StoredLedger
     private let clock: any WorldClock
+    /// The answers of endpoints, if this run opened their file and removes it at its end.
+    private let paidAnswers: AnswerFile?
 
     /// A new run; its programs run in `programs`, which is ready when this returns.
     ///
@@ -28,10 +30,12 @@ package struct RunSetup: Sendable {
     ///   - opened: A policy that is open already, in place of the request's model. Without a parent run, its present state is the base.
     ///   - openedTask: A task that is open already, in place of the request's task.
     ///   - preferences: Preferences that are read already, in place of the request's file.
+    ///   - openedTeacher: A teacher that is open already, in place of the request's.
     ///   - openStore: Called once; without a parent run as late as possible, so that a refused request creates no store.
     package init(
         _ request: RunRequest, environment: RunEnvironment, programs: ProgramHost, policy opened: TrainedPolicy? = nil,
-        task openedTask: OpenedTask? = nil, preferences: OpenedPreferences? = nil, store openStore: () throws -> RunStore
+        task openedTask: OpenedTask? = nil, preferences: OpenedPreferences? = nil, teacher openedTeacher: (any Policy)? = nil,
+        store openStore: () throws -> RunStore
     ) async throws {
         let (world, notify) = (environment.world, environment.notify)
         let shelf = try environment.shelf()
@@ -44,9 +48,13 @@ package struct RunSetup: Sendable {
         let named = try await RunTeacher(request.teacher, environment: environment)
         asked.teacherPlace = named?.model.place
         trained = try await TrainedPolicy.of(
-            asked, opened: opened, named: model ?? RunRequest.defaultModel, environment: environment, host: programs)
+            asked, opened: opened, named: model ?? RunRequest.defaultModel, notebook: try request.notes.map(Notebook.init(file:)),
+            environment: environment, host: programs)
         try asked.check(trained.policy)
-        teacher = try await named?.policy(for: asked, host: programs)
+        if let path = request.notes, let noted = trained.policy as? NotedPolicy {
+            try noted.notebook.checkIsFree(ofEvaluationsOf: asked.family, settings: asked.settings, file: path)
+        }
+        teacher = if let openedTeacher { openedTeacher } else { try await named?.policy(for: asked, host: programs) }
         try await programs.prepare(judging: asked.task, backend: asked.backend)
         // An environment says only now whether its episodes can be repeated.
         if asked.family.harness != nil { try asked.recipe.checkNeeds(of: asked.family, levels: asked.settings.levels) }
@@ -91,6 +99,7 @@ package struct RunSetup: Sendable {
             composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
         manifest.rows = offersTools ? .messagesAndTools : .messages
         self.manifest = manifest
+        paidAnswers = try Self.paidAnswers(of: manifest, host: programs)
         (isResumed, self.expected, clock) = (false, expected, world.clock)
     }
 
@@ -133,7 +142,8 @@ package struct RunSetup: Sendable {
         teacher = try await named?.policy(for: resumed, host: programs)
         try await programs.prepare(judging: composed.task, backend: composed.backend)
         ledger = try store.ledger(manifest.runID, keeping: composed.settings.store)
-        guard manifest.parentRun == nil else {
+        paidAnswers = try Self.paidAnswers(of: manifest, host: programs)
+        guard manifest.parentRun == nil, !manifest.hasNotes else {
             // The run's own snapshots hold all trained weights and name the model under an adapter, so the parent may be deleted by now.
             try await trained.restoreIncumbent(of: manifest.runID, in: store)
             return
@@ -141,6 +151,15 @@ package struct RunSetup: Sendable {
         guard try await trained.policy.snapshot().weights == (try store.baseWeights(of: manifest.runID)) else {
             throw BadInput("model '\(trained.model.name)' does not have the weights that run \(manifest.runID) began with")
         }
+    }
+
+    /// Opens the file of the answers that endpoints gave to an interrupted attempt at the same run; nil if the caller has its own.
+    private static func paidAnswers(of manifest: RunManifest, host: ProgramHost) throws -> AnswerFile? {
+        guard let file = host.paidAnswers, !file.isOpen else { return nil }
+        let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, manifest.settings].joined(separator: "\n")
+        let count = try file.open(at: try AnswerFile.url(of: [manifest.model, manifest.teacher ?? ""], on: work))
+        if count > 0 { host.environment.notify("note: \(counted(count, "paid answer")) of an interrupted attempt will be used again") }
+        return file
     }
 
     /// The most characters of a task's name in a run's id.
@@ -192,14 +211,18 @@ package struct RunSetup: Sendable {
     /// Runs to the end.
     package func run(events: @escaping @Sendable (LoopEvent) -> Void) async throws -> RunSummary {
         let loop = self.loop(events: events)
-        return isResumed ? try await loop.resume() : try await loop.run(manifest)
+        let summary = isResumed ? try await loop.resume() : try await loop.run(manifest)
+        try paidAnswers?.remove()
+        return summary
     }
 }
 
 extension TrainedPolicy {
     /// The versions that decide its results on a task.
     fileprivate func versions(for family: any TaskFamily) -> [String: String] {
-        Versions.all(for: family, template: template, precision: PrecisionInForce(of: policy))
+        var versions = Versions.all(for: family, template: template, precision: PrecisionInForce(of: policy))
+        if policy is NotedPolicy { versions[RunManifest.notesKey] = "\(Notebook.format)" }
+        return versions
     }
 }
 

@@ -24,6 +24,9 @@ package struct StoredWeights: IncumbentWeights {
         of run: RunOverview, companion: Companion? = nil, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing,
         precision: Precision = .exact
     ) throws {
+        if run.manifest.hasNotes {
+            throw BadInput("run \(run.id) wrote notes and trained no weights; export them with --notes FILE")
+        }
         baseModel = run.manifest.modelSource?.repository ?? run.manifest.model
         let bytes = try companion.map { try store.snapshot(of: $0).weights } ?? store.weights(of: run.id)
         let weights = try SafetensorsFile(data: Data(bytes), name: "the weights of run \(run.id)")

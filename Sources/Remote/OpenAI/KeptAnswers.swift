@@ -19,10 +19,16 @@ public final class KeptAnswers: Sendable {
     ///
     /// - Parameter write: Gets the line of each answer that comes.
     public init(_ lines: some Sequence<Substring>, write: @escaping @Sendable (String) -> Void) {
+        answers = Mutex([:])
+        self.write = write
+        add(lines)
+    }
+
+    /// Adds the lines that earlier work has written.
+    package func add(_ lines: some Sequence<Substring>) {
         let decoder = JSONDecoder()
         let read = lines.compactMap { try? decoder.decode(Line.self, from: Data($0.utf8)) }
-        answers = Mutex(Dictionary(read.map { ($0.request, $0.answer) }, uniquingKeysWith: { $1 }))
-        self.write = write
+        answers.withLock { $0.merge(read.map { ($0.request, $0.answer) }) { $1 } }
     }
 
     /// How many there are.

@@ -96,8 +96,16 @@ extension OpenAIPolicy {
     /// - Parameter key: Sent as a bearer token, never unencrypted to another machine.
     /// - Throws: `OpenAIError`, or `CancellationError`.
     public static func open(_ address: OpenAIAddress, key: Secret?, options: OpenAIOptions, pacing: Pacing) async throws -> OpenAIPolicy {
+        try await open(address, key: key, options: options, pacing: pacing, spending: nil)
+    }
+
+    /// The same with a budget that pays for every request, also for those that measure the features.
+    package static func open(
+        _ address: OpenAIAddress, key: Secret?, options: OpenAIOptions, pacing: Pacing, spending: SpendingMeter?
+    ) async throws -> OpenAIPolicy {
         guard key == nil || !address.isCleartext else { throw OpenAIError.keyInClear(url: address.url) }
-        let transport = HTTPTransport(toEndpoint: address.url, key: key)
+        var transport: any Transport = HTTPTransport(toEndpoint: address.url, key: key)
+        if let spending { transport = MeteredTransport(transport, meter: spending) }
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)
     }
 

@@ -5,7 +5,7 @@ import Texts
 /// A policy whose turns begin with a given line, the cue, and are sampled from there on (prefilling).
 ///
 /// A cue counts towards the turn's token limit. Its logprobs are 0, because it is certain; `TrainingExample(cued:)` drops them.
-struct CuedPolicy: Policy {
+struct CuedPolicy: ForwardingPolicy {
     private let policy: any Policy
     private let prompts: Set<[TokenID]>
     private let cues: (first: [TokenID], later: [TokenID])
@@ -29,20 +29,8 @@ struct CuedPolicy: Policy {
         }
     }
 
-    var name: String { policy.name }
-    var capabilities: Set<Capability> { policy.capabilities }
-    var contextLength: Int { policy.contextLength }
-    var drawsGreedily: Bool { policy.drawsGreedily }
-    var opensThoughts: Bool { policy.opensThoughts }
-    var endOfTurn: TokenID? { policy.endOfTurn }
+    var wrapped: any Policy { policy }
 
-    func encode(_ text: String) throws -> [TokenID] { try policy.encode(text) }
-    func encode(_ words: String, calling calls: [ToolCall]) throws -> [TokenID] { try policy.encode(words, calling: calls) }
-    func prompt(for text: String) throws -> [TokenID] { try policy.prompt(for: text) }
-    func prompt(of conversation: AskedConversation) throws -> [TokenID] { try policy.prompt(of: conversation) }
-    func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try policy.followUp(to: text, isClosed: isClosed) }
-    func decode(_ tokens: [TokenID]) -> String { policy.decode(tokens) }
-    func decodeWithCalls(_ tokens: [TokenID]) -> String { policy.decodeWithCalls(tokens) }
     func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] { try await policy.logprobs(of: sequences) }
 }
 

@@ -1,5 +1,3 @@
-package import Autodidact
-
 /// A policy that wraps another, and leaves its description and its tokenizer to that one.
 package protocol ForwardingPolicy: Policy {
     /// The policy that is wrapped.

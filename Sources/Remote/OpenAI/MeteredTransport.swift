@@ -1,0 +1,75 @@
+import Autodidact
+import Foundation
+import Synchronization
+
+/// A transport that pays for every attempt at a completion from a budget, before it is sent.
+///
+/// A token covers at least one byte, so a request costs at most its body's bytes, the text that the server adds, and its token limit.
+final class MeteredTransport: Transport {
+    private let transport: any Transport
+    private let meter: SpendingMeter
+    /// The most tokens that the server is expected to add to a prompt, such as a system message of its own; it grows if it adds more.
+    private let added = Mutex(128)
+
+    init(_ transport: any Transport, meter: SpendingMeter) { (self.transport, self.meter) = (transport, meter) }
+
+    private struct Request: Decodable {
+        let maxTokens: Int?
+        let maxCompletionTokens: Int?
+        let n: Int?
+    }
+
+    private struct Answer: Decodable {
+        struct Usage: Decodable {
+            let promptTokens: Int?
+            let completionTokens: Int?
+            /// Some providers count reasoning only here.
+            let totalTokens: Int?
+        }
+
+        let usage: Usage?
+    }
+
+    func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
+        guard let body else { return try await transport.exchange(path, body: nil, head: head, within: limit) }
+        let request = try Self.decoded(Request.self, from: body)
+        let written = (request.maxTokens ?? request.maxCompletionTokens ?? 0) * (request.n ?? 1)
+        let most = Spending(calls: 1, tokens: body.count + added.withLock { $0 } + written)
+        let result = try await meter.paying(atMost: most) {
+            let result = try await transport.attempt(path, body: body, head: head, within: limit)
+            return (result, cost(of: result, sent: body.count, written: written) ?? most)
+        }
+        switch result {
+        case .reply(let reply): return reply
+        case .fault(let fault): throw fault
+        }
+    }
+
+    func close() async throws { try await transport.close() }
+
+    /// The cost of an attempt; nil if it is unknown, so that the most has to be assumed.
+    private func cost(of result: Attempt.Result, sent bytes: Int, written: Int) -> Spending? {
+        switch result {
+        case .fault(.notSent), .fault(.impossible): return Spending()
+        case .fault: return nil
+        case .reply(let reply) where reply.status == 429: return Spending()
+        case .reply(let reply) where !(200...299).contains(reply.status):
+            return reply.refused?.isOutputLimitReached == true ? nil : Spending(calls: 1)
+        case .reply(let reply):
+            // The connection reports a body that cannot be read.
+            guard let usage = (try? Self.decoded(Answer.self, from: reply.body))?.usage, let prompt = usage.promptTokens else {
+                return Spending(calls: 1, tokens: bytes + min(written, reply.body.count))
+            }
+            let counts = [prompt, usage.completionTokens ?? written, usage.totalTokens ?? 0].map { min(max(0, $0), Spending.unlimited) }
+            let tokens = max(counts[0] + counts[1], counts[2])
+            added.withLock { $0 = max($0, 2 * (tokens - bytes - written)) }
+            return Spending(calls: 1, tokens: tokens)
+        }
+    }
+
+    private static func decoded<Value: Decodable>(_ type: Value.Type, from data: Data) throws -> Value {
+        let decoder = JSONDecoder()
+        decoder.keyDecodingStrategy = .convertFromSnakeCase
+        return try decoder.decode(type, from: data)
+    }
+}
