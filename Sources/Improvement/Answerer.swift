@@ -30,7 +30,7 @@ struct Answerer {
         let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
         self.policy = policy
         isFlat = source.isFlat
-        let space: ResponseSpace
+        let space: ResponseSpace, isAtEndpoint = (policy as? NotedPolicy)?.isAtEndpoint == true
         if let record = source.record, record.result?.weightsHash == source.run.weightsHash, solver == nil {
             (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
             let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
@@ -49,7 +49,7 @@ struct Answerer {
             let answers = GreedyAnswers(family: task.family, policy: policy)
             // A solver's answers cost several responses each.
             let count = opened?.plan.attempts ?? 1 > 1 ? Self.calibrationProblems / 2 : Self.calibrationProblems
-            let heldOut = space == .ranking ? [] : try answers.problems(.heldOut, atMost: count)
+            let heldOut = space == .ranking || isAtEndpoint && opened == nil ? [] : try answers.problems(.heldOut, atMost: count)
             promptEnding = !heldOut.isEmpty && heldOut.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
             if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
             if let opened {
@@ -64,10 +64,13 @@ struct Answerer {
         }
         // A model that learned preferences writes freely.
         decoding = Decoding(space == .ranking ? .open : space)
-        if calibration == nil { notify("note: confidence stays empty, because this run's task has no right answers to calibrate it on") }
+        if calibration == nil {
+            let reason = isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : "this run's task has no right answers to calibrate it on"
+            notify("note: confidence stays empty, because \(reason)")
+        }
     }
 
-    /// The response to each prompt; nil for a prompt that is absent, or leaves no room for a response.
+    /// The response to each prompt; nil for a prompt that is absent, leaves no room for a response, or is refused.
     func answers(to prompts: [AskedConversation?]) async throws -> [(text: String, confidence: Double?)?] {
         // Equal prompts are answered once.
         var (places, questions, tokens_N) = ([AskedConversation: Int](), [Question](), [[TokenID]]())
@@ -82,19 +85,19 @@ struct Answerer {
             tokens_N.append(tokens)
         }
         let (options, key) = (SamplingOptions.greedy(maximumTokens: maximumTokens), SeedTree(root: 0))
-        let answers: [(text: String, confidence: Double?)]
+        let answers: [(text: String, confidence: Double?)?]
         if let (solver, family) = solving {
             var means = solver.plan.means(policy, options: options, key: key) { family.answer(in: $0, to: $1) }
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
-                (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
+                solution.completion.missing != nil ? nil : (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
             }
         } else {
             let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }
             answers = zip(questions, try await decoding.completions(of: requests, asking: [], options: options, by: policy)).map {
-                (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
+                $1[0].missing != nil ? nil : (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
             }
         }
-        return prompts.map { prompt in prompt.flatMap { places[$0] }.map { (answers[$0].text.withoutOuterSpace, answers[$0].confidence) } }
+        return prompts.map { prompt in prompt.flatMap { places[$0] }.flatMap { answers[$0] }.map { ($0.text.withoutOuterSpace, $0.confidence) } }
     }
 }

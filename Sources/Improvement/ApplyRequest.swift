@@ -32,6 +32,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var uses8BitWeights = false
     /// The way of answering; nil for the most probable response.
     public var solver: SolverRequest?
+    /// The path of a file of notes, such as an edited export, in place of those of a run that wrote notes.
+    public var notes: String?
 
     /// A request.
     public init(run: String, file: String, output: String, promptField: String? = nil) {
@@ -48,6 +50,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         precision = try container.decodeIfPresent(Precision.self, forKey: .precision)
         uses8BitWeights = try container.decodeIfPresent(Bool.self, forKey: .uses8BitWeights) ?? false
         solver = try container.decodeIfPresent(SolverRequest.self, forKey: .solver)
+        notes = try container.decodeIfPresent(String.self, forKey: .notes)
     }
 
     /// The outcome of `apply`.
@@ -60,7 +63,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         public let rows: Int
         /// The rows that an interrupted call had answered before.
         public let resumed: Int
-        /// The rows without a response, because their prompt is empty or too long for the model.
+        /// The rows without a response, because their prompt is empty, too long for the model, or refused by its endpoint.
         public let unanswered: Int
         /// The precision at which the model answered; nil at a service.
         public let precision: Precision?
@@ -100,6 +103,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             // Exact answers add nothing, so that the partial output of an earlier release is resumed.
             if let computed, computed != .exact { key += " \(computed)" }
             if let identity = answerer.solverIdentity { key += " \(identity)" }
+            if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
+            try host.paidAnswers?.open(at: try AnswerFile.url(of: [source.run.manifest.model], on: key + destination.path))
             var partial = try PartialOutput(
                 destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
             let (resumed, work) = (
@@ -118,6 +123,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
                 work.advance(by: rows.count)
             }
             try partial.complete()
+            try host.paidAnswers?.remove()
             return Summary(
                 runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
                 precision: computed?.precision, arithmetic: computed?.arithmetic, solver: resolved?.card.slug)
@@ -128,6 +134,16 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     private func policy(of run: RunOverview, in store: RunStore, host: ProgramHost) async throws -> any Policy {
         let (manifest, environment) = (run.manifest, host.environment), settings = try ResolvedSettings(of: manifest)
         let precision = precision ?? Precision(testedIn: manifest)
+        if notes != nil && !manifest.hasNotes { throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights") }
+        if manifest.hasNotes {
+            if uses8BitWeights || precision != .exact { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
+            let notebook = try notes.map(Notebook.init(file:)) ?? store.notebook(of: run.id)
+            if try notebook != store.notebook(of: run.id) { environment.notify("note: these notes differ from those that were tested") }
+            host.keepPaidAnswers()
+            return try await TrainedPolicy(
+                noting: manifest.exactModel, notebook: notebook, settings: settings.run, backend: settings.backend, host: host
+            ).policy
+        }
         if manifest.isTrainedElsewhere {
             try precision.checkIsExact(forRemote: manifest.model)
             if uses8BitWeights { throw BadInput("--weights is for local models, and '\(manifest.model)' is remote; leave it out") }

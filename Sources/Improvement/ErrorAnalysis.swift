@@ -50,8 +50,8 @@ struct ErrorAnalysis {
         if job.job.header.harness != nil { return "one episode for each, decoded greedily" }
         return switch job.responseSpace {
         case .ranking: "right if the model finds the chosen response more likely, per token, than the rejected one"
-        case .labels: "greedy answers, held to the set of labels"
-        case .open: "greedy answers, judged by verifier \(kind.verifier)"
+        case .labels where !measured.isAtEndpoint: "greedy answers, held to the set of labels"
+        case .labels, .open: "greedy answers, judged by verifier \(kind.verifier)"
         }
     }
 
@@ -63,7 +63,7 @@ struct ErrorAnalysis {
 
     /// Rows that the model has not trained on, and answers differently with a probability of nine in ten or more.
     private func suspects() -> [ImprovementResult.Row] {
-        guard kind != .preferences, job.job.header.harness == nil else { return [] }
+        guard kind != .preferences, job.job.header.harness == nil, !measured.isAtEndpoint else { return [] }
         let sure = (judged + measured.heldOut).filter { $0.verdict.reward != nil && !$0.verdict.isCorrect && exp($0.logprob) >= 0.9 }
         return sure.sorted { $0.logprob > $1.logprob }.prefix(Self.mostListed / 2).compactMap {
             row(of: $0, remark: "the model has not trained on this row, and gives the other answer \(Figures.percent(exp($0.logprob)))")
@@ -79,7 +79,9 @@ struct ErrorAnalysis {
         for episode in judged where kind != .preferences {
             let (reference, isRight) = (episode.problem.reference, episode.verdict.isCorrect)
             if job.job.header.harness != nil {
-                let feedback = episode.verdict.feedback.split(separator: ":").first.map(String.init) ?? "a wrong outcome"
+                // The verdict of the rows' verifier follows a quotation of the agent's output.
+                let reason = episode.verdict.feedback.replacing(#/^output ending '.*?': /#, with: "")
+                let feedback = reason.split(separator: ":").first.map(String.init) ?? "a wrong outcome"
                 count(nil, isRight: isRight, confusion: ["the goal", feedback])
             } else if kind == .objects, case .object(let expected)? = JSONValueVerifier.value(in: reference) {
                 guard case .object(let answered)? = JSONValueVerifier.value(in: episode.response) else {

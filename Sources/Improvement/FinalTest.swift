@@ -26,6 +26,19 @@ struct GreedyAnswers {
         ).flatMap(\.self)
     }
 
+    /// The episodes as they are without the constraint to labels.
+    ///
+    /// A token that has more than half of the probability is the greedy one anyway, so only the other episodes are sampled again.
+    func withoutConstraint(_ episodes: [Episode]) async throws -> [Episode] {
+        func isCertain(_ episode: Episode) -> Bool {
+            episode.policyTurns.allSatisfy {
+                $0.logprobs?.count == $0.tokens.count && $0.logprobs?.values.allSatisfy { $0 > log(0.5) } == true
+            }
+        }
+        let free = GreedyAnswers(family: family, policy: policy, isUnconstrained: true)
+        return episodes.filter(isCertain) + (try await free.episodes(on: episodes.filter { !isCertain($0) }.map(\.problem)))
+    }
+
     /// The problems of a split in the order in which evaluations read them, which is random.
     func problems(_ split: Split, atMost count: Int) throws -> [Problem] {
         let settings = EvaluationSettings(problems: count, sealedProblems: count)
@@ -38,6 +51,8 @@ struct FinalTest {
     let family: any TaskFamily
     let policy: any TrainablePolicy
     let clock: any WorldClock
+    /// The base without the notes that training began with; nil if it began with none.
+    var plainBase: (any Policy)?
 
     /// The episodes of a test.
     struct Measurement {
@@ -52,6 +67,8 @@ struct FinalTest {
         var unconstrained: [Episode]?
         /// The reason for each episode of `after` that got no verdict, and counts as wrong.
         var unscorable: [String] = []
+        /// Whether the model is behind an API, which gives no logprobs and cannot be held to labels.
+        var isAtEndpoint = false
     }
 
     /// The rows that are answered however short the time is.
@@ -68,7 +85,7 @@ struct FinalTest {
         let played = try await episodes(
             on: tested, "testing", until: (hasLabels ? 0.55 : 0.62) * seconds, of: watch, atLeast: Self.fewestRows)
         let after = played.map(Self.wrongIfUnscorable)
-        let unconstrained = hasLabels ? try await withoutConstraint(after) : nil
+        let unconstrained = hasLabels ? try await answers.withoutConstraint(after) : nil
 
         // Only `apply` states a confidence, and it plays no episodes.
         let heldOut =
@@ -81,9 +98,9 @@ struct FinalTest {
             on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
 
         var before = after
-        if base.weightsHash != weights.weightsHash {
+        if base.weightsHash != weights.weightsHash || plainBase != nil {
             try await policy.restore(base)
-            before = try await episodes(on: after.map(\.problem), "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
+            before = try await episodes(on: after.map(\.problem), by: plainBase, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
         }
         try family.verifier.confirm()
         return Measurement(
@@ -92,34 +109,21 @@ struct FinalTest {
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
-    private static func wrongIfUnscorable(_ episode: Episode) -> Episode {
+    static func wrongIfUnscorable(_ episode: Episode) -> Episode {
         guard episode.verdict.reward == nil else { return episode }
         return episode.judged(.wrong("no verdict: \(episode.verdict.feedback)"))
     }
 
-    /// The episodes as they are without the constraint to labels.
-    ///
-    /// A token that has more than half of the probability is the greedy one anyway, so only the other episodes are sampled again.
-    private func withoutConstraint(_ episodes: [Episode]) async throws -> [Episode] {
-        func isCertain(_ episode: Episode) -> Bool {
-            episode.policyTurns.allSatisfy {
-                $0.logprobs?.count == $0.tokens.count && $0.logprobs?.values.allSatisfy { $0 > log(0.5) } == true
-            }
-        }
-        let free = GreedyAnswers(family: family, policy: policy, isUnconstrained: true)
-        return episodes.filter(isCertain) + (try await free.episodes(on: episodes.filter { !isCertain($0) }.map(\.problem)))
-    }
-
     /// Answers problems in their order, in blocks that are expected to end before the deadline.
     private func episodes(
-        on problems: [Problem], _ activity: String, until deadline: Double, of watch: Stopwatch, atLeast fewest: Int
+        on problems: [Problem], by other: (any Policy)? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch, atLeast fewest: Int
     ) async throws -> [Episode] {
         let (began, work) = (watch.seconds, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
         defer { work.end() }
         var episodes: [Episode] = []
         var block = fewest > 0 || began < deadline ? Self.fewestRows : 0
         while block > 0 && episodes.count < problems.count {
-            episodes += try await GreedyAnswers(family: family, policy: policy).episodes(
+            episodes += try await GreedyAnswers(family: family, policy: other ?? policy).episodes(
                 on: Array(problems[episodes.count...].prefix(block)))
             work.reach(episodes.count)
             let affordable = (deadline - watch.seconds) * Double(episodes.count) / max(watch.seconds - began, 1e-9)

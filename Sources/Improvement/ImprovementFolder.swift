@@ -23,12 +23,13 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
+    /// 2 if the improvement has notes, which earlier releases do not know.
     var format = 1
     let id: String
     /// Seconds since 1970.
     let createdAt: Double
     /// The request with the model and the precision that were chosen; without a precision it is of an earlier release, and exact.
-    let request: ImprovementRequest
+    var request: ImprovementRequest
     /// The files that the rows came from, as messages name them.
     let files: JobFiles
     /// The very model, with its commit if it is from the hub.
@@ -48,6 +49,23 @@ struct ImprovementRecord: Sendable, Codable {
     /// Turns the probability of a response into the chance that it is right; nil before the end, and for preferences.
     var calibration: Calibration?
     var result: ImprovementResult?
+
+    /// The cost of answering one row without notes.
+    var callCost: Spending?
+    /// The reason why no further stage of notes runs, once that is decided.
+    var ending: String?
+    /// The part of the budget that the test of notes may reach, once it has begun.
+    var testCeiling: Spending?
+    /// The system message with the notes that training begins with.
+    var notedInstruction: String?
+    /// The part of `evaluationSeconds` that the gates of notes took; nil until training has taken over from them.
+    var noteEvaluationSeconds: Double?
+
+    /// The run whose incumbent is the improvement's notes; nil if no stage of notes has run.
+    var runWithNotes: String? {
+        let noted = stages.map(\.summary).filter { $0.hasFinalist != nil }
+        return (noted.last(where: \.isPromoted) ?? noted.first)?.runID
+    }
 }
 
 /// The folder of one improvement in a store: its record, its job file, a checkpoint of the stage under way, and its report.
@@ -58,6 +76,11 @@ package struct ImprovementFolder: Sendable {
     var id: String { url.lastPathComponent }
     var jobFile: URL { url.appendingPathComponent("task.job") }
     var preferencesFile: URL { url.appendingPathComponent("preferences.jsonl") }
+    var notesFile: URL { url.appendingPathComponent("notes.md") }
+    /// The notes that the user gave as the start.
+    var firstNotesFile: URL { url.appendingPathComponent("first-notes.md") }
+    var answersFile: URL { url.appendingPathComponent("answers.jsonl") }
+    var spendingFile: URL { url.appendingPathComponent("spending.log") }
     private var recordFile: URL { url.appendingPathComponent("record.json") }
 
     private init(_ url: URL) { self.url = url }
@@ -119,8 +142,8 @@ package struct ImprovementFolder: Sendable {
         let data = try disk.read(recordFile)
         do {
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard format == 1 else {
-                throw BadInput("\(recordFile.path) has format \(format), and this program reads format 1; use a newer release")
+            guard [1, 2].contains(format) else {
+                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 2; use a newer release")
             }
             return try JSONDecoder().decode(ImprovementRecord.self, from: data)
         } catch is DecodingError {
@@ -129,6 +152,8 @@ package struct ImprovementFolder: Sendable {
     }
 
     func save(_ record: ImprovementRecord) throws {
+        var record = record
+        if record.request.means != .weights { record.format = 2 }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         try disk.writeAtomically(try encoder.encode(record), to: recordFile)

@@ -5,6 +5,17 @@ public import Reports
 public import RunStore
 public import TaskLibrary
 public import Tensors
+import Texts
+
+/// The part of a model that an improvement changes.
+public enum ImprovementMeans: String, Sendable, Hashable, Codable, CaseIterable {
+    /// Its weights, by training.
+    case weights
+    /// Its prompt, by notes.
+    case notes
+    /// First its system message, by notes, and then its weights.
+    case notesAndWeights = "notes,weights"
+}
 
 /// A request to improve a model on a file within a time limit: all arguments of `autodidact improve`.
 ///
@@ -45,8 +56,21 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     /// The user's agent, environment or tools, in which the rows are played; nil to judge one response to each.
     public var harness: Harness?
 
+    /// The part of the model that is improved; nil for notes if the model is behind an API, else weights.
+    public var by: ImprovementMeans?
+    /// The most calls of an improvement by notes; nil for no limit, or `defaultCalls` at an endpoint if `tokens` is nil too.
+    public var calls: Int?
+    /// The most tokens of an improvement by notes, prompts included; nil for no limit.
+    public var tokens: Int?
+    /// The model that writes notes from the failures; nil for the model itself.
+    public var teacher: String?
+    /// The path of a file of notes to start from, which the base model then has too.
+    public var notes: String?
+
     /// The time limit unless another is given: twenty minutes.
     public static let defaultSeconds = 1_200.0
+    /// The most calls to an endpoint unless a budget of calls or tokens is given.
+    public static let defaultCalls = 3_000
 
     /// A request; the other properties can be set afterwards.
     public init(file: String, seconds: Double = defaultSeconds, model: String? = nil) {
@@ -70,23 +94,103 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public static func resume(
         _ name: String, in store: RunStore, environment: RunEnvironment = RunEnvironment()
     ) async throws -> ImprovementResult {
-        let folder = try ImprovementFolder(named: name, in: store), record = try folder.record()
+        try await resume(name, in: store, environment: environment, seconds: nil, calls: nil, tokens: nil)
+    }
+
+    /// Continues an improvement by notes with a new budget, which counts from its start; nil keeps a limit as it is.
+    public static func resume(
+        _ name: String, in store: RunStore, environment: RunEnvironment = RunEnvironment(), seconds: Double?, calls: Int?, tokens: Int?
+    ) async throws -> ImprovementResult {
+        let folder = try ImprovementFolder(named: name, in: store)
+        var record = try folder.record()
+        if seconds != nil || calls != nil || tokens != nil {
+            guard record.request.means == .notes, record.result == nil else {
+                let reason = record.result == nil ? "trains, and continues with the time that was recorded" : "is finished"
+                throw BadInput("improvement \(record.id) \(reason); leave --time, --calls and --tokens out")
+            }
+            let old = record.request
+            (record.request.seconds, record.request.calls, record.request.tokens) = (seconds ?? old.seconds, calls ?? old.calls, tokens ?? old.tokens)
+            try record.request.validate()
+            // Stages cannot follow a test that has begun.
+            (record.testCeiling, record.ending) = (nil, record.testCeiling == nil ? nil : record.ending)
+        }
         if let result = record.result { return try folder.publish(result) }
         return try await ProgramHost.with(record.request.isUnconfined ? .none : .sandbox, in: environment) { host in
-            try await Improver(resuming: folder, record: record, in: store, host: host).finish()
+            try await finish(try OpenImprovement(resuming: folder, record: record, in: store, host: host), isResumed: true)
         }
     }
 
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
+        try validate()
+        _ = try environment.tensorBoard()
+        if teacher == nil { _ = try await RunTeacher(nil, environment: environment) }
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
+            switch means {
+            case .notes:
+                let improver = try await NoteImprover(starting: self, host: host, store: store)
+                began(improver.open.record.id)
+                return try await improver.finish()
+            case .weights:
+                let improver = try await Improver(starting: self, host: host, store: store)
+                began(improver.open.record.id)
+                return try await improver.finish()
+            case .notesAndWeights:
+                // The checks of training come first, so that no time goes into notes for a model that cannot follow them.
+                let open = try await Improver(starting: self, host: host, store: store).open
+                began(open.record.id)
+                return try await Self.finish(open, isResumed: false)
+            }
+        }
+    }
+
+    private static func finish(_ open: OpenImprovement, isResumed: Bool) async throws -> ImprovementResult {
+        let means = open.record.request.means
+        if means == .notes { return try await NoteImprover(continuing: open).finish() }
+        guard means == .notesAndWeights && open.record.noteEvaluationSeconds == nil else {
+            return try await Improver(continuing: open, isResumed: isResumed).finish()
+        }
+        try await NoteImprover(continuing: open).handOver()
+        return try await Improver(continuing: open, isResumed: false).finish()
+    }
+
+    /// Whether the model is behind an OpenAI-compatible API.
+    var isAtEndpoint: Bool { model?.hasPrefix("openai+") == true }
+
+    /// The part of the model that is improved.
+    var means: ImprovementMeans { by ?? (isAtEndpoint ? .notes : .weights) }
+
+    /// The user's settings by their keys.
+    var overrides: [String: String] {
+        let pairs = settings.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace } }
+        return Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+    }
+
+    /// Refuses arguments that are out of range, or would have no effect.
+    private func validate() throws {
         try Self.check(seconds: seconds)
         try harness?.validate()
-        try checkRanges([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions)])
-        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
-            let improver = try await Improver(starting: self, host: host, store: store)
-            began(improver.id)
-            return try await improver.finish()
+        let counts = 1...1_000_000_000_000
+        try checkRanges([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts)])
+        if isAtEndpoint && means != .notes {
+            throw BadInput("--by \(means.rawValue): a model at an endpoint cannot be trained; leave --by out to improve its prompt")
         }
+        let given = [("--calls", calls != nil), ("--tokens", tokens != nil), ("--notes", notes != nil), ("--teacher", teacher != nil)]
+        for case (let option, true) in given where means == .weights || means == .notesAndWeights && option != "--teacher" {
+            throw BadInput("\(option) would have no effect on training; add --by notes to improve the prompt alone, or leave it out")
+        }
+        if means == .notes && precision == .fastest { throw BadInput("--precision fastest is for training; leave it out with notes") }
+        try StageModel.check(settings, by: means)
+    }
+
+    /// Chooses the model if none is named, downloads it and the teacher while the clock is stopped, and returns its name.
+    mutating func fetchModels(environment: RunEnvironment, pausing watch: inout Stopwatch) async throws -> String {
+        let name = model ?? Self.defaultModel(seconds: seconds, cores: environment.cores.count), before = watch.seconds
+        if model == nil { environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).") }
+        model = name
+        try await environment.shelf().fetch([name, teacher], environment: environment)
+        watch = Stopwatch(clock: environment.world.clock, from: before)
+        return name
     }
 
     private static let mostSeconds = 30 * 86_400.0

@@ -12,170 +12,123 @@ import TaskLibrary
 import Tensors
 import Texts
 
-/// An improvement under way: it runs one planned stage after another, and then tests the result.
+/// An improvement by training: it runs one planned stage after another, and then tests the result.
 final class Improver {
-    private var record: ImprovementRecord
-    private let folder: ImprovementFolder
-    private let store: RunStore
-    private let host: ProgramHost
+    let open: OpenImprovement
     private let model: StageModel
-    private let task: OpenedTask
-    private let job: JobTask
     private var planner: StagePlanner
-    private let watch: Stopwatch
-    /// Keeps a second process from continuing the same improvement.
-    private let lock: StoredLedger
     /// The evaluations of the last stages that sampled at one temperature.
     private var evaluations = (temperature: String?.none, cache: EvaluationCache())
 
-    var id: String { record.id }
-    private var environment: RunEnvironment { host.environment }
+    private var record: ImprovementRecord { open.record }
+    private var environment: RunEnvironment { open.environment }
+    /// The stages that trained; notes may have come before them.
+    private var stages: [ImprovementRecord.Stage] { record.stages.filter { $0.summary.hasFinalist == nil } }
 
     /// Prepares a new improvement.
     ///
     /// Bad input is refused before anything is written.
     init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
         let (environment, clock) = (host.environment, host.environment.world.clock)
-        var watch = Stopwatch(clock: clock)
-        try StageModel.check(request.settings)
-        _ = try environment.tensorBoard()
+        var (request, watch) = (request, Stopwatch(clock: clock))
         var prepared = try await PreparedJob(request, host: host)
         environment.notify(prepared.job.summary())
-        var request = request
-        let name = request.model ?? ImprovementRequest.defaultModel(seconds: request.seconds, cores: environment.cores.count)
-        if request.model == nil {
-            environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).")
-        }
-        request.model = name
-        let beforeDownload = watch.seconds
-        try await environment.shelf().fetch([name], environment: environment)
-        watch = Stopwatch(clock: clock, from: beforeDownload)
+        if request.means != .weights { try prepared.checkTakesNotesBeforeTraining(host: host) }
 
+        let name = try await request.fetchModels(environment: environment, pausing: &watch)
         model = try await StageModel(name, request: request, instruction: prepared.instruction, endsLines: true, host: host)
         request.precision = model.precision
-        let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens), bytes = try prepared.job.file()
+
+        let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens)
         for note in prepared.notes { environment.notify("note: " + note) }
-        job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
+        let job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
         let opened = try OpenedTask(job, programs: host)
         try await host.prepare(judging: opened, backend: model.backend)
         try await job.trySolutions(files: prepared.files)
         let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
-        let least = planner.leastLimit(spent: watch.seconds)
+        let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
             let enough = ImprovementRequest.advisedTime(least: least)
             throw BadInput(
                 "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or take a smaller --model")
         }
-
-        store = try openStore()
-        let now = clock.secondsSince1970()
-        folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
-        lock = try store.ledger(folder.id)
-        try environment.world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
-        if let preferences = prepared.preferences {
-            try environment.world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile)
-        }
-        task = opened.saved(as: job.job.header, path: folder.jobFile.path, bytes: bytes)
-        record = ImprovementRecord(
-            id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.trained.model.exactName,
-            header: prepared.job.header, instruction: prepared.instruction, maximumTokens: limit, notes: prepared.notes,
-            contradictions: prepared.contradictions)
-        (self.host, self.watch) = (host, watch)
-        try save()
+        open = try OpenImprovement(
+            request, of: prepared, opened: opened, model: model.trained.model, maximumTokens: limit, in: try openStore(), host: host,
+            watch: watch)
+        try open.save()
     }
 
-    /// Reopens an improvement; its clock resumes from its last record.
-    init(resuming folder: ImprovementFolder, record: ImprovementRecord, in store: RunStore, host: ProgramHost) async throws {
-        (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
-        lock = try store.ledger(folder.id)
-        let opened = try OpenedTask(storedJob: folder.jobFile.path, programs: host).with(maximumTokens: record.maximumTokens)
-        guard let job = opened.rows as? JobTask else {
-            throw BadInput("\(folder.jobFile.path) is damaged; start 'autodidact improve' anew")
-        }
-        (task, self.job) = (opened, job)
+    /// Continues an improvement that was stopped, or whose notes are finished.
+    init(continuing open: OpenImprovement, isResumed: Bool) async throws {
+        let (record, host, clock) = (open.record, open.host, open.environment.world.clock)
+        self.open = open
+        model = try await Self.model(of: record, instruction: record.notedInstruction ?? record.instruction, host: host)
+        try await host.prepare(backend: model.backend)
+        try open.checkHarness()
+        let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
+        planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
+        guard isResumed else { return }
+        open.watch = Stopwatch(clock: clock, from: record.seconds)
+        environment.notify("Resuming \(record.id) with \(Figures.seconds(record.request.seconds - record.seconds)) left.")
+    }
+
+    private static func model(of record: ImprovementRecord, instruction: String, host: ProgramHost) async throws -> StageModel {
         var request = record.request
         request.precision = request.precision ?? .exact
-        model = try await StageModel(
-            record.exactModel, request: request, instruction: record.instruction, endsLines: record.header.keepsConversations, host: host)
-        try await host.prepare(backend: model.backend)
-        if opened.family.harness != nil, let stage = record.stages.last,
-            try store.run(stage.summary.runID).manifest.versions["verifier"] != opened.family.verifier.version
-        {
-            throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")
-        }
-        let clock = host.environment.world.clock
-        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: record.maximumTokens, clock: clock)
-        planner = StagePlanner(job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
-        watch = Stopwatch(clock: clock, from: record.seconds)
-        host.environment.notify("Resuming \(record.id) with \(Figures.seconds(record.request.seconds - record.seconds)) left.")
+        return try await StageModel(
+            record.exactModel, request: request, instruction: instruction, endsLines: record.header.keepsConversations, host: host)
     }
+
+    /// The seconds that this improvement's gates and baselines have taken, without the gates of notes.
+    private var evaluationSeconds: Double { record.evaluationSeconds - (record.noteEvaluationSeconds ?? 0) }
 
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
-        let beforeBaselines = watch.seconds
-        let baselines = Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
-        record.evaluationSeconds += watch.seconds - beforeBaselines
-        let figures = try environment.tensorBoard()?.liveLog(of: id, notify: environment.notify)
-        try figures?.add(record, in: store)
+        let baselines = open.baselines()
+        planner.earlier = record.stages.map(\.summary).filter { $0.hasFinalist != nil }
         var ending: String?
         while ending == nil {
             if let pending = record.pending {
-                try await run(pending, figures: figures)
+                try await run(pending)
                 continue
             }
-            if let measured = record.stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
-            switch planner.next(
-                after: record.stages.map(\.summary), left: record.request.seconds - watch.seconds, gateSpent: record.evaluationSeconds)
+            if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
+            switch planner.next(after: stages.map(\.summary), left: record.request.seconds - open.watch.seconds, gateSpent: evaluationSeconds)
             {
             case .success(let plan):
-                record.pending = ImprovementRecord.Pending(plan: plan)
-                try save()
+                open.record.pending = ImprovementRecord.Pending(plan: plan)
+                try open.save()
             case .failure(let end): ending = end.reason
             }
         }
-        let result = try await test(beside: baselines, ending: ending ?? "")
-        record.result = result
-        figures?.add(result, time: environment.world.clock.secondsSince1970())
-        try save()
-        return try withExtendedLifetime(lock) { try folder.publish(result) }
-    }
-
-    private func save() throws {
-        record.seconds = watch.seconds
-        try folder.save(record)
+        return try open.conclude(with: try await test(beside: baselines, ending: ending ?? ""))
     }
 
     // MARK: Stages
 
     /// The request of the next stage; `counts` are those that a time budget has decided.
     private func request(for plan: StagePlan, counts: [String: Int] = [:]) throws -> RunRequest {
-        var settings = model.settings(instruction: record.instruction).merging(plan.settings) { $1 }.merging([
-            "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
-            "evaluation.stopsEarly": "true", "retention.tasks": "",
-        ]) { $1 }
-
-        let own = try RecipeCatalogue.recipe(named: plan.recipe).settingLines.map(\.key)
-        settings.merge(model.overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
-        settings.merge(counts.mapValues { "\($0)" }) { $1 }
-        var task = TaskRequest(folder.jobFile.path)
-        (task.maximumTokens, task.harness) = (record.maximumTokens, job.job.header.harness)
-        return RunRequest(
-            recipe: plan.recipe, model: record.stages.isEmpty ? record.exactModel : nil, task: task,
-            preferences: plan.recipe == DPO.card.slug ? folder.preferencesFile.path : nil, parentRun: record.stages.last?.summary.runID,
-            settings: settings.map { "\($0)=\($1)" }.sorted(), isUnconfined: record.request.isUnconfined)
+        let settings = model.settings(instruction: record.notedInstruction ?? record.instruction).merging(plan.settings) { $1 }
+        var request = open.request(
+            of: try RecipeCatalogue.recipe(named: plan.recipe), settings: settings, overrides: model.overrides, counts: counts,
+            after: stages.last?.summary.runID)
+        if plan.recipe == DPO.card.slug { request.preferences = open.folder.preferencesFile.path }
+        return request
     }
 
-    private func run(_ pending: ImprovementRecord.Pending, figures: TensorBoardLog?) async throws {
+    private func run(_ pending: ImprovementRecord.Pending) async throws {
         let (plan, clock, earlier) = (pending.plan, environment.world.clock, pending.progress?.seconds ?? 0)
-        let began = watch.seconds - earlier, number = record.stages.count + 1
-        environment.notify("Stage \(number): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
-        let setup = try await RunSetup(try request(for: plan), environment: environment, programs: host, policy: model.trained, task: task)
-        { store }
+        let (began, folder, figures) = (open.watch.seconds - earlier, open.folder, try open.figures())
+        environment.notify(
+            "Stage \(record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
+        let setup = try await RunSetup(
+            try request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task
+        ) { open.store }
         let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
         let budget = TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
-            [record, folder, watch] checkpoint in
+            [record, watch = open.watch] checkpoint in
             var record = record
             record.pending?.progress = checkpoint.progress
             record.seconds = watch.seconds
@@ -187,77 +140,31 @@ final class Improver {
         let temperature = plan.settings["evaluation.temperature"]
         if temperature != evaluations.temperature { evaluations = (temperature, EvaluationCache()) }
         (loop.timeBudget, loop.evaluations) = (budget, evaluations.cache)
-        let summary = try await loop.run(setup.manifest), runID = setup.manifest.runID
-        guard let generation = try store.generations(of: runID).first else {
-            preconditionFailure("run \(runID) ended without a generation")
-        }
-
-        let counted = try request(for: plan, counts: budget.counts)
-        var printed = counted
-        // Run ids differ when the commands are repeated, and each stage follows the one before it.
-        if printed.parentRun != nil { printed.parentRun = "last" }
-        let places =
-            CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
-        let stage = ImprovementResult.Stage(
-            recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before,
-            seconds: watch.seconds - began,
-            command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
+        let summary = try await loop.run(setup.manifest)
         let sequences = (budget.counts["recipe.stopAfter"] ?? budget.counts["recipe.steps"] ?? 1) * model.defaults.batch
-        record.stages.append(
-            ImprovementRecord.Stage(
-                request: counted, summary: stage, secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences)))
-        record.pending = nil
-        record.evaluationSeconds += summary.seconds[.evaluate]
-        try save()
+        try open.add(
+            plan, run: setup.manifest.runID, summary: summary, request: try request(for: plan, counts: budget.counts), began: began,
+            secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
-        environment.notify(
-            "Stage \(number) was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → "
-                + "\(Figures.percent(stage.after)) of \(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))"))
     }
 
     // MARK: The test
 
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
-        let (began, limit, stages) = (watch.seconds, record.request.seconds, record.stages.map(\.summary))
-        let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID, weights = try store.incumbent(of: runID)
+        let (began, limit, stages) = (open.watch.seconds, record.request.seconds, stages.map(\.summary))
+        let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID
+        var test = FinalTest(family: open.task.family, policy: model.trained.policy, clock: environment.world.clock)
+        if let noted = record.notedInstruction, noted != record.instruction {
+            test.plainBase = try await Self.model(of: record, instruction: record.instruction, host: open.host).trained.policy
+        }
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
-        let seconds = max(0, min(limit - began, 0.19 * limit - record.evaluationSeconds))
-        let test = FinalTest(family: task.family, policy: model.trained.policy, clock: environment.world.clock)
-        let measured = try await test.run(of: weights, base: model.base, known: evaluations.cache, seconds: seconds)
-        record.calibration = measured.calibration
-        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
-            beside: baselines, isChanged: stages.contains(where: \.isPromoted))
-        (result.id, result.runID, result.weightsHash) = (record.id, runID, weights.weightsHash)
-        (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
+        let seconds = max(0, min(limit - open.watch.seconds, 0.19 * limit - evaluationSeconds))
+        let measured = try await test.run(of: try open.store.incumbent(of: runID), base: model.base, known: evaluations.cache, seconds: seconds)
+        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
-        (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
-        if let reason = measured.unscorable.first {
-            let note = "\(measured.unscorable.count) of \(counted(measured.after.count, "test row")) got no verdict and count as wrong"
-            result.notes.append("\(note): \(reason)")
-            environment.notify("warning: \(note): \(reason)")
-        }
-        result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
-        result.suspects = record.contradictions + result.suspects
-        if let goals = task.family as? GoalTask, let harness = goals.harness {
-            result.play = ImprovementResult.Play(
-                harness: harness, calls: CallCounts(of: measured.after), seconds: goals.stopwatch.seconds,
-                examples: ExamplePair.selection(before: measured.before, after: measured.after))
-        }
-        record.evaluationSeconds += watch.seconds - began
-        result.seconds = ImprovementResult.Seconds(limit: limit, total: watch.seconds, evaluate: record.evaluationSeconds)
         return result
     }
-}
-
-/// The seconds that an improvement has spent, over all its resumptions.
-struct Stopwatch: Sendable {
-    private let clock: any WorldClock
-    private let start: Duration
-
-    init(clock: any WorldClock, from seconds: Double = 0) { (self.clock, start) = (clock, clock.monotonic() - .seconds(seconds)) }
-
-    var seconds: Double { (clock.monotonic() - start) / .seconds(1) }
 }
 
 extension JobTask {

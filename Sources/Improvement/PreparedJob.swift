@@ -59,7 +59,9 @@ struct PreparedJob {
     let instruction: String
 
     /// The most characters of labels that the system message lists, and the most of a schema.
-    private static let longestLabelList = 200, longestSchema = 4_000
+    ///
+    /// A model at an endpoint cannot be held to the labels, so it gets a longer list.
+    private static let longestLabelList = (trained: 200, atEndpoint: 4_000), longestSchema = 4_000
 
     init(_ request: ImprovementRequest, host: ProgramHost) async throws {
         var files = try JobFiles(of: request)
@@ -95,7 +97,8 @@ struct PreparedJob {
         var parts = [job.header.columns.system, request.instruction?.withoutOuterSpace]
         let labels = job.header.labels.joined(separator: ", ")
         let withSystem = job.rows.count { $0.conversation?.turns.contains { $0.speaker == .system } == true }
-        if job.header.kind == .labels && !labels.isEmpty && labels.count <= Self.longestLabelList && withSystem == 0 {
+        let longestList = request.isAtEndpoint ? Self.longestLabelList.atEndpoint : Self.longestLabelList.trained
+        if job.header.kind == .labels && !labels.isEmpty && labels.count <= longestList && withSystem == 0 {
             parts.append("Answer with one of: \(labels).")
         }
         if let schema = database?.runner.tables.joined(separator: "\n") {
@@ -123,9 +126,11 @@ struct PreparedJob {
 
     /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that exceed its context.
     ///
-    /// - Parameter maximumTokens: The user's own limit.
+    /// - Parameters:
+    ///   - maximumTokens: The user's own limit.
+    ///   - leavesRoom: Whether responses may be longer than the given answers, since no training teaches the model their form.
     /// - Returns: The most tokens of a response.
-    mutating func fit(to policy: any Policy, maximumTokens: Int? = nil) throws -> Int {
+    mutating func fit(to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false) throws -> Int {
         var check = ConversationCheck(policy)
         let shown = job.header.isPromptedByHarness ? [] : job.rows
         for row in shown {
@@ -144,6 +149,7 @@ struct PreparedJob {
         }
         // A few recorded episodes do not show the longest turn that a goal needs.
         if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
+        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs].contains(header.kind) ? 512 : 64) }
         limit = maximumTokens ?? max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
         if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count

@@ -26,16 +26,19 @@ struct StageModel {
     ]
 
     /// Refuses assignments that no stage could take, before any work.
-    static func check(_ assignments: [String]) throws {
-        let recipes: [any Recipe.Type] = [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
+    static func check(_ assignments: [String], by means: ImprovementMeans = .weights) throws {
+        let trainers: [any Recipe.Type] = means == .notes ? [] : [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
+        let recipes = trainers + (means == .weights ? [] : [PromptNotes.self])
         for assignment in assignments {
             let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace
             if key == "precision" { throw BadInput("--set precision would not reach the final test; name it with --precision") }
+            if key == "backend.tokenBudget" && means != .weights { throw BadInput("--set \(key): name the budget with --tokens") }
+            if key == "recipe.writer" && means != .weights { throw BadInput("--set \(key): name another writer with --teacher") }
             if reserved.contains(where: key.hasPrefix) {
                 throw BadInput(
                     "--set \(key.shown): improve decides this itself; to set it, use the 'autodidact run' commands that it prints")
             }
-            let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? SFT.self
+            let owner = recipes.first { $0.settingLines.contains { $0.key == key } } ?? recipes[0]
             _ = try ResolvedSettings(of: owner, changes: SettingsChanges(assignments: [assignment]), validating: key.hasPrefix("recipe."))
         }
     }
@@ -43,10 +46,7 @@ struct StageModel {
     /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
     ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
     init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
-        let pairs = request.settings.map {
-            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
-        }
-        var overrides = Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
+        var overrides = request.overrides
         if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
         func precision(withAdapter: Bool) throws(BadInput) -> Precision {
             if request.precision == .fastest && !withAdapter {

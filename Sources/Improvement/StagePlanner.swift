@@ -18,6 +18,13 @@ struct StagePlan: Sendable, Hashable, Codable {
     /// Seconds for sampling and training, and for the gate's evaluations.
     var training = 0.0
     var evaluation = 0.0
+    /// For a stage of notes, the parts of the budget, counted from its start, that its search and its gate may reach.
+    var ceilings: Ceilings?
+
+    struct Ceilings: Sendable, Hashable, Codable {
+        var search: Spending
+        var gate: Spending
+    }
 }
 
 /// The choices that follow from the model: adapter, learning rate and batch.
@@ -66,6 +73,8 @@ struct StagePlanner: Sendable {
 
     /// Whether rows are played as episodes in a harness.
     var isPlayed = false
+    /// The stages of notes that came before.
+    var earlier: [ImprovementResult.Stage] = []
 
     /// The shares of the time limit for the final test with calibration and baselines, and for all gates together.
     static let testShare = 0.11, gateShare = 0.07
@@ -121,9 +130,7 @@ struct StagePlanner: Sendable {
         let thisGate = stages.isEmpty ? firstGateSeconds : laterGateSeconds(samples: 1)
         if (1 - share) * training < least || evaluation - max(share * evaluation, thisGate) < laterGateSeconds(samples: 1) { share = 1 }
         (plan.training, plan.evaluation) = (share * training, share * evaluation)
-        // The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
-        let attempt = Double(1 + stages.reversed().prefix { !$0.isPromoted }.count)
-        if attempt > 1 { plan.settings["gate.confidence"] = "\(1 - (1 - GateSettings().confidence) / (attempt * attempt))" }
+        plan.settings["gate.confidence"] = Self.confidence(after: earlier + stages)
         plan.settings["evaluation.problems"] = "\(heldOut)"
         // After a short training the greedy answers may be right while nearly all samples at temperature 1 are still wrong.
         if !stages.contains(where: \.isPromoted) { plan.settings["evaluation.temperature"] = "0.2" }
@@ -131,6 +138,14 @@ struct StagePlanner: Sendable {
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
         return .success(plan)
+    }
+
+    /// The gate's confidence after these stages; nil for the default.
+    ///
+    /// The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
+    static func confidence(after stages: [ImprovementResult.Stage]) -> String? {
+        let attempt = Double(1 + stages.reversed().prefix { !$0.isPromoted }.count { $0.hasFinalist != false })
+        return attempt > 1 ? "\(1 - (1 - GateSettings().confidence) / (attempt * attempt))" : nil
     }
 
     /// The reason why no further stage runs.

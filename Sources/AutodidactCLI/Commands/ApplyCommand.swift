@@ -20,6 +20,9 @@ struct ApplyCommand: AsyncParsableCommand {
     var path: String
     @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
     var promptField: String?
+    @Option(help: ArgumentHelp("Notes in place of the run's own, such as an export that you have edited.", valueName: "file"))
+    var notes: String?
+
     @OptionGroup var solver: SolverSettingsOptions
     @OptionGroup var precision: PrecisionOptions
     @OptionGroup var remote: RemoteOptions
@@ -31,7 +34,7 @@ struct ApplyCommand: AsyncParsableCommand {
     private func request() throws -> ApplyRequest {
         var request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
-        request.solver = try solver.request()
+        (request.solver, request.notes) = (try solver.request(), notes)
         return request
     }
 
@@ -44,7 +47,7 @@ struct ApplyCommand: AsyncParsableCommand {
                 try await request.run(in: store, environment: environment)
             }
             let unanswered =
-                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty or too long" : ""
+                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
             let way = summary.solver.map { " with solver \($0)" } ?? ""
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"

@@ -13,11 +13,14 @@ struct ImproveCommand: AsyncParsableCommand {
         discussion: """
             It recognises the job from the rows, trains in stages that each have to pass a test on held-out rows, and ends with the \
             accuracy on rows that it never trained on, beside the base model and cheap baselines. 'autodidact apply' then answers new rows.
+
+            For a model behind an API, or with --by notes, it improves the prompt: verified examples, then instructions, rules and plans. \
+            Its budget of time, calls and tokens is never exceeded.
             """)
 
     @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook; or a folder with a train file and a test file.")
     var file: String?
-    @Option(help: "\(ModelName.help). (default: a SmolLM2 whose size suits the time and the cores)")
+    @Option(help: "\(ModelName.help); or openai+http://HOST:PORT/v1#MODEL. (default: a SmolLM2 whose size suits the time and the cores)")
     var model: String?
     @OptionGroup var limit: TimeOptions
     @Option(help: ArgumentHelp("Rows for the final test, in place of a part of the file.", valueName: "file"))
@@ -33,6 +36,7 @@ struct ImproveCommand: AsyncParsableCommand {
         transform: WholeNumber.reader(1...CountLimits.repetitions))
     var maximumTokens: Int?
 
+    @OptionGroup(title: "Notes in the prompt") var noting: NotingOptions
     @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
 
     @Option(help: "The random seed. (default: 1)", transform: WholeNumber.seed)
@@ -59,8 +63,8 @@ struct ImproveCommand: AsyncParsableCommand {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
             return
         }
-        let texts = [file, model, test, job.database, job.instruction, promptField, answerField]
-        if texts.contains(where: { $0 != nil }) || limit.time != nil || job.kind != nil || seed != nil || !assignments.isEmpty
+        let texts = [file, model, test, job.database, job.instruction, promptField, answerField, noting.teacher, noting.notes]
+        if texts.contains(where: { $0 != nil }) || noting.by != nil || job.kind != nil || seed != nil || !assignments.isEmpty
             || programs.isUnconfined || precision != nil || maximumTokens != nil || played.harness != nil
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
@@ -68,7 +72,11 @@ struct ImproveCommand: AsyncParsableCommand {
     }
 
     private var request: ImprovementRequest {
-        var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? ImprovementRequest.defaultSeconds, model: model)
+        // A budget of calls or tokens is not to be cut short by a time limit that the user never chose.
+        let usual = noting.calls == nil && noting.tokens == nil || model == nil ? ImprovementRequest.defaultSeconds : 86_400
+        var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? usual, model: model)
+        (request.by, request.calls, request.tokens) = (noting.by, noting.calls, noting.tokens)
+        (request.teacher, request.notes) = (noting.teacher, noting.notes)
         (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
         (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
         (request.settings, request.isUnconfined, request.precision) = (assignments, programs.isUnconfined, precision)
@@ -79,15 +87,17 @@ struct ImproveCommand: AsyncParsableCommand {
     mutating func run() async throws {
         let (command, console, id) = (self, output.console, ImprovementName(resume))
         var environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
-        environment.tensorBoardFolder = tensorboard
-        let options = CommandPlaces.option("--api-key-file", remote.keyFile) + store.repeated + models.repeated
+        (environment.tensorBoardFolder, environment.teacherKeyFile) = (tensorboard, noting.teacherKey.teacherKeyFile)
+        let options = CommandPlaces.option("--api-key-file", remote.keyFile)
+ + CommandPlaces.option("--teacher-key-file", noting.teacherKey.teacherKeyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
             console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
         }
         do {
             let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
                 if let resume = command.resume {
-                    return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment)
+                    return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment,
+ seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
                 }
                 return try await command.request.run(
                     environment: environment, began: { id.value = $0 }, store: { try command.store.open() })

@@ -26,6 +26,10 @@ struct FinishedRun: Error, CustomStringConvertible {
         let preferences = CommandPlaces.option(OpenedPreferences.option, manifest.preferences?.path)
         let confinement = manifest.isUnconfined ? " --unsafe-exec" : ""
         let anew = "autodidact run \(manifest.recipe) --task \(task)\(preferences)\(confinement)\(settings)\(places.store)"
+        if manifest.hasNotes && lineage.incumbent > 0 {
+            description = "\(run); to continue from its notes, start a new run: '\(anew) --from \(manifest.runID)\(places.models)'" + gap
+            return
+        }
         guard lineage.incumbent == 0 else {
             description =
                 "\(run); to continue from its result, export its model"

@@ -63,7 +63,7 @@ struct Ending {
         case is BadInput, is SettingsError, is UnknownRecipe, is UnknownTask, is UnknownStudy, is TaskFileError, is RecipeMismatch,
             is LoopError, is FinishedRun, is RunLedgerError, is ComparisonError, is CommandVerifierError, is JobError, is HarnessError,
             is ConversationRefusal, is UnmetTaskNeed,
-            is NoTeacher:
+            is NoTeacher, is NotebookError:
             badInput
         case let error as ModelDirectoryError: error.isOfWriting ? workFailed : badInput
         case let error as AdapterError: error.isOfWriting ? workFailed : badInput
@@ -75,7 +75,7 @@ struct Ending {
         case let error as RolloutError: error.isOfInput ? badInput : workFailed
         case let error as StoreError: error.isBadInput ? badInput : workFailed
         case is WorkFailed, is StudyError, is WorkshopError, is VerifierError, is SearchError, is EmbeddedPolicyError, is DiskError,
-            is SafetensorsError, is SandboxError:
+            is SafetensorsError, is SandboxError, is BudgetSpent, is NotesError:
             workFailed
         default: nil
         }

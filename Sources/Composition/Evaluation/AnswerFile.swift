@@ -31,7 +31,7 @@ package struct AnswerFile: Sendable {
     }
 
     /// The place of the file for these models and this task in the user's cache.
-    static func url(of models: [String], on task: String, caches: URL? = nil) throws -> URL {
+    package static func url(of models: [String], on task: String, caches: URL? = nil) throws -> URL {
         let caches = try caches ?? FileManager.default.url(for: .cachesDirectory, in: .userDomainMask, appropriateFor: nil, create: false)
         let name = ContentHash.hexadecimal(of: (models + [task]).joined(separator: "\n")).prefix(16)
         return caches.appendingPathComponent("autodidact/answers/\(name).jsonl")

@@ -19,6 +19,8 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     public var model: String?
     /// The path of a new folder for the adapter, in the layout of PEFT.
     public var adapter: String?
+    /// The path of a new file for the notes of a run that wrote some.
+    public var notes: String?
     /// The companion that `model` and `adapter` get in place of the incumbent, such as `critic`; nil for the incumbent.
     public var role: String?
     /// The path of a new GGUF file; a Modelfile for Ollama is written beside it.
@@ -55,7 +57,7 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     /// Refuses a request that asks for nothing, or has options without effect.
     package func validate() throws(BadInput) {
         let paths = [
-            ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard),
+            ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard), ("--notes", notes),
         ]
         var options: [String: String] = [:]
         for case (let option, let path?) in paths {
@@ -70,7 +72,7 @@ public struct ExportRequest: Sendable, Hashable, Codable {
             throw BadInput("--role is for --model DIR and --adapter DIR\(gguf == nil ? "; give one of them" : ", not for --gguf")")
         }
         if options.isEmpty {
-            throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --episodes FILE or --tensorboard DIR")
+            throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --notes FILE, --episodes FILE or --tensorboard DIR")
         }
         if let gguf, URL(fileURLWithPath: gguf).pathExtension.lowercased() != "gguf" {
             throw BadInput("--gguf: programs recognise the format by the name; '\(gguf)' must end in .gguf")

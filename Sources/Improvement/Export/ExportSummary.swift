@@ -28,6 +28,9 @@ public struct ExportSummary: Sendable, Encodable {
     public internal(set) var model: String?
     /// The folder of the adapter.
     public internal(set) var adapter: String?
+    /// The file of the notes.
+    public internal(set) var notes: String?
+    var notesSummary = ""
     /// The companion that `model` and `adapter` hold; nil if they hold the incumbent.
     public internal(set) var companion: Companion?
     /// The defaults that the weights were exported with.
@@ -78,7 +81,7 @@ public struct ExportSummary: Sendable, Encodable {
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
-        case caveats, companion
+        case caveats, companion, notes
         case tensorBoard = "tensorboard"
     }
 
@@ -96,6 +99,7 @@ public struct ExportSummary: Sendable, Encodable {
         try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
         try container.encodeIfPresent(model, forKey: .model)
         try container.encodeIfPresent(adapter, forKey: .adapter)
+        try container.encodeIfPresent(notes, forKey: .notes)
         try container.encodeIfPresent(companion, forKey: .companion)
         try container.encodeIfPresent(usage, forKey: .usage)
         try container.encodeIfPresent(gguf, forKey: .gguf)
@@ -110,7 +114,7 @@ public struct ExportSummary: Sendable, Encodable {
             model.map { "model of \(owner): \($0)" }, adapter.map { "adapter of \(owner): \($0)" },
             gguf.map { "GGUF file of run \(runID), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
             gguf.map { "Modelfile for Ollama\($0.modelfileHasTemplate ? "" : " 0.30 or newer"): \($0.modelfile)" },
-            tensorBoard.map { "event file for TensorBoard: \($0)" },
+            tensorBoard.map { "event file for TensorBoard: \($0)" }, notes.map { "notes of run \(runID) (\(notesSummary)): \($0)" },
         ]
         let caveats = [
             gated ? nil : "run \(runID) was not gated: every candidate was kept, better or not",

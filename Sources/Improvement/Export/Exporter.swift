@@ -22,6 +22,7 @@ struct Exporter {
     private let adapter: StagedOutput?
     private let model: StagedOutput?
     private let gguf: StagedOutput?
+    private let notes: StagedOutput?
     private let tensorBoard: TensorBoardFolder?
 
     /// Finds the run, and refuses paths that cannot be written.
@@ -31,6 +32,7 @@ struct Exporter {
         gguf = try request.gguf.map { try Self.file($0, for: "--gguf", companion: "Modelfile") }
         model = try request.model.map { try StagedOutput(try OutputPath.newFolder($0, for: "--model")) }
         adapter = try request.adapter.map { try StagedOutput(try OutputPath.newFolder($0, for: "--adapter")) }
+        notes = try request.notes.map { try StagedOutput(try OutputPath.newFile($0, for: "--notes")) }
         tensorBoard = try request.tensorBoard.map { try TensorBoardFolder($0, clock: environment.world.clock) }
         let run = try store.run(try Self.runName(for: request.run, in: store))
         (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
@@ -44,6 +46,15 @@ struct Exporter {
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
         var summary = ExportSummary(run)
+        if run.manifest.hasNotes && (needsWeights || episodes != nil) {
+            throw BadInput("run \(run.id) wrote notes, and has neither weights nor episodes; export it with --notes FILE")
+        }
+        if let notes {
+            // Training that followed notes has them as its instruction.
+            let notebook = try store.notebook(of: run.manifest.hasNotes ? run.id : improvement?.runWithNotes ?? run.id)
+            try SystemDisk().writeAtomically(Data(notebook.text.utf8), to: notes.url)
+            (summary.notes, summary.notesSummary) = (notes.destination.path, notebook.summary)
+        }
         if needsWeights || episodes != nil {
             try await shelf.fetch([run.manifest.exactModel], environment: environment)
             let source = try TrainingSource(
@@ -62,11 +73,11 @@ struct Exporter {
                     try StoredWeights(of: run, companion: companion, in: store, on: shelf), tokenizer: tokenizer, noting: &summary)
             }
         } else if request.service != nil || !request.settings.isEmpty || environment.keyFile != nil {
-            throw BadInput("--service, --set and --api-key-file would have no effect: --tensorboard reads the store alone")
+            throw BadInput("--service, --set and --api-key-file would have no effect: --notes and --tensorboard read the store alone")
         }
         try Task.checkCancellation()
         summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
-        try StagedOutput.commit([episodes, adapter, model, gguf].compactMap(\.self))
+        try StagedOutput.commit([episodes, adapter, model, gguf, notes].compactMap(\.self))
         return summary
     }
 

@@ -8,14 +8,16 @@ extension ImprovementResult {
     /// The sentence that states on which rows the scores were measured.
     var basis: String {
         let rows =
-            after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the time allowed" : "all \(testRows) test rows"
+            after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the \(budget == nil ? "time" : "budget") allowed" : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals."
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
     }
 
     /// The condition under which the stages can be repeated.
-    private var condition: String { play == nil ? "" : ", if your programs are deterministic" }
+    private var condition: String {
+        budget?.isAtEndpoint == true ? ", if the endpoint is deterministic" : play == nil ? "" : ", if your programs are deterministic"
+    }
 
     var timeSpent: String {
         "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), "
@@ -37,16 +39,18 @@ extension ImprovementResult {
         let stageRows = stages.map { stage in
             [
                 "\(stage.source) (\(stage.recipe))", Figures.seconds(stage.seconds),
-                "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))", "\(stage.n)", stage.isPromoted ? "kept" : "refused",
+                "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))", "\(stage.n)", stage.decision,
             ]
         }
         let options = places.store + places.models
         let commands =
-            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + ["export \(runID) --model DIR", "serve \(runID)"]
+            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + ["export \(runID) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(runID)"]
         let uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
-        let advice = [["next", "give it more --time or more rows, \(help), or take a larger --model"]]
-        let facts = [["time", timeSpent], ["report", report]] + (isChanged ? uses : advice)
+        let more = budget == nil ? "more --time" : "a larger budget", larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
+        let advice = [["next", "give it \(more) or more rows, \(help), or \(larger)"]]
+        let noted = [budget.map { ["spent", $0.sentence] }, isChanged ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil]
+        let facts = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         let blocks = [
             headline,
             table(
@@ -78,6 +82,7 @@ extension ImprovementResult {
                 tag("main") {
                     summarySection
                     stageSection
+                    notesSection
                     partSections
                     Self.rowSection("Errors", note: "Test rows that the improved model got wrong, drawn at random.", errors, other: "model")
                     if let play {
@@ -90,7 +95,7 @@ extension ImprovementResult {
                             note: "Check these rows; a wrong answer in the file teaches and measures wrongly.", suspects, other: "instead")
                     }
                     HTMLReport.section(
-                        "Repeat it", note: "In this order, these commands end with the same weights, \(weightsHash.prefix(16))\(condition)."
+                        "Repeat it", note: "In this order, these commands end with the same \(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
                     ) {
                         stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
                     }
@@ -129,12 +134,12 @@ extension ImprovementResult {
     }
 
     private var stageSection: Markup {
-        HTMLReport.section("Stages", note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).") {
+        HTMLReport.section("Stages", note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")") {
             HTMLReport.table(
                 [.text("learned from"), .figures("time"), .figures("before"), .figures("after"), .figures("n"), .text("gate")],
                 rows: stages.map { stage in
                     let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") {
-                        stage.isPromoted ? "kept" as Markup : "refused"
+                        Markup(text: stage.decision)
                     }
                     return [
                         "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",

@@ -48,6 +48,11 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public let seconds: Double
         /// The command that repeats the stage bit for bit, if the commands of the earlier stages ran before it.
         public let command: String
+        /// For a stage of notes, whether a candidate won the race on training rows and met the gate; nil for a stage of training.
+        public package(set) var hasFinalist: Bool?
+
+        /// The gate's decision in a word or two.
+        var decision: String { isPromoted ? "kept" : hasFinalist == false ? "no finalist" : "refused" }
 
         package init(
             recipe: String, source: String, runID: String, generation: GenerationRecord, baseline: EvaluationResult, seconds: Double,
@@ -176,6 +181,11 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     /// The episodes of the test; nil unless the rows were played in a harness.
     public var play: Play?
+
+    /// The notes; nil if only weights were trained.
+    public var notebook: Notes?
+    /// The calls and tokens of an improvement by notes alone; nil for others.
+    public var budget: Budget?
 
     /// The episodes of an improvement with an agent, an environment or tools.
     public struct Play: Sendable, Hashable, Codable {

@@ -1,0 +1,36 @@
+import ArgumentParser
+import Improvement
+
+/// The options of `improve` for notes in the prompt.
+struct NotingOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("The part to improve: weights, notes, or notes,weights. (default: notes behind an API, else weights)", valueName: "part"),
+        transform: Self.means)
+    var by: ImprovementMeans?
+
+    @Option(
+        help: ArgumentHelp(
+            "Most calls to the model and the teacher. (default: \(ImprovementRequest.defaultCalls) behind an API, unless --tokens is given)",
+            valueName: "n"), transform: WholeNumber.reader(1...1_000_000_000_000))
+    var calls: Int?
+
+    @Option(
+        help: ArgumentHelp("Most tokens of all prompts and responses. With this or --calls, --time defaults to a day.", valueName: "n"),
+        transform: WholeNumber.reader(1...1_000_000_000_000))
+    var tokens: Int?
+
+    @Option(help: ArgumentHelp("The model that writes notes from the failures. (default: the model itself)", valueName: "model"))
+    var teacher: String?
+
+    @OptionGroup var teacherKey: TeacherKeyOptions
+
+    @Option(help: ArgumentHelp("Notes to start from, such as an export that you have edited.", valueName: "file"))
+    var notes: String?
+
+    private static func means(_ text: String) throws -> ImprovementMeans {
+        guard let means = ImprovementMeans(rawValue: text.lowercased().filter { !$0.isWhitespace }) else {
+            throw ValidationError("write weights, notes, or notes,weights")
+        }
+        return means
+    }
+}

@@ -1,0 +1,242 @@
+import Autodidact
+import Composition
+import Foundation
+import Observability
+import Randomness
+import Remote
+import Reports
+import RunStore
+import Systems
+import TaskLibrary
+import Texts
+
+/// An improvement by notes: it runs one planned stage after another within a budget that is never exceeded, and then tests the result.
+final class NoteImprover {
+    let open: OpenImprovement
+    private let model: NoteModel
+    private let meter: SpendingMeter
+    /// The evaluations of the last stage, and of earlier ones unless the model is at an endpoint.
+    private var evaluations = EvaluationCache()
+
+    private var environment: RunEnvironment { open.environment }
+
+    /// The share of the time that notes get before training.
+    private static let shareBeforeTraining = 0.3
+    /// The token limit of a response that begins with reasoning, unless the user names one.
+    private static let reasoningTokens = 4_096
+
+    /// Prepares a new improvement by notes alone.
+    ///
+    /// Bad input is refused before anything is written, and as far as possible before any call is paid.
+    init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
+        var (request, watch) = (request, Stopwatch(clock: host.environment.world.clock))
+        let environment = host.environment, isAtEndpoint = request.isAtEndpoint
+        var prepared = try await PreparedJob(request, host: host)
+        let notebook = try request.notes.map(Notebook.init(file:)) ?? Notebook()
+        environment.notify(prepared.job.summary())
+        try prepared.checkTakesNotes(notebook, file: request.notes, host: host)
+        let name = try await request.fetchModels(environment: environment, pausing: &watch)
+        if isAtEndpoint && request.calls == nil && request.tokens == nil { request.calls = ImprovementRequest.defaultCalls }
+        meter = Self.meter(for: request, watch: watch, host: host)
+        // A call of the shortest prompt, before the real cost is known.
+        let least = Spending(calls: 1, tokens: TokenEstimate.of(prepared.instruction) + 8)
+        try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 20 * least), model: name)
+        environment.notify(
+            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded.")
+
+        var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
+        var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
+        for note in prepared.notes { environment.notify("note: " + note) }
+        let job = try JobTask(prepared.job, programs: host)
+        var opened = try OpenedTask(job, programs: host).with(maximumTokens: limit)
+        try await host.prepare(judging: opened, backend: model.backend)
+        try await job.trySolutions(files: prepared.files)
+        try await model.openTeacher(for: opened, host: host)
+        var trial = try await model.trial(on: opened.family, meter: meter)
+        if trial.isCutOff, request.maximumTokens == nil, isAtEndpoint {
+            limit = Self.reasoningTokens
+            environment.notify("note: the model reasons before it answers, so responses get \(limit) tokens; --maximum-tokens changes that")
+            opened = try opened.with(maximumTokens: limit)
+            trial = try await model.trial(on: opened.family, meter: meter)
+        }
+        if trial.isCutOff { throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens") }
+        let planner = NotePlanner(prepared.job, limit: request.budget, call: trial.cost)
+        try request.checkBudget(least: planner.least(after: meter.spent), model: name)
+
+        self.model = model
+        open = try OpenImprovement(
+            request, of: prepared, opened: opened, model: model.trained.model, maximumTokens: limit, in: try openStore(), host: host,
+            watch: watch)
+        if request.notes != nil { try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: open.folder.firstNotesFile) }
+        open.record.callCost = trial.cost
+        try meter.resume(from: open.folder.spendingFile)
+        try host.paidAnswers?.open(at: open.folder.answersFile)
+        try open.save()
+    }
+
+    /// Continues an improvement by notes, or begins the notes that precede training.
+    init(continuing open: OpenImprovement) async throws {
+        let (record, host, folder) = (open.record, open.host, open.folder)
+        let earlier = try SpendingMeter.spent(accordingTo: folder.spendingFile)
+        open.watch = Stopwatch(clock: host.environment.world.clock, from: max(open.watch.seconds, earlier.seconds))
+        meter = Self.meter(for: record.request, watch: open.watch, host: host)
+        try meter.resume(from: folder.spendingFile)
+        if record.request.means == .notes && record.callCost != nil {
+            host.environment.notify("Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
+        }
+        let notebook = record.request.notes == nil ? Notebook() : try Notebook(file: folder.firstNotesFile.path)
+        var model = try await NoteModel(
+            record.exactModel, request: record.request, instruction: record.instruction, notebook: notebook, host: host)
+        try host.paidAnswers?.open(at: folder.answersFile)
+        try await host.prepare(backend: model.backend)
+        try open.checkHarness()
+        try await model.openTeacher(for: open.task, host: host)
+        if record.callCost == nil { open.record.callCost = try await model.trial(on: open.task.family, meter: meter).cost }
+        (self.open, self.model) = (open, model)
+    }
+
+    private static func meter(for request: ImprovementRequest, watch: Stopwatch, host: ProgramHost) -> SpendingMeter {
+        let meter = SpendingMeter(limit: request.budget) { watch.seconds }
+        host.spending = meter
+        return meter
+    }
+
+    /// The budget without the time that is kept for giving up open calls, and for the report.
+    private var usable: Spending {
+        var usable = meter.limit
+        usable.seconds = open.record.request.means == .notes ? 0.97 * usable.seconds - 1 : Self.shareBeforeTraining * usable.seconds
+        return usable
+    }
+
+    /// Runs the remaining stages and the test, and writes the report.
+    func finish() async throws -> ImprovementResult {
+        let baselines = open.baselines(), ending = try await runStages(), began = open.watch.seconds
+        guard let runID = open.record.runWithNotes else { throw exhausted(before: "the first gate") }
+        // The test gets all that the stages have left, up to two fifths of the budget.
+        meter.ceiling = usable.combined(with: meter.spent + 0.4 * meter.limit, by: min)
+        if let ceiling = open.record.testCeiling { meter.ceiling = ceiling }
+        (open.record.ending, open.record.testCeiling) = (ending, meter.ceiling)
+        try open.save()
+        let notes = try open.store.notebook(of: runID)
+        model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
+        let test = PairedTest(
+            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(try Notebook(model.base)), meter: meter)
+        guard let measured = try await test.run(known: evaluations) else { throw exhausted(before: "the test") }
+        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
+        if case let cut = measured.after.count(where: { $0.stopReason == .length }), 10 * cut >= measured.after.count {
+            let note = "\(cut) of \(counted(measured.after.count, "test response")) were cut off; --maximum-tokens allows longer ones"
+            result.notes.append(note)
+            environment.notify("note: " + note)
+        }
+        result = try open.conclude(with: result)
+        try open.host.paidAnswers?.remove()
+        return result
+    }
+
+    /// Runs the remaining stages, and makes their notes the instruction of the training that follows.
+    func handOver() async throws {
+        open.record.ending = try await runStages()
+        if let run = open.record.runWithNotes, let message = try open.store.notebook(of: run).systemMessage {
+            open.record.notedInstruction = message
+        }
+        open.record.noteEvaluationSeconds = open.record.evaluationSeconds
+        open.host.spending = nil
+        try open.save()
+        try open.host.paidAnswers?.remove()
+    }
+
+    private func exhausted(before step: String) -> WorkFailed {
+        WorkFailed(
+            "the budget of \(meter.limit.inWords) ran out before \(step); the paid answers are kept, so continue with a larger --time, "
+                + "--calls or --tokens after 'autodidact improve --resume \(open.record.id)'")
+    }
+
+    // MARK: Stages
+
+    /// Runs stages until the planner has none, and returns its reason.
+    private func runStages() async throws -> String {
+        if let ending = open.record.ending { return ending }
+        let request = open.record.request, isAlone = request.means == .notes
+        let planner = NotePlanner(
+            open.job.job, limit: usable, call: open.record.callCost ?? Spending(), settings: model.settings, isAlone: isAlone)
+        while true {
+            if open.record.pending == nil {
+                switch planner.next(after: open.record.stages.map(\.summary), spent: meter.spent) {
+                case .success(let plan): open.record.pending = ImprovementRecord.Pending(plan: plan)
+                case .failure(let end): return end.reason
+                }
+                try open.save()
+            }
+            do {
+                if let plan = open.record.pending?.plan { try await run(plan) }
+            } catch let error as BudgetSpent {
+                open.record.pending = nil
+                try open.save()
+                return "the \(error.resource.rawValue) ran out before the last stage reached its gate"
+            }
+        }
+    }
+
+    private func request(for plan: StagePlan, counts: [String: Int] = [:]) -> RunRequest {
+        let (record, parent) = (open.record, open.record.stages.last?.summary.runID)
+        // Each stage keeps to its own kind of notes.
+        let overrides = model.overrides.filter { plan.settings[$0.key] != "0" }
+        let settings = plan.settings.merging(model.instruction.isEmpty ? [:] : ["instruction": model.instruction]) { $1 }
+        var request = open.request(of: PromptNotes.self, settings: settings, overrides: overrides, counts: counts, after: parent)
+        request.teacher = record.request.teacher
+        if parent == nil && record.request.notes != nil { request.notes = open.folder.firstNotesFile.path }
+        return request
+    }
+
+    private func run(_ plan: StagePlan) async throws {
+        guard let ceilings = plan.ceilings else { preconditionFailure("a stage of notes has ceilings") }
+        let (began, clock, figures) = (open.watch.seconds, environment.world.clock, try open.figures())
+        let room = (ceilings.gate - meter.spent).inWords(within: meter.limit)
+        environment.notify("Stage \(open.record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(room)")
+        try model.policy.restore(model.base)
+        let setup = try await RunSetup(
+            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task, teacher: model.teacher
+        ) { open.store }
+        let budget = TimeBudget(
+            training: .infinity, evaluation: .infinity, clock: clock,
+            allowance: TimeBudget.Allowance(meter, search: ceilings.search, gate: ceilings.gate))
+        var loop = setup.loop { figures?.receive($0, time: clock.secondsSince1970()) }
+        // The weights behind an API may change, so every stage measures its incumbent anew.
+        if model.policy.isAtEndpoint { evaluations = EvaluationCache() }
+        (loop.timeBudget, loop.evaluations) = (budget, evaluations)
+        let summary = try await loop.run(setup.manifest)
+        try open.add(plan, run: setup.manifest.runID, summary: summary, request: request(for: plan, counts: budget.counts), began: began)
+    }
+}
+
+extension NotePlanner {
+    /// The planner for a job; `isAlone` is false if training follows.
+    init(_ job: Job, limit: Spending, call: Spending, settings: PromptNotes.Settings = PromptNotes.Settings(), isAlone: Bool = true) {
+        self.init(
+            limit: limit, call: call, heldOut: job.answered(.heldOut).count, testRows: isAlone ? job.answered(.sealed).count : 0,
+            triesExamples: settings.examples > 0 && job.header.harness == nil && job.header.kind != .toolCalls, writes: settings.rounds > 0,
+            retrieves: isAlone, noteTokens: settings.tokens)
+    }
+}
+
+extension PreparedJob {
+    /// Refuses a job that notes cannot improve, and notes of the user that hold a row of the gate or the test.
+    func checkTakesNotes(_ notebook: Notebook, file: String?, host: ProgramHost) throws {
+        if job.header.kind == .preferences {
+            throw BadInput("\(files.rows): preferences have no right answers to write notes from; train a local model on them")
+        }
+        guard let file else { return }
+        try notebook.checkIsFree(ofEvaluationsOf: try JobTask(job, programs: host), settings: RunSettings(), file: file)
+    }
+
+    /// Refuses a job whose rows would not get notes as the instruction of a training.
+    func checkTakesNotesBeforeTraining(host: ProgramHost) throws {
+        try checkTakesNotes(Notebook(), file: nil, host: host)
+        let own = job.rows.first { $0.conversation?.turns.contains { $0.speaker == .system } == true }
+        guard own != nil || job.header.isPromptedByHarness else { return }
+        throw BadInput(
+            "--by notes,weights makes the notes the system message, and "
+                + (own.map { "\(files.place(of: $0)) has its own" } ?? "the harness writes the prompts") + "; take notes or weights alone")
+    }
+}

@@ -1,0 +1,72 @@
+import Autodidact
+import Composition
+import LanguageModel
+import Remote
+import Systems
+import TaskLibrary
+import Texts
+
+/// The frozen model that all stages of notes share, with its teacher; both are opened once and paid from one budget.
+struct NoteModel {
+    let trained: TrainedPolicy
+    let policy: NotedPolicy
+    let backend: BackendSettings
+    let instruction: String
+    /// The user's own settings that apply to notes.
+    let overrides: [String: String]
+    /// The settings of the recipe with those.
+    let settings: PromptNotes.Settings
+    /// The state before any stage.
+    let base: PolicySnapshot
+    private let named: RunTeacher?
+    private(set) var teacher: (any Policy)?
+
+    init(_ name: String, request: ImprovementRequest, instruction: String, notebook: Notebook, host: ProgramHost) async throws {
+        let own = PromptNotes.settingLines.map(\.key)
+        var overrides = request.overrides.filter { key, _ in
+            key.hasPrefix("recipe.") ? own.contains(key) : request.means == .notes || !key.hasPrefix("adapter.")
+        }
+        let named = try await RunTeacher(request.teacher, environment: host.environment)
+        host.keepPaidAnswers()
+        func opened() async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
+            let assignments = overrides.merging(["instruction": instruction]) { $1 }.map { "\($0)=\($1)" }.sorted()
+            let settings = try ResolvedSettings(of: PromptNotes.self, changes: SettingsChanges(assignments: assignments))
+            if settings.run.adapter.isUsed { throw BadInput("--set adapter.rank would have no effect: notes train no weights") }
+            let policy = try await TrainedPolicy(noting: name, notebook: notebook, settings: settings.run, backend: settings.backend, host: host)
+            {
+                try settings.backend.validate(for: Set([$0.place, named?.model.place].compactMap(\.self)))
+            }
+            return (policy, settings.backend)
+        }
+        var model = try await opened()
+        // As in `StageModel`: without a line break a question would run into its answer.
+        if overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
+            overrides["conversation"] = ConversationFormat.lines.name
+            model = try await opened()
+        }
+        guard let policy = model.policy.policy as? NotedPolicy else { preconditionFailure("the model was opened with a notebook") }
+        (trained, backend, self.policy, base) = (model.policy, model.backend, policy, policy.snapshot())
+        (self.instruction, self.overrides, self.named) = (instruction, overrides, named)
+        let changes = overrides.filter { own.contains($0.key) }.map { "\($0.dropFirst("recipe.".count))=\($1)" }
+        settings = try SettingsChanges(assignments: changes).applied(to: SettingsTree(defaults: PromptNotes.Settings())).resolved()
+    }
+
+    /// Opens the teacher, if there is one.
+    mutating func openTeacher(for task: OpenedTask, host: ProgramHost) async throws {
+        teacher = try await named?.policy(for: task, levels: [], instruction: instruction, settings: backend, host: host)
+    }
+
+    /// The mean cost of answering some training rows, and whether the token limit left all responses without an answer.
+    ///
+    /// - Throws: `BadInput` if most of the rows get no verdict.
+    func trial(on family: any TaskFamily, meter: SpendingMeter) async throws -> (cost: Spending, isCutOff: Bool) {
+        let answers = GreedyAnswers(family: family, policy: policy), before = meter.spent
+        let episodes = try await answers.episodes(on: try answers.problems(.train, atMost: 8))
+        if case let failed = episodes.filter({ $0.verdict.reward == nil }), 2 * failed.count > episodes.count {
+            throw BadInput("\(failed.count) of \(episodes.count) trial rows got no verdict: \(failed[0].verdict.feedback)")
+        }
+        var cost = 1 / Double(episodes.count) * (meter.spent - before)
+        cost.calls = max(1, cost.calls)
+        return (cost, episodes.allSatisfy { $0.stopReason == .length && JudgedResponse.said(in: $0.response) == nil })
+    }
+}

@@ -1,0 +1,75 @@
+import Autodidact
+import Reports
+import Systems
+
+/// Decides which stage of notes comes next and how much of the budget it gets: verified examples first, then written notes.
+struct NotePlanner: Sendable {
+    /// The part of the budget, counted from its start, that the stages and the test may reach.
+    let limit: Spending
+    /// The cost of one call without notes.
+    let call: Spending
+    let heldOut: Int
+    /// The rows of the final test; 0 if training follows, and has its own test.
+    let testRows: Int
+    /// Whether a stage of examples is wanted, and stages of written notes.
+    let triesExamples: Bool, writes: Bool
+    /// Whether examples may be retrieved for each question; otherwise all notes fit into one system message.
+    let retrieves: Bool
+    /// The most tokens that notes add to a prompt.
+    let noteTokens: Int
+
+    static let examples = "verified examples", written = "written notes"
+
+    /// The calls of the smallest race, the gate's first look and the smallest test.
+    private static let fewestCalls = (race: 64.0, gate: 32.0, test: 32.0)
+
+    /// The most that a call with notes is expected to cost.
+    private var dearest: Spending {
+        let tokens = call.tokens + noteTokens * 5 / 4
+        return Spending(seconds: call.seconds * Double(tokens) / Double(max(1, call.tokens)), calls: call.calls, tokens: tokens)
+    }
+
+    /// The part of the budget that is kept for the final test: a quarter, unless all rows cost less.
+    var test: Spending {
+        let (all, least) = (1.2 * Double(testRows) * (call + dearest), Self.fewestCalls.test * call)
+        return testRows == 0 ? Spending() : all.combined(with: (0.25 * limit).combined(with: least, by: max), by: min)
+    }
+
+    /// The least budget for one small stage and the smallest test, after preparation has spent so much.
+    func least(after spent: Spending) -> Spending {
+        let needed = (Self.fewestCalls.race + Self.fewestCalls.gate + Self.fewestCalls.test) * call
+        // Notes make calls dearer in tokens and time, by an amount that is not known yet.
+        return spent + Spending(seconds: 1.5 * needed.seconds, calls: needed.calls, tokens: 2 * needed.tokens)
+    }
+
+    /// The next stage, or the reason why there is none.
+    func next(after stages: [ImprovementResult.Stage], spent: Spending) -> Result<StagePlan, StagePlanner.Ending> {
+        func end(_ reason: String) -> Result<StagePlan, StagePlanner.Ending> { .failure(.init(reason: reason)) }
+        if let kept = stages.last(where: \.isPromoted), kept.after == 1, kept.n == heldOut {
+            return end("it stopped because every held-out row is answered right")
+        }
+        let isExamples = stages.isEmpty && triesExamples
+        guard isExamples || writes else { return end("all stages have run") }
+        if let last = stages.last, last.source == Self.written, !last.isPromoted { return end("it stopped because no further notes helped") }
+        let left = limit - test - spent, mean = 1 / Double(max(1, spent.calls)) * spent
+        let calls = left.multiple(of: Spending(seconds: mean.seconds, calls: 1, tokens: mean.tokens))
+        let least = (Self.fewestCalls.race + Self.fewestCalls.gate) * Double(call.calls)
+        guard stages.isEmpty || calls >= least else { return end("too little of the budget was left for another stage") }
+
+        // The gate of examples usually stops early, because their gain is large or absent; all that it leaves goes to later stages.
+        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.45 * left, by: min)
+        let search = isExamples && writes ? (0.4 * left).combined(with: Self.fewestCalls.race * call, by: max) : left - gate
+        let responses = calls / Double(call.calls) * (isExamples ? 0.1 : 0.12)
+        var settings = [
+            "recipe.problems": "\(Int(min(isExamples ? 64 : 128, max(isExamples ? 16 : 32, responses))))",
+            "evaluation.problems": "\(heldOut)",
+        ]
+        settings.merge(isExamples ? ["recipe.rounds": "0"] : ["recipe.examples": "0", "recipe.rounds": "8"]) { $1 }
+        if isExamples && !retrieves { settings["recipe.retrieved"] = "0" }
+        settings["gate.confidence"] = StagePlanner.confidence(after: stages)
+        var plan = StagePlan(recipe: PromptNotes.card.slug, source: isExamples ? Self.examples : Self.written, settings: settings)
+        plan.ceilings = StagePlan.Ceilings(search: spent + search.combined(with: 0.7 * left, by: min), gate: spent + left)
+        if !(isExamples && writes) { plan.ceilings?.search = spent + search }
+        return .success(plan)
+    }
+}

@@ -1,0 +1,187 @@
+import Autodidact
+import Composition
+import Foundation
+import Observability
+import Reports
+import RunStore
+import TaskLibrary
+import Texts
+
+/// An improvement under way: its locked folder, its record, its job and its clock, which stages of all kinds share.
+final class OpenImprovement {
+    var record: ImprovementRecord
+    let folder: ImprovementFolder
+    let store: RunStore
+    let host: ProgramHost
+    let task: OpenedTask
+    let job: JobTask
+    var watch: Stopwatch
+    /// Keeps a second process from continuing the same improvement.
+    private let lock: StoredLedger
+    private var log: TensorBoardLog?
+
+    var environment: RunEnvironment { host.environment }
+
+    /// Writes the folder of a new improvement, whose input has been accepted; the caller saves the record.
+    init(
+        _ request: ImprovementRequest, of prepared: PreparedJob, opened: OpenedTask, model: ModelName, maximumTokens: Int,
+        in store: RunStore, host: ProgramHost, watch: Stopwatch
+    ) throws {
+        guard let job = opened.rows as? JobTask else { preconditionFailure("an improvement practises a job") }
+        let (world, bytes) = (host.environment.world, try prepared.job.file()), now = world.clock.secondsSince1970()
+        folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
+        lock = try store.ledger(folder.id)
+        try world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
+        if let preferences = prepared.preferences { try world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
+        task = opened.saved(as: job.job.header, path: folder.jobFile.path, bytes: bytes)
+        record = ImprovementRecord(
+            id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.exactName,
+            header: prepared.job.header, instruction: prepared.instruction, maximumTokens: maximumTokens, notes: prepared.notes,
+            contradictions: prepared.contradictions)
+        (self.job, self.store, self.host, self.watch) = (job, store, host, watch)
+    }
+
+    /// Reopens an improvement; its clock resumes from its last record.
+    init(resuming folder: ImprovementFolder, record: ImprovementRecord, in store: RunStore, host: ProgramHost) throws {
+        (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
+        lock = try store.ledger(folder.id)
+        task = try OpenedTask(storedJob: folder.jobFile.path, programs: host).with(maximumTokens: record.maximumTokens)
+        guard let job = task.rows as? JobTask else { preconditionFailure("a job file holds a job") }
+        self.job = job
+        watch = Stopwatch(clock: host.environment.world.clock, from: record.seconds)
+    }
+
+    /// Refuses to continue if the programs of a harness, which must have been started, differ from those of the earlier stages.
+    func checkHarness() throws {
+        guard task.family.harness != nil, let stage = record.stages.last,
+            try store.run(stage.summary.runID).manifest.versions["verifier"] != task.family.verifier.version
+        else { return }
+        throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")
+    }
+
+    func save() throws {
+        record.seconds = watch.seconds
+        try folder.save(record)
+    }
+
+    /// The log for TensorBoard, which begins with the finished stages; nil if none is wanted.
+    func figures() throws -> TensorBoardLog? {
+        if log == nil {
+            log = try environment.tensorBoard()?.liveLog(of: record.id, notify: environment.notify)
+            try log?.add(record, in: store)
+        }
+        return log
+    }
+
+    /// The cheap baselines, whose time counts as evaluation.
+    func baselines() -> Baselines {
+        let began = watch.seconds
+        defer { record.evaluationSeconds += watch.seconds - began }
+        return Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
+    }
+
+    // MARK: Stages
+
+    /// The request of the next stage.
+    ///
+    /// - Parameters:
+    ///   - settings: Those of the model and the plan, and `overrides`, the user's, which replace them if the recipe has their keys.
+    ///   - counts: The counts that a budget has decided.
+    func request(
+        of recipe: any Recipe.Type, settings: [String: String], overrides: [String: String], counts: [String: Int], after parent: String?
+    ) -> RunRequest {
+        var settings = settings.merging([
+            "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
+            "evaluation.stopsEarly": "true", "retention.tasks": "",
+        ]) { $1 }
+        let own = recipe.settingLines.map(\.key)
+        settings.merge(overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
+        settings.merge(counts.mapValues { "\($0)" }) { $1 }
+        var task = TaskRequest(folder.jobFile.path)
+        (task.maximumTokens, task.harness) = (record.maximumTokens, job.job.header.harness)
+        return RunRequest(
+            recipe: recipe.card.slug, model: parent == nil ? record.exactModel : nil, task: task, parentRun: parent,
+            settings: settings.map { "\($0)=\($1)" }.sorted(), isUnconfined: record.request.isUnconfined)
+    }
+
+    /// Records the finished run of the pending stage, which `request` repeats without a budget, and reports the gate's decision.
+    func add(
+        _ plan: StagePlan, run runID: String, summary: RunSummary, request: RunRequest, began: Double, secondsPerSequence: Double = 0
+    ) throws {
+        guard let generation = try store.generations(of: runID).first else { preconditionFailure("run \(runID) ended without a generation") }
+        var printed = request
+        // Run ids differ when the commands are repeated, and each stage follows the one before it.
+        if printed.parentRun != nil { printed.parentRun = "last" }
+        let places =
+            CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
+            + CommandPlaces.option("--teacher-key-file", request.teacher == nil ? nil : environment.teacherKeyFile)
+        var stage = ImprovementResult.Stage(
+            recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before,
+            seconds: watch.seconds - began,
+            command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
+        if plan.ceilings != nil { stage.hasFinalist = generation.candidateHash != summary.before.weightsHash }
+        record.stages.append(ImprovementRecord.Stage(request: request, summary: stage, secondsPerSequence: secondsPerSequence))
+        record.pending = nil
+        record.evaluationSeconds += summary.seconds[.evaluate]
+        try save()
+        let outcome =
+            stage.hasFinalist == false
+            ? "had no finalist: no candidate was ahead on the training rows"
+            : "was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → \(Figures.percent(stage.after)) of "
+                + "\(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))")
+        environment.notify("Stage \(record.stages.count) \(outcome)")
+    }
+
+    // MARK: The result
+
+    /// The result of the test that began at `began` and measured the incumbent of a run.
+    func result(of measured: FinalTest.Measurement, run runID: String, beside baselines: Baselines, ending: String, began: Double)
+        async throws -> ImprovementResult
+    {
+        let stages = record.stages.map(\.summary)
+        record.calibration = measured.calibration
+        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
+            beside: baselines, isChanged: stages.contains(where: \.isPromoted))
+        (result.id, result.runID, result.weightsHash) = (record.id, runID, try store.run(runID).weightsHash)
+        (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
+        (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
+        if let reason = measured.unscorable.first {
+            let note = "\(measured.unscorable.count) of \(counted(measured.after.count, "test row")) got no verdict and count as wrong"
+            result.notes.append("\(note): \(reason)")
+            environment.notify("warning: \(note): \(reason)")
+        }
+        result.unconstrained = measured.unconstrained.map { .init(right: $0.count(where: \.verdict.isCorrect), n: $0.count) }
+        result.suspects = record.contradictions + result.suspects
+        if let goals = task.family as? GoalTask, let harness = goals.harness {
+            result.play = ImprovementResult.Play(
+                harness: harness, calls: CallCounts(of: measured.after), seconds: goals.stopwatch.seconds,
+                examples: ExamplePair.selection(before: measured.before, after: measured.after))
+        }
+        if let run = record.runWithNotes {
+            let notebook = try store.notebook(of: run)
+            try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: folder.notesFile)
+            result.notebook = ImprovementResult.Notes(notebook, file: folder.notesFile.path, isTrainedWith: run != runID)
+        }
+        record.evaluationSeconds += watch.seconds - began
+        result.seconds = ImprovementResult.Seconds(limit: record.request.seconds, total: watch.seconds, evaluate: record.evaluationSeconds)
+        return result
+    }
+
+    /// Records the result, and writes the report.
+    func conclude(with result: ImprovementResult) throws -> ImprovementResult {
+        record.result = result
+        try figures()?.add(result, time: environment.world.clock.secondsSince1970())
+        try save()
+        return try withExtendedLifetime(lock) { try folder.publish(result) }
+    }
+}
+
+/// The seconds that an improvement has spent, over all its resumptions.
+struct Stopwatch: Sendable {
+    private let clock: any WorldClock
+    private let start: Duration
+
+    init(clock: any WorldClock, from seconds: Double = 0) { (self.clock, start) = (clock, clock.monotonic() - .seconds(seconds)) }
+
+    var seconds: Double { (clock.monotonic() - start) / .seconds(1) }
+}
