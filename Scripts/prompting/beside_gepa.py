@@ -104,7 +104,7 @@ def tested(task: Task, system: str) -> tuple[list[bool], float]:
         return list(pool.map(is_right, task.sealed)), meter.tokens / len(task.sealed)
 
 
-def run_gepa(task: Task, seed: int, calls: int) -> Outcome:
+def run_gepa(task: Task, seed: int, calls: int, is_tested: bool) -> Outcome:
     """gepa with its defaults, its cache of evaluations, and a validation set of a twentieth of its calls, as its FAQ advises."""
     gepa, adapter = importlib.import_module("gepa"), importlib.import_module("gepa.adapters.default_adapter.default_adapter")
     meter = Meter(task.model)
@@ -135,7 +135,8 @@ def run_gepa(task: Task, seed: int, calls: int) -> Outcome:
         logger=Silent(),
     )
     system = result.best_candidate["system"]
-    return Outcome(system != first_prompt(task), meter.calls, meter.tokens, *tested(task, system))
+    sealed, tokens_per_row = tested(task, system) if is_tested else ([], 0.0)
+    return Outcome(system != first_prompt(task), meter.calls, meter.tokens, sealed, tokens_per_row)
 
 
 def run_improve(task: Task, seed: int, peer: Outcome, program: str, is_tested: bool) -> Outcome:
@@ -183,7 +184,7 @@ def compare(title: str, tasks: list[Task], arguments: argparse.Namespace, is_tes
     """Runs both optimisers on each task, and prints the means; intervals are over runs, or over the sealed rows of a single run."""
     runs = []
     for seed, task in enumerate(tasks, arguments.seed):
-        peer = run_gepa(task, seed, arguments.calls)
+        peer = run_gepa(task, seed, arguments.calls, is_tested)
         runs.append({"gepa": peer, "improve": run_improve(task, seed, peer, arguments.program, is_tested)})
     print(f"\n{title}: {len(runs)} runs")
     if is_tested:

@@ -8,6 +8,7 @@ import re
 import urllib.request
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -25,7 +26,7 @@ class Task:
     sealed: list[Row]
     model: Model
 
-    @property
+    @cached_property
     def labels(self) -> list[str]:
         return sorted({label for _, label in self.rows})
 

@@ -25,7 +25,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
         self.name = name
         self.family = family
         self.preferences = preferences
-        self.policy = policy
+        self.policy = recipe is any NoteRecipe ? { @Sendable in NotedPolicy(policy()) } : policy
     }
 
     /// One generation; a recipe that asks a teacher gets an untrained policy as one.
@@ -50,6 +50,8 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
         + guiAgents + replayAndBlame + toolSkills + lookingUp
 
     private static let older: [BudgetCase] = [
+        BudgetCase(PromptNotes.self, "examples and written notes") { ($0.problems, $0.examples, $0.rounds) = (8, 20, 2) },
+        BudgetCase(PromptNotes.self, "with a teacher") { ($0.problems, $0.examples, $0.rounds, $0.writer) = (8, 20, 1, .teacher) },
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {
             ($0.problems, $0.sequencesPerStep, $0.epochs, $0.pool) = (20, 8, 2, .accumulated)
         },

@@ -112,6 +112,8 @@ struct RunExecution: Sendable {
         let allowance = loop.timeBudget?.allowance, spentBefore = allowance?.meter.spent ?? Spending()
         if let allowance { allowance.meter.ceiling = allowance.gate }
         var (count, most, analysis) = (min(SequentialTest.firstProblems, heldOut.count), heldOut.count, 1)
+        // Without a finalist there is nothing to decide, and responses may cost money.
+        if loop.policy is NotedPolicy && base.weightsHash == candidate.weightsHash { count = min(count, 4) }
         var last: (before: EvaluationResult, after: EvaluationResult)?
         while true {
             let problems = Array(heldOut.prefix(count)), before: EvaluationResult, after: EvaluationResult

@@ -29,10 +29,10 @@ struct NotePlanner: Sendable {
         return Spending(seconds: call.seconds * Double(tokens) / Double(max(1, call.tokens)), calls: call.calls, tokens: tokens)
     }
 
-    /// The part of the budget that is kept for the final test: a quarter, unless all rows cost less.
+    /// The part of the budget that is kept for the final test: a fifth, unless all rows cost less.
     var test: Spending {
         let (all, least) = (1.2 * Double(testRows) * (call + dearest), Self.fewestCalls.test * call)
-        return testRows == 0 ? Spending() : all.combined(with: (0.25 * limit).combined(with: least, by: max), by: min)
+        return testRows == 0 ? Spending() : all.combined(with: (0.2 * limit).combined(with: least, by: max), by: min)
     }
 
     /// The least budget for one small stage and the smallest test, after preparation has spent so much.
@@ -57,9 +57,9 @@ struct NotePlanner: Sendable {
         guard stages.isEmpty || calls >= least else { return end("too little of the budget was left for another stage") }
 
         // The gate of examples usually stops early, because their gain is large or absent; all that it leaves goes to later stages.
-        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.45 * left, by: min)
+        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.35 * left, by: min).combined(with: 1.25 * Self.fewestCalls.gate * call, by: max)
         let search = isExamples && writes ? (0.4 * left).combined(with: Self.fewestCalls.race * call, by: max) : left - gate
-        let responses = calls / Double(call.calls) * (isExamples ? 0.1 : 0.12)
+        let responses = calls / Double(call.calls) * (isExamples ? 0.1 : 0.3)
         var settings = [
             "recipe.problems": "\(Int(min(isExamples ? 64 : 128, max(isExamples ? 16 : 32, responses))))",
             "evaluation.problems": "\(heldOut)",

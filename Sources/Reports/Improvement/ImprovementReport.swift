@@ -39,7 +39,8 @@ extension ImprovementResult {
         let stageRows = stages.map { stage in
             [
                 "\(stage.source) (\(stage.recipe))", Figures.seconds(stage.seconds),
-                "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))", "\(stage.n)", stage.decision,
+                stage.hasFinalist == false ? "" : "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))",
+ stage.hasFinalist == false ? "" : "\(stage.n)", stage.decision,
             ]
         }
         let options = places.store + places.models
@@ -144,7 +145,7 @@ extension ImprovementResult {
                     return [
                         "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",
                         "\(Figures.percent(stage.after))", "\(stage.n)",
-                        Markup([verdict, tag("div", class: "reason") { Markup(text: stage.reason) }]),
+                        Markup([verdict, tag("div", class: "reason") { Markup(text: stage.hasFinalist == false ? "No candidate was ahead on the training rows." : stage.reason) }]),
                     ]
                 })
         }

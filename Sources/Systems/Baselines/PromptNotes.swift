@@ -26,7 +26,8 @@ public struct PromptNotes: NoteRecipe {
         public var retrieved = 12
         @Setting("rounds in which an instruction, rules and a plan are written from failures", 0...CountLimits.repetitions)
         public var rounds = 4
-        @Setting("failures that the writer sees in a round (paper: 3 attempts)", 1...100) public var failures = 6
+        @Setting("most failures that the writer sees in a round (paper: 3 attempts)", 1...100) public var failures = 12
+        @Setting("further given answers that the writer sees in a round; they cost no call", 0...1000) public var answers = 24
         @Setting("who writes: own (the model itself) or teacher") public var writer = NoteWriter.own
         @Setting(.writerTokens) public var writerTokens = 512
         @Setting(.noteTokens) public var tokens = Notebook.defaultTokenLimit
@@ -54,6 +55,8 @@ public struct PromptNotes: NoteRecipe {
     private static let shots = 4
     /// With fewer given answers, the model's or the teacher's verified ones are sought on this many problems.
     private static let fewestExamples = 32
+    /// The failures of the leader on which written candidates are tried first.
+    private static let screened = 6
     /// Rounds in a row without a new leader, after which the search gives up.
     private static let patience = 3
 
@@ -71,7 +74,7 @@ public struct PromptNotes: NoteRecipe {
         let (races, written) = (settings.examples > 0 ? 3 : 0, settings.rounds * Self.requests.count)
         let taught = settings.examples > 0 && asksTeacher ? min(settings.problems, Self.fewestExamples) : 0
         return GenerationBudget(
-            problems: max(settings.problems, settings.examples), continuations: settings.problems * (1 + races + written) + written + taught
+            problems: max(settings.problems + settings.rounds * settings.answers, settings.examples), continuations: settings.problems * (1 + races + written) + written + taught
         )
     }
 
@@ -83,7 +86,7 @@ public struct PromptNotes: NoteRecipe {
         var race = NoteRace(on: Array(problems.prefix(settings.problems)), leader: start, limit: settings.stopAfter, in: workshop)
         do {
             if settings.examples > 0 { try await tryExamples(of: problems, in: &race, workshop) }
-            try await tryWritten(in: &race, workshop)
+            try await tryWritten(after: givenExamples(of: problems.dropFirst(settings.problems), workshop), in: &race, workshop)
         } catch is BudgetSpent, is NoteRace.LimitReached {
             workshop.recordCut("recipe.stopAfter", at: max(1, race.responses))
         }
@@ -92,23 +95,31 @@ public struct PromptNotes: NoteRecipe {
 
     // MARK: Examples
 
+    /// An example of a problem; nil for longer dialogues, tool calls and environments, since an example is one question with one answer.
+    private func example(_ problem: Problem, answer: String?, _ workshop: Workshop) -> Note? {
+        let isSimple = problem.conversation.map { $0.tools == nil && $0.turns.count { $0.speaker != .system } == 1 } ?? true
+        guard let answer, isSimple, workshop.task.maximumTurns == 1 else { return nil }
+        return Note(.example, answer, topic: problem.question.lastMessage)
+    }
+
+    private func givenExamples(of problems: ArraySlice<Problem>, _ workshop: Workshop) -> [Note] {
+        problems.compactMap { example($0, answer: workshop.family.knownTurns(for: $0).first, workshop) }
+    }
+
     private func tryExamples(of problems: [Problem], in race: inout NoteRace, _ workshop: Workshop) async throws {
-        // An example is one question with one answer in words, so longer dialogues and tool calls make none.
-        func isSimple(_ problem: Problem) -> Bool {
-            problem.conversation.map { $0.tools == nil && $0.turns.count { $0.speaker != .system } == 1 } ?? true
-        }
-        guard workshop.task.maximumTurns == 1, problems.contains(where: isSimple) else { return }
-        var solved = problems.compactMap { problem in workshop.family.knownTurns(for: problem).first.map { (problem, $0) } }
-        if solved.count < min(Self.fewestExamples, problems.count) {
-            let known = Set(solved.map(\.0.id))
-            solved += try await verified(in: &race, workshop).filter { !known.contains($0.problem.id) }.map { ($0.problem, $0.response) }
+        guard problems.contains(where: { example($0, answer: "", workshop) != nil }) else { return }
+        var found = givenExamples(of: problems[...], workshop)
+        if found.count < min(Self.fewestExamples, problems.count) {
+            found = try await verified(in: &race, workshop).compactMap { example($0.problem, answer: $0.response, workshop) } + found
         }
         var examples: [Note] = []
-        for (problem, answer) in solved where isSimple(problem) && examples.count < settings.examples {
-            let note = Note(.example, answer, topic: problem.question.lastMessage)
-            if note.tokens <= race.leader.tokenLimit, await workshop.admits(note) { examples.append(note) }
+        for note in found where note.tokens <= race.leader.tokenLimit && examples.count < settings.examples {
+            if await workshop.admits(note) { examples.append(note) }
         }
-        if !examples.isEmpty { try await race.run(candidates(with: examples, after: race.leader)) }
+        if examples.isEmpty { return }
+        let candidates = candidates(with: examples, after: race.leader)
+        // The last candidate is a variant, which is worth its calls only if examples help at all.
+        if try await race.run(Array(candidates.prefix(2))) { try await race.run(Array(candidates.dropFirst(2))) }
     }
 
     /// Right and complete responses of the teacher, or else of the model.
@@ -124,7 +135,7 @@ public struct PromptNotes: NoteRecipe {
         return groups.joined().filter { $0.verdict.isCorrect && $0.isComplete }
     }
 
-    /// Notebooks that show the most similar examples, fewer of them, or always the same few.
+    /// Notebooks that show the most similar examples, always the same few, or fewer similar ones.
     private func candidates(with examples: [Note], after leader: Notebook) -> [Notebook] {
         func notebook(_ notes: [Note], retrieved: Int) -> Notebook {
             var notebook = leader
@@ -136,11 +147,12 @@ public struct PromptNotes: NoteRecipe {
         var answers = Set<String>()
         let varied = examples.reversed().filter { answers.insert($0.text).inserted } + examples
         guard settings.retrieved == 0 else {
-            let counts = [settings.retrieved, max(1, settings.retrieved / 3)]
-            return counts.map { notebook(examples, retrieved: $0) }
-                + [notebook(Array(varied.prefix(Self.shots)), retrieved: Self.shots)]
+            return [
+                notebook(examples, retrieved: settings.retrieved), notebook(Array(varied.prefix(Self.shots)), retrieved: Self.shots),
+                notebook(examples, retrieved: max(1, settings.retrieved / 3)),
+            ]
         }
-        return [1, 2, 4].compactMap { factor in
+        return [2, 1, 4].compactMap { factor in
             var seen = Set<Note>()
             let shots = varied.filter { seen.insert($0).inserted }.prefix(factor * Self.shots).map {
                 "Input: \($0.topic)\nAnswer: \($0.text)"
@@ -152,31 +164,35 @@ public struct PromptNotes: NoteRecipe {
 
     // MARK: Written notes
 
-    private func tryWritten(in race: inout NoteRace, _ workshop: Workshop) async throws {
+    private func tryWritten(after examples: [Note], in race: inout NoteRace, _ workshop: Workshop) async throws {
         var (shownTimes, fruitless) = ([Problem.ID: Int](), 0)
         for round in 0..<settings.rounds where fruitless < Self.patience {
             let known = try await race.episodes { episodes in
-                episodes.count { !$0.verdict.isCorrect && shownTimes[$0.problem.id] == nil } >= 2 * settings.failures
+                episodes.count { !$0.verdict.isCorrect && shownTimes[$0.problem.id] == nil } >= settings.failures + Self.screened
             }
             let failed = known.filter { $0.verdict.reward != nil && !$0.verdict.isCorrect }
                 .sorted { shownTimes[$0.problem.id, default: 0] < shownTimes[$1.problem.id, default: 0] }
             if failed.isEmpty { return }
-            let shown = failed.prefix(settings.failures), others = failed.dropFirst(settings.failures).prefix(8).map(\.problem)
+            let wanted = failed.count < 2 * Self.screened ? settings.failures : min(settings.failures, failed.count - Self.screened)
+            let shown = Reflection.fitting(failed.prefix(wanted), of: workshop.family)
             for episode in shown { shownTimes[episode.problem.id, default: 0] += 1 }
             let attempts = known.filter(\.verdict.isCorrect).drawn(2, key: workshop.seed("successes", round)) + shown
-            let candidates = try await written(from: attempts, round: round, in: &race, workshop)
-            // Failures that the writer has not seen show whether a note generalises; too few of them would drop good notes by chance.
-            let isAhead = try await race.run(candidates, screen: others.count >= 6 ? others : failed.map(\.problem))
+            let answers = examples.drawn(settings.answers, key: workshop.seed("answers", round))
+            let candidates = try await written(from: attempts, and: answers, round: round, in: &race, workshop)
+            // Failures that the writer has not seen show whether a note generalises; if they are few, some that it has seen fill up.
+            let screen = (failed.dropFirst(shown.count) + shown).prefix(Self.screened).map(\.problem)
+            let isAhead = try await race.run(candidates, screen: screen)
             fruitless = isAhead ? 0 : fruitless + 1
         }
     }
 
     /// The leader with a new instruction, with further rules, or with a new plan.
-    private func written(from attempts: [Episode], round: Int, in race: inout NoteRace, _ workshop: Workshop) async throws -> [Notebook] {
+    private func written(from attempts: [Episode], and examples: [Note], round: Int, in race: inout NoteRace, _ workshop: Workshop) async throws -> [Notebook] {
         let leader = race.leader, words = max(20, min(leader.tokenLimit, settings.writerTokens) / 2)
         let conversations = Self.requests.map {
             Reflection.conversation(
-                asking: "\($0.text) Use at most \(words) words.", notebook: leader, attempts: attempts, of: workshop.family)
+                asking: "\($0.text) Use at most \(words) words.", notebook: leader, attempts: attempts, examples: examples,
+ of: workshop.family)
         }
         let options = SamplingOptions(temperature: 1, maximumTokens: settings.writerTokens)
         let replies = try await race.spending(conversations.count) {
@@ -187,7 +203,7 @@ public struct PromptNotes: NoteRecipe {
             let text = Reflection.block(in: reply ?? "")
             var (notebook, notes) = (leader, [Note]())
             for note in (kind == .rule ? Reflection.items(in: text) : [text]).map({ Note(kind, $0) }) where !note.text.isEmpty {
-                if !Reflection.copies(note, from: attempts.map(\.problem)), await workshop.admits(note) { notes.append(note) }
+                if !Reflection.copies(note, from: attempts.map(\.problem.question.lastMessage) + examples.map(\.topic)), await workshop.admits(note) { notes.append(note) }
             }
             let replaced: [Note.Kind] = kind == .instruction ? [.instruction, .rule] : kind == .plan ? [.plan] : []
             notebook.removeAll { $0.topic.isEmpty && replaced.contains($0.kind) && !$0.text.hasPrefix("Examples:\n") }

@@ -67,15 +67,20 @@ struct NoteRace {
             let entrant = try await played(Entrant(notebook: notebook), on: screened)
             if screened.isEmpty || screened.contains(where: entrant.isRight) { field.append(entrant) }
         }
+        if !screened.isEmpty {
+            // The screen is a round of its own, which the better two survive.
+            field = Array(field.sorted { screened.count(where: $0.isRight) > screened.count(where: $1.isRight) }.prefix(2))
+        }
         var (count, isBeaten) = (0, false)
         do {
-            while field.count > (isBeaten ? 1 : 0) && count < problems.count {
+            // Once the leader is beaten, a close contest among the candidates is worth one further round at most.
+            while !field.isEmpty && count < problems.count && !(isBeaten && (field.count == 1 || !screened.isEmpty || count > Self.firstRound)) {
                 let next = min(problems.count, max(Self.firstRound, 2 * count))
                 if !isBeaten { front = try await played(front, on: Array(0..<next)) }
                 for index in field.indices { field[index] = try await played(field[index], on: Array(0..<next)) }
                 count = next
                 field = survivors(of: field, on: count, isBeaten: isBeaten)
-                if let best = field.first, Self.lead(of: best, over: front, on: count).score >= 2.5 { isBeaten = true }
+                if let best = field.first, Self.lead(of: best, over: front, on: count).score >= 2 { isBeaten = true }
             }
         } catch {
             decide(field, on: count, isBeaten: isBeaten)
@@ -94,7 +99,7 @@ struct NoteRace {
     private func survivors(of field: [Entrant], on count: Int, isBeaten: Bool) -> [Entrant] {
         let ranked = field.sorted { Self.lead(of: $0, over: $1, on: count).problems > 0 }
         // A tie with the leader says little until the leader has failed often enough.
-        let needsLead = count > Self.firstRound && (0..<count).count { !front.isRight($0) } >= 12
+        let needsLead = (0..<count).count { !front.isRight($0) } >= 12
         let kept = ranked.filter { entrant in
             let lead = Self.lead(of: entrant, over: front, on: count)
             return Self.lead(of: entrant, over: ranked[0], on: count).score > -1.5

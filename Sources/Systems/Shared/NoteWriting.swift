@@ -33,20 +33,37 @@ enum Reflection {
     private static let copiedWords = 12
 
     /// A request for a note, after the present notes and some attempts with their right answers and feedback.
-    static func conversation(asking request: String, notebook: Notebook, attempts: [Episode], of family: any TaskFamily)
-        -> AskedConversation
-    {
+    ///
+    /// - Parameter examples: Further right answers; as many are shown as fit into a prompt that small models can read.
+    static func conversation(
+        asking request: String, notebook: Notebook, attempts: [Episode], examples: [Note] = [], of family: any TaskFamily
+    ) -> AskedConversation {
+        let answers = first(examples.map { "Input: \($0.topic.withoutOuterSpace)\nRight answer: \($0.text)" }, within: 1_000) { $0 }
         let own = attempts.first?.problem.conversation?.turns.prefix { $0.speaker == .system } ?? []
         let present = AskedConversation(Array(own)).adding(notebook.notes.filter(\.topic.isEmpty)).turns.first?.text
         let opening = present.map { "An assistant works with this system message:\n\"\"\"\n\($0)\n\"\"\"" }
         let parts =
             [opening ?? "An assistant works without a system message.", "These are some of its attempts."]
-            + attempts.map { description(of: $0, in: family) }
+            + attempts.map { description(of: $0, in: family) } + (answers.isEmpty ? [] : ["These are further inputs of the task."] + answers)
             + [request + " Do not copy the inputs. Put your text between two lines of ```."]
         return AskedConversation([
             ConversationTurn(.system, "You improve the prompts of an assistant by studying its mistakes."),
             ConversationTurn(.user, parts.joined(separator: "\n\n")),
         ])
+    }
+
+    /// The first attempts, at least one, whose descriptions fit into a prompt that small models can read.
+    static func fitting(_ attempts: ArraySlice<Episode>, of family: any TaskFamily) -> [Episode] {
+        first(Array(attempts), within: 2_000) { description(of: $0, in: family) }
+    }
+
+    /// The first items up to the one whose text exceeds a number of tokens.
+    private static func first<Item>(_ items: [Item], within limit: Int, text: (Item) -> String) -> [Item] {
+        var tokens = 0
+        return items.prefix { item in
+            defer { tokens += TokenEstimate.of(text(item)) }
+            return tokens < limit
+        }.map(\.self)
     }
 
     /// The text between the first and the last fence of a reply, or else all of it.
@@ -66,13 +83,13 @@ enum Reflection {
     }
 
     /// Whether a note repeats a long passage of a problem, which would fit it to that problem alone.
-    static func copies(_ note: Note, from problems: [Problem]) -> Bool {
+    static func copies(_ note: Note, from questions: [String]) -> Bool {
         func passages(of text: String) -> [ArraySlice<String>] {
             let words = Wording.words(of: text)
             return words.indices.dropLast(copiedWords - 1).map { words[$0..<$0 + copiedWords] }
         }
         let own = Set(passages(of: note.text))
-        return problems.contains { passages(of: $0.question.lastMessage).contains(where: own.contains) }
+        return questions.contains { passages(of: $0).contains(where: own.contains) }
     }
 
     private static func description(of episode: Episode, in family: any TaskFamily) -> String {
