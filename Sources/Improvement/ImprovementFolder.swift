@@ -23,7 +23,7 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
-    /// 2 if the improvement has notes, which earlier releases do not know.
+    /// 4 if the improvement has notes, which earlier releases must refuse; formats 2 and 3 changed only the job file.
     var format = 1
     let id: String
     /// Seconds since 1970.
@@ -142,8 +142,8 @@ package struct ImprovementFolder: Sendable {
         let data = try disk.read(recordFile)
         do {
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard [1, 2].contains(format) else {
-                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 2; use a newer release")
+            guard [1, 4].contains(format) else {
+                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 4; use a newer release")
             }
             return try JSONDecoder().decode(ImprovementRecord.self, from: data)
         } catch is DecodingError {
@@ -153,7 +153,7 @@ package struct ImprovementFolder: Sendable {
 
     func save(_ record: ImprovementRecord) throws {
         var record = record
-        if record.request.means != .weights { record.format = 2 }
+        if record.request.means != .weights { record.format = 4 }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         try disk.writeAtomically(try encoder.encode(record), to: recordFile)

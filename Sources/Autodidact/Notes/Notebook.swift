@@ -141,8 +141,8 @@ public struct Notebook: Sendable, Equatable {
 
     /// The notes for a question that fit into the limit of tokens, the most important first.
     ///
-    /// Notes without a topic come first, then other notes and last examples, the most similar first. If there are no more than
-    /// `retrieved` and any may be shown, they keep their order, so that all prompts begin alike.
+    /// Notes without a topic come first, then other notes and last examples, the most similar first. If all of them
+    /// will be shown, they keep their order, so that all prompts begin alike.
     /// - Parameter hidesOwn: Whether to leave out notes whose topic is this question, as a trial on training problems must.
     public func notes(for question: String, hidesOwn: Bool = false) -> [Note] {
         let own = hidesOwn ? Wording.comparable(question) : nil
@@ -151,7 +151,7 @@ public struct Notebook: Sendable, Equatable {
             // A few more are retrieved, because some may be hidden.
             let wanted = retrieved + (hidesOwn ? 4 : 0), all = shelf.positions.indices
             var found = Array(all.reversed().prefix(leastLikeness > 0 ? 0 : wanted))
-            if leastLikeness > 0 || all.count > retrieved {
+            if leastLikeness > 0 || all.count > retrieved || shelf.positions.reduce(standingTokens, { $0 + notes[$1].tokens }) > tokenLimit {
                 let similar = shelf.index.indices(like: question, atLeast: leastLikeness, atMost: wanted)
                 found = similar + found.filter { !similar.contains($0) }
             }
