@@ -14,15 +14,33 @@ struct SolverOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The critic of the solver: a run that kept one, or a model.", valueName: "run|model"))
     var critic: String?
 
+    @Option(help: ArgumentHelp("A program by which the solver checks responses: a verifier that gets no answer.", valueName: "path"))
+    var check: String?
+
+    @Option(help: ArgumentHelp("For solver repair: a program that proposes repairs of a failed response.", valueName: "command"))
+    var repairs: String?
+
+    @Option(help: ArgumentHelp("For solver coach: rows with a draft and its rating, and any suggestion or rewrite.", valueName: "file"))
+    var examples: String?
+
     /// The solver with its own assignments, and the remaining assignments.
     func request(among assignments: [String]) throws(BadInput) -> (solver: SolverRequest?, others: [String]) {
         let own = assignments.filter { name == nil ? $0.hasPrefix(SolverRequest.prefix) : !$0.hasPrefix("backend.") }
         guard let name else {
-            if critic != nil { throw BadInput("--critic would have no effect without --solver") }
+            for (option, value) in [("--critic", critic), ("--check", check), ("--repairs", repairs), ("--examples", examples)]
+            where value != nil {
+                throw BadInput("\(option) would have no effect without --solver")
+            }
             if let first = own.first { throw BadInput("--set \(first) would have no effect without --solver") }
             return (nil, assignments)
         }
-        return (SolverRequest(name, settings: own, critic: critic), assignments.filter { !own.contains($0) })
+        return (request(name, settings: own), assignments.filter { !own.contains($0) })
+    }
+
+    fileprivate func request(_ name: String, settings: [String]) -> SolverRequest {
+        var request = SolverRequest(name, settings: settings, critic: critic)
+        (request.check, request.repairs, request.examples) = (check, repairs, examples)
+        return request
     }
 }
 
@@ -40,6 +58,6 @@ struct SolverSettingsOptions: ParsableArguments {
             if let first = assignments.first { throw BadInput("--set \(first) would have no effect without --solver") }
             return try solver.request(among: []).solver
         }
-        return SolverRequest(name, settings: assignments, critic: solver.critic)
+        return solver.request(name, settings: assignments)
     }
 }

@@ -12,18 +12,18 @@ package struct ResolvedSolver: Sendable {
     package let limits: SolverLimits
     /// Every key of its settings.
     package let lines: [SettingLine]
-    private let critic: String?
+    private let request: SolverRequest
     private let needs: @Sendable (_ offered: Set<SolverNeed>) -> Set<SolverNeed>
     private let make: @Sendable (SolverContext) async throws -> any Solver
 
     /// The held-out questions that are searched for tests.
     private static let searchedQuestions = 200
 
-    init<Named: NamedSolver>(_ type: Named.Type, assignments: [String], critic: String?) throws {
+    init<Named: NamedSolver>(_ type: Named.Type, as request: SolverRequest) throws {
         let defaults = SettingsOfSolver(solver: .init(limits: Named.card.limits, own: Named.Settings()))
-        let tree = try SettingsChanges(assignments: assignments).applied(to: SettingsTree(defaults: defaults))
+        let tree = try SettingsChanges(assignments: request.settings).applied(to: SettingsTree(defaults: defaults))
         let settings = try tree.resolved().solver, own = settings.own
-        (card, limits, self.critic) = (Named.card, settings.limits, critic)
+        (card, limits, self.request) = (Named.card, settings.limits, request)
         do throws(SettingsError) {
             try limits.validate()
             try own.validate()
@@ -37,13 +37,22 @@ package struct ResolvedSolver: Sendable {
             return SettingLine(key: $0.key, value: $0.value, isDefault: $0.isDefault, help: line)
         }
         (needs, make) = ({ Named.needs(own, offered: $0) }, { try await Named.solver(own, in: $0) })
-        if critic != nil, !needs([.critic]).contains(.critic) {
+        if request.critic != nil, !needs([.critic]).contains(.critic) {
             throw BadInput("--critic would have no effect: solver '\(card.slug)' asks no critic with these settings")
+        }
+        let used = needs(request.critic == nil ? [.tests] : [.tests, .critic])
+        if request.check != nil, !used.contains(.tests) {
+            throw BadInput("--check would have no effect: solver '\(card.slug)' runs no tests with these settings")
+        }
+        for (option, value, need) in [("--repairs", request.repairs, SolverNeed.repairs), ("--examples", request.examples, .ratings)]
+        where value != nil && !used.contains(need) {
+            let users = SolverCatalogue.all.filter { Self.defaultNeeds(of: $0).contains(need) }.map { $0.card.slug }
+            throw BadInput("\(option) would have no effect: it is for solver \(users.joined(separator: ", ")), not for '\(card.slug)'")
         }
     }
 
-    /// Whether it cannot do without a resource.
-    package func requires(_ need: SolverNeed) -> Bool { needs([]).contains(need) }
+    /// Whether it cannot do without a resource that its request does not bring along.
+    package func requires(_ need: SolverNeed) -> Bool { needs([]).contains(need) && (need != .tests || request.check == nil) }
 
     /// Whether it uses a task if it gets one.
     package var usesTask: Bool { !needs([.tests, .examples]).isDisjoint(with: [.tests, .examples]) }
@@ -64,13 +73,16 @@ package struct ResolvedSolver: Sendable {
         (context.levels, context.notify, context.spend) = (levels, notify, { tokens in spent.value.withLock { $0 += tokens } })
         if let family = task?.family {
             try check(family)
-            if needs([.tests]).contains(.tests) { context.tests = try await shownTests(of: family, levels: levels, notify: notify) }
+            if request.check == nil, needs([.tests]).contains(.tests) {
+                context.tests = try await shownTests(of: family, levels: levels, notify: notify)
+            }
         } else if requires(.tests) {
             context.tests = try host.verifier(try VerifierName(word: "python-tests"), rubric: nil).questionCheck
             try await host.prepare()
         }
         var identity = [card.slug] + lines.map { "\($0.key)=\($0.value)" }
-        if let name = critic ?? (requires(.critic) ? run : nil) {
+        identity += try await equip(&context, on: task, host: host)
+        if let name = request.critic ?? (requires(.critic) ? run : nil) {
             let opened = try await OpenedCritic(name, host: host, store: openStore)
             context.critic = (opened.policy, opened.rating)
             identity.append(opened.identity)
@@ -97,6 +109,36 @@ package struct ResolvedSolver: Sendable {
         }
     }
 
+    private static func defaultNeeds<Named: NamedSolver>(of type: Named.Type) -> Set<SolverNeed> {
+        Named.needs(Named.Settings(), offered: [])
+    }
+
+    /// Adds the programs and examples of the request to a context, and returns texts that differ if they do.
+    private func equip(_ context: inout SolverContext, on task: OpenedTask?, host: ProgramHost) async throws -> [String] {
+        var identity: [String] = []
+        if let path = request.examples {
+            var file = try RatedDraftFile(Array(try InputFile(path, kind: "file of examples").read(most: RowFile.mostBytes)), named: path)
+            if let task { try file.withhold(testRowsOf: task) }
+            context.notify(file.note)
+            context.ratedDrafts = file.drafts
+            identity.append(file.contentHash)
+        }
+        guard request.check != nil || request.repairs != nil else { return identity }
+        var stream = task?.family.problems(.train, levels: context.levels, key: SeedTree(root: 0))
+        let programs = SolverPrograms(host: host, trial: stream?.next(1).first?.question)
+        if let path = request.check {
+            let opened = try await programs.check(at: path)
+            context.tests = opened.check
+            identity.append(opened.identity)
+        }
+        if let command = request.repairs {
+            let opened = try await programs.repairs(by: command)
+            context.repairs = opened.repairs
+            identity.append(opened.identity)
+        }
+        return identity
+    }
+
     /// The task's check, unless it can judge none of the questions.
     private func shownTests(of family: any TaskFamily, levels: [Int], notify: (String) -> Void) async throws
         -> ResponseCheck<FromQuestion>?
@@ -117,8 +159,11 @@ package struct ResolvedSolver: Sendable {
         return switch need {
         case .tests:
             "questions that show their tests, such as assertions or doctests in rows for python-tests, and "
-                + "those of '\(task ?? "")' show none; \(hasChoice ? "set solver.check=itself" : "choose another solver")"
+                + "those of '\(task ?? "")' show none; name a program that checks responses with --check, or "
+                + (hasChoice ? "set solver.check=itself" : "choose another solver")
         case .critic: "a critic; name a run that kept one, or a model, with --critic"
+        case .repairs: "a program that repairs responses; name it with --repairs, in eval, apply or serve"
+        case .ratings: "rows with a draft and its rating; name their file with --examples, in eval, apply or serve"
         case .examples: "training rows to learn from; name them with --task"
         case .logprobs: "logprobs, which model '\(policy.name)' does not offer; choose another solver, such as vote"
         }

@@ -2,7 +2,7 @@ import Autodidact
 import Systems
 import Texts
 
-/// A solver by name, with its settings: the options `--solver`, `--critic` and `--set solver.…`.
+/// A solver by name, with its settings: the options `--solver`, `--critic`, `--check`, `--repairs`, `--examples` and `--set solver.…`.
 ///
 /// ```swift
 /// let solver = SolverRequest("vote", settings: ["solver.attempts=16"])
@@ -16,6 +16,12 @@ public struct SolverRequest: Sendable, Hashable, Codable {
     public var settings: [String]
     /// The critic: a run that kept one, an exported critic, or any model with logprobs; nil for none, or for that of the run that answers.
     public var critic: String?
+    /// The path of a program that checks responses without a reference answer; nil for the tests that questions show.
+    public var check: String?
+    /// The shell command of a program that repairs responses, for `repair`.
+    public var repairs: String?
+    /// The path of a file of rated drafts, for `coach`.
+    public var examples: String?
 
     /// The prefix of a solver's keys.
     package static let prefix = "solver."
@@ -30,14 +36,15 @@ public struct SolverRequest: Sendable, Hashable, Codable {
     /// - Throws: `BadInput` for an unknown name, `SettingsError`.
     package func resolved() throws -> ResolvedSolver {
         guard let type = SolverCatalogue.solver(named: name) else {
-            let slugs = SolverCatalogue.all.map { $0.card.slug }
+            let slugs = SolverCatalogue.all.map { $0.card.slug }, aliases = SolverCatalogue.all.flatMap { $0.card.aliases }
             let remedy =
                 RecipeCatalogue.all.contains { $0.card.slug == name }
                 ? "it is a recipe, which 'autodidact run \(name)' follows"
-                : nearestName(to: name, among: slugs).map { "did you mean '\($0)'?" } ?? "there are \(slugs.joined(separator: ", "))"
+                : nearestName(to: name, among: slugs + aliases).map { "did you mean '\($0)'?" }
+                    ?? "there are \(slugs.joined(separator: ", "))"
             throw BadInput("there is no solver '\(name.shown)'; \(remedy)")
         }
-        return try ResolvedSolver(type, assignments: settings, critic: critic)
+        return try ResolvedSolver(type, as: self)
     }
 }
 

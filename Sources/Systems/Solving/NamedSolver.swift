@@ -37,7 +37,7 @@ public struct SolverCard: Sendable, Hashable {
     /// Its default limits.
     public let limits: SolverLimits
     /// The numbers of responses with which it does its work.
-    public let attempts: ClosedRange<Int>
+    public private(set) var attempts: ClosedRange<Int>
     /// Whether it answers the same prompt several times, which is pointless at temperature 0.
     public let resamples: Bool
 
@@ -48,6 +48,13 @@ public struct SolverCard: Sendable, Hashable {
         (self.slug, self.aliases, self.summary, self.resamples) = (slug, aliases, summary, resamples)
         self.attempts = isFixed || attempts == 1 ? attempts...attempts : 2...CountLimits.samples
         limits = SolverLimits().with { ($0.attempts, $0.temperature) = (attempts, attempts == 1 ? 0 : $0.temperature) }
+    }
+
+    /// The same card for a solver that also does its work with a single response.
+    var allowingOneAttempt: SolverCard {
+        var card = self
+        card.attempts = 1...attempts.upperBound
+        return card
     }
 }
 
@@ -71,6 +78,10 @@ public enum SolverNeed: Sendable, Hashable, CaseIterable {
     case examples
     /// The logprobs of given tokens.
     case logprobs
+    /// A program that repairs responses.
+    case repairs
+    /// Drafts with their ratings.
+    case ratings
 }
 
 /// The model that answers, and the resources from which a named solver is made.
@@ -87,9 +98,13 @@ public struct SolverContext: Sendable {
     public var tests: ResponseCheck<FromQuestion>?
     /// A model that rates responses, with its question.
     public var critic: (policy: any Policy, rating: Rating)?
+    /// A source of repairs for responses that fail the check.
+    package var repairs: ResponseRepairs?
+    /// Drafts with their ratings; empty if there are none.
+    package var ratedDrafts: [RatedDraft] = []
     /// Gets the tokens that the preparation of a solver has sampled or scored.
     public var spend: @Sendable (_ tokens: Int) -> Void = { _ in }
-    /// Gets notes on the preparation.
+    /// Gets notes on the preparation, and warnings.
     public var notify: @Sendable (String) -> Void = { _ in }
 
     /// A context with the task's own check, if there is a task.
@@ -106,6 +121,8 @@ public struct SolverContext: Sendable {
                 case .critic: critic != nil
                 case .examples: family != nil
                 case .logprobs: policy.capabilities.contains(.logprobs)
+                case .repairs: repairs != nil
+                case .ratings: !ratedDrafts.isEmpty
                 }
             })
     }
@@ -146,5 +163,5 @@ public enum CheckChoice: String, Sendable, Hashable, Codable, CaseIterable {
     }
 
     /// The help of the setting.
-    static let help = "the judge of responses: tests (shown in the question), itself, grade, critic, or auto"
+    static let help = "the judge of responses: tests (shown in the question, or --check), itself, grade, critic, or auto"
 }

@@ -1,0 +1,69 @@
+import Autodidact
+import Sandbox
+import Synchronization
+import Systems
+import TaskLibrary
+
+/// The user's programs that a solver asks, none of which gets a reference answer.
+struct SolverPrograms {
+    let host: ProgramHost
+    /// The question on which a program is tried before the work, with a blank response; nil without a task.
+    let trial: Question?
+
+    /// The check of `--check`, and a text that differs if its verdicts may.
+    ///
+    /// - Throws: `BadInput` if the program gives no verdict on the trial; `CommandVerifierError`.
+    func check(at path: String) async throws -> (check: ResponseCheck<FromQuestion>, identity: String) {
+        let verifier = try host.verifier(VerifierName(command: path), rubric: nil).verifier, notify = host.environment.notify
+        if let trial, let command = verifier as? CommandVerifier {
+            let fault = await FirstVerdict.awaited(tell: notify) { await command.fault(on: "", for: Self.problem(asking: trial)) }
+            try Task.checkCancellation()
+            if let fault {
+                throw BadInput("--check: no verdict on a blank response: \(fault); fix the program, which gets null as 'answer'")
+            }
+        }
+        let failures = Failures()
+        let check = ResponseCheck("the check program") { response, question in
+            let verdict = await verifier.verdict(on: response, for: Self.problem(asking: question))
+            if verdict.reward == nil, !Task.isCancelled, let count = failures.countToReport() {
+                notify("warning: --check has given no verdict on \(counted(count, "response")) so far: \(verdict.feedback)")
+            }
+            return verdict
+        }
+        return (check, verifier.version)
+    }
+
+    /// The repairs of `--repairs`, and a text that differs if they may.
+    ///
+    /// - Throws: `BadInput` if the program fails on the trial; `HarnessError` if it cannot be run.
+    func repairs(by command: String) async throws -> (repairs: ResponseRepairs, identity: String) {
+        let program = try RepairProgram(command)
+        do {
+            if let trial { _ = try await program.repairs(of: "", to: trial, feedback: "the response is empty") }
+        } catch let error as HarnessError {
+            throw BadInput(#"--repairs: on a blank response, \#(error); let it write {"repairs": []} if it has no repair"#)
+        }
+        return (ResponseRepairs(program.name) { try await program.repairs(of: $0, to: $1, feedback: $2) }, program.digest)
+    }
+
+    private static func problem(asking question: Question) -> Problem {
+        Problem(
+            id: question.id, task: question.task, prompt: question.prompt, conversation: question.conversation, reference: "",
+            level: question.level, split: question.split)
+    }
+}
+
+/// A count of failures, of which the first, the tenth, the hundredth and so on are reported.
+private final class Failures: Sendable {
+    private let state = Mutex((count: 0, next: 1))
+
+    /// Counts a failure, and returns the count if it is to be reported.
+    func countToReport() -> Int? {
+        state.withLock { state in
+            state.count += 1
+            guard state.count == state.next else { return nil }
+            state.next *= 10
+            return state.count
+        }
+    }
+}
