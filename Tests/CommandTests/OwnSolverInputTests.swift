@@ -30,7 +30,7 @@ extension CommandLineTests {
                     + #"print(json.dumps({"correct": request["response"] == "four", "feedback": "use letters"}), flush=True)"#),
             "fix.py": program(#"assert "answer" not in request; print(json.dumps({"id": request["id"], "repairs": ["five", "four"]}))"#),
             "crash.py": program(#"assert not request["response"], "no such tool"; print('{"repairs": []}')"#),
-            "chatty.py": program(#"print('{"repair": "four"}')"#),
+            "chatty.py": program(#"print('{"repair": "four"}', flush=True)"#),
         ]
 
         private static func inPlace(_ work: (Workplace) async throws -> Void) async throws {
@@ -149,9 +149,9 @@ extension CommandLineTests {
         @Test("rated rows are the same in any format, encoding and spelling")
         func formats() throws {
             let table = "Text;Label;Feedback\r\nGrüße;4.0;\r\nHe;1;Greet.\r\n"
-            let contents = [
+            let contents: [[UInt8]] = [
                 Array(#"[{"draft": "Grüße", "rating": 4}, {"draft": "He", "rating": "1", "suggestion": "Greet."}]"#.utf8),
-                Array(("\u{FEFF}" + table).utf8), [0xFF, 0xFE] + table.utf16.flatMap { [UInt8($0), 0] },
+                Array(("\u{FEFF}" + table).utf8), [0xFF, 0xFE] + table.utf16.flatMap { unit -> [UInt8] in [UInt8(unit), 0] },
             ]
             for bytes in contents {
                 let drafts = try RatedDraftFile(bytes, named: "rows").drafts
