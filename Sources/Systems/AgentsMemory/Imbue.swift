@@ -81,9 +81,11 @@ struct ImbueStudy: StandaloneStudy {
             quantity: StudyQuantity(Self.agreement, title: "ratings that agree with the owner's"), curves: [],
             notes: [
                 "It shows nothing about people, or about the advice: only ratings are measured.",
-                "Drafts are sentences of the translation task, level 1. Each seed draws an owner who dislikes half of the verbs, and has "
-                    + "rated 96 training sentences strong or weak; a rewrite has another verb. New owners cannot be known from the weights.",
-                "A prompt shows one draft of each rating, the most similar last. The contrasting arm also shows a rewrite, so it reads more.",
+                "Drafts are sentences of the translation task, level 1. Each seed draws an owner who dislikes half of the verbs, "
+                    + "and has rated 96 training sentences strong or weak; a rewrite has another verb. New owners cannot be known from "
+                    + "the weights.",
+                "A prompt shows one draft of each rating, the most similar last. The contrasting arm also shows a rewrite, so it "
+                    + "reads more.",
                 "'Last example' is the agreement of the last example's rating, which needs no model.",
                 "One model is first taught to rate for other owners, with all three kinds of examples, so intervals leave out the "
                     + "variation of that training. The paper's model needs none.",
