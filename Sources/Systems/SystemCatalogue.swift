@@ -36,6 +36,7 @@ public enum SystemCatalogue {
 
     private static let monitoring = [
         SystemEntry(MisevolutionStudy.self), SystemEntry(InfiniteLRStudy.self), SystemEntry(TIPREGOStudy.self),
+        SystemEntry(BehaviouralScienceStudy.self),
         SystemEntry(
             survey: "survey-self-evolving-agents", name: "Survey of self-evolving agents", arxiv: "2507.21046",
             summary: "a taxonomy of what evolves, when and how, mapped to this program"),
@@ -47,7 +48,7 @@ public enum SystemCatalogue {
     private static let search = [
         SystemEntry(AlphaLLM.self), SystemEntry(ReSTMCTS.self), SystemEntry(SelfDebugStudy.self),
         SystemEntry(IterativeDeepeningStudy.self), SystemEntry(RAINStudy.self), SystemEntry(SEAgentStudy.self),
-        SystemEntry(SWESearchStudy.self),
+        SystemEntry(SWESearchStudy.self), SystemEntry(CyberVStudy.self),
     ]
 
     private static let agents = [
