@@ -20,6 +20,9 @@ struct EvalCommand: AsyncParsableCommand {
         help: ArgumentHelp("Mix the adapter with its base by this weight: 0 is the base, 1 the adapter, more is stronger.", valueName: "w"))
     var guidance: Float?
 
+    @Option(help: ArgumentHelp("Measure the model with this file of notes in its prompts; --compare gets none.", valueName: "file"))
+    var notes: String?
+
     @OptionGroup var task: TaskOptions
     @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
 
@@ -43,6 +46,12 @@ struct EvalCommand: AsyncParsableCommand {
     @OptionGroup var solver: SolverOptions
 
     @Option(
+        help: ArgumentHelp(
+            "Test which changes to the prompt change accuracy or answers: a JSON file of factors. --k is then even, and 2 by default.",
+            valueName: "file"))
+    var vary: String?
+
+    @Option(
         help: ArgumentHelp("Write the model's greedy responses and their verdicts to a new file, as JSON lines.", valueName: "file"))
     var responses: String?
 
@@ -64,7 +73,7 @@ struct EvalCommand: AsyncParsableCommand {
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
-        (request.guidance, request.task.harness) = (guidance, played.harness)
+        (request.guidance, request.notes, request.task.harness) = (guidance, notes, played.harness)
         return request
     }
 
@@ -72,7 +81,12 @@ struct EvalCommand: AsyncParsableCommand {
         if effort != nil && solver.name != nil { throw ValidationError("--effort and --solver both choose a way of answering; give one") }
         if solver.critic == nil && !store.repeated.isEmpty { throw ValidationError("--store would have no effect without --critic") }
         let option = solver.name != nil ? "--solver" : effort.map { _ in "--effort" }
-        do { try request.validate(solvedBy: option) } catch { throw ValidationError(error.description) }
+        if let option, vary != nil { throw ValidationError("--vary compares plain responses; leave \(option) out") }
+        do {
+            if vary == nil { try request.validate(solvedBy: option) } else { try request.validateForFactors() }
+        } catch {
+            throw ValidationError(error.description)
+        }
         try ConversationHelp.check(conversation)
     }
 
@@ -86,6 +100,8 @@ struct EvalCommand: AsyncParsableCommand {
             try await request.run(solver: named, in: store, environment: environment) {
                 try console.show($0, text: $0.text(color: console.color))
             }
+        } else if let vary {
+            try await request.run(varying: vary, environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
         } else if let effort {
             try await request.run(effort: effort, environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
         } else {

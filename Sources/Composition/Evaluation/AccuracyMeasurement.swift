@@ -37,10 +37,13 @@ package struct AccuracyMeasurement: Sendable {
 
 /// Evaluates a policy on a task's held-out problems.
 ///
-/// - Parameter maximumTokens: The most tokens of a response; nil for the task's limit.
+/// - Parameters:
+///   - noted: The same model with notes, and the hash of both; nil for the model as it is.
+///   - maximumTokens: The most tokens of a response; nil for the task's limit.
 package func evaluation(
-    of measured: MeasuredPolicy, on family: any TaskFamily, levels: [Int], settings: EvaluationSettings, maximumTokens: Int? = nil,
-    clock: any WorldClock, events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+    of measured: MeasuredPolicy, as noted: (policy: any Policy, weightsHash: String)? = nil, on family: any TaskFamily, levels: [Int],
+    settings: EvaluationSettings, maximumTokens: Int? = nil, clock: any WorldClock,
+    events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
 ) async throws -> AccuracyMeasurement {
     try settings.validate(prefix: "")
     let room = maximumTokens ?? family.card.maximumResponseTokens
@@ -49,15 +52,12 @@ package func evaluation(
     let problems = try evaluator.problems(.heldOut)
     let end = EarlyEnd()
     let evaluation = try await evaluator.evaluate(
-        measured.policy, on: problems, split: .heldOut, weightsHash: measured.weightsHash, isGrowing: measured.budget == nil,
+        noted?.policy ?? measured.policy, on: problems, split: .heldOut, weightsHash: noted?.weightsHash ?? measured.weightsHash,
+        isGrowing: measured.budget == nil,
         endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
     let (result, total) = (evaluation.result, problems.count)
     let count = result.outcomes.count
-    var notes: [String] = []
-    if count < total {
-        let spent = end.failure == nil ? measured.budget?.note(measured: count, of: total) : nil
-        notes.append(spent ?? "the result is that of the first \(count) of \(counted(total, "problem"))")
-    }
+    var notes = [end.note(measured: count, of: total, budget: measured.budget)].compactMap(\.self)
     if let reason = evaluation.unanswered.min(by: { $0.key < $1.key })?.value {
         notes.append("\(evaluation.unanswered.count) of \(counted(count, "problem")) got no response, one because \(reason.shown)")
     }
@@ -77,6 +77,13 @@ final class EarlyEnd: Sendable {
 
     /// The error that ended it; nil if the budget did, or it ran to its end.
     var failure: OpenAIError? { state.withLock { $0 } }
+
+    /// A note on how many problems a partial result covers; nil if it covers all.
+    func note(measured count: Int, of total: Int, budget: EvaluationBudget?) -> String? {
+        guard count < total else { return nil }
+        let spent = failure == nil ? budget?.note(measured: count, of: total) : nil
+        return spent ?? "the result is that of the first \(count) of \(counted(total, "problem"))"
+    }
 
     /// Whether an error ends the evaluation with a partial result.
     @Sendable func isPlanned(_ error: any Error) -> Bool {

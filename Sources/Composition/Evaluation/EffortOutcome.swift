@@ -78,11 +78,12 @@ public struct EffortOutcome: Sendable, Encodable {
     }
 
     init(
-        _ measurement: SolverMeasurement, of effort: Effort, named: Named? = nil, model: any Policy, task: String, problems: Int,
+        _ measurement: SolverMeasurement, of effort: Effort, named: Named? = nil, model: any Policy, name: String, task: String,
+        problems: Int,
         votedBy: String?
     ) throws(ComparisonError) {
         let solver = measurement.solver
-        (self.model, self.task, self.effort, self.solver) = (model.name, task, effort, solver.name)
+        (self.model, self.task, self.effort, self.solver) = (name, task, effort, solver.name)
         self.named = named
         let computed = PrecisionInForce(of: model)
         (precision, arithmetic) = (computed?.precision, computed?.arithmetic)

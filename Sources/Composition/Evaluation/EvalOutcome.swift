@@ -24,13 +24,14 @@ public struct EvalOutcome: Sendable, Encodable {
     }
 
     /// The outcome of one or two models, on the problems that both have finished.
-    init(_ measurements: [AccuracyMeasurement], of models: [any Policy], on task: OpenedTask) throws(ComparisonError) {
+    init(_ measurements: [AccuracyMeasurement], of models: [any Policy], named names: [String], on task: OpenedTask) throws(ComparisonError)
+    {
         let count = measurements.map(\.result.outcomes.count).min() ?? 0
         let leftOut = measurements.reduce(0) { $0 + $1.leftOut }
         let results = measurements.map { $0.result.outcomes.count > count ? $0.result.restricted(toFirst: count) : $0.result }
         func json(_ place: Int) -> EvalResultJSON {
             var json = EvalResultJSON(
-                model: models[place].name, task: task.family.card.slug, result: results[place], leftOut: leftOut,
+                model: names[place], task: task.family.card.slug, result: results[place], leftOut: leftOut,
                 votedBy: task.file?.votedBy, notes: measurements[place].conditions + measurements[place].notes)
             let computed = PrecisionInForce(of: models[place])
             (json.precision, json.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)

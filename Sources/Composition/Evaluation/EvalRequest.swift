@@ -31,7 +31,9 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var adapter: String?
     /// The weight of `adapter` in a mix with its base (`GuidedPolicy`): 0 is the base, 1 the adapter, more is stronger; nil for no mix.
     public var guidance: Float?
-    /// A second model, which is evaluated on the same problems.
+    /// A file of notes for the prompts of `model`, as `Notebook(file:)` reads it; nil for none.
+    public var notes: String?
+    /// A second model, which is evaluated on the same problems, without adapter and notes.
     public var compare: String?
     /// The path of a new file for the greedy responses of `model` and their verdicts, as JSON lines.
     public var responses: String?
@@ -66,7 +68,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         return try await prepared(solvedBy: nil, in: environment) { work, _ in
             let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
             if let listing = work.listing { try World.system.disk.writeAtomically(Data(measurements[0].listing.utf8), to: listing) }
-            let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy), on: work.task)
+            let outcome = try EvalOutcome(measurements, of: work.policies.map(\.policy), named: work.models.map(\.name), on: work.task)
             noteShortage(outcome.result.outcomes.count + (outcome.summary.leftOut ?? 0), of: work.task, in: environment)
             try receive(outcome)
             if let failure = measurements[0].failure { throw failure }
@@ -97,7 +99,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         try validate(solvedBy: "--solver")
         let resolved = try solver.resolved()
         return try await measure(in: environment, option: "--solver", receive: receive) { work, host in
-            let opened = try await resolved.opened(by: work.policies[0].policy, on: work.task, levels: levels, host: host) { store }
+            let opened = try await resolved.opened(by: work.models[0].policy, on: work.task, levels: levels, host: host) { store }
             let settings = Dictionary(uniqueKeysWithValues: resolved.lines.map { ($0.key, $0.value) })
             return (
                 opened.plan, Effort.allCases.first { $0.samples >= opened.plan.attempts } ?? .high,
@@ -160,17 +162,24 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                     "\(option) is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns; to search its episodes, "
                         + "use 'autodidact study swe-search' with the same task")
             }
+            let usual = EvaluationSettings()
+            let given = try notes.map { try GivenNotes(file: $0, for: opened, levels: levels, problems: problems ?? usual.problems) }
             let shelf = try await environment.shelf(with: [model, compare])
             let names = try [model, compare].compactMap(\.self).map { name throws(BadInput) in try ModelName(name, on: shelf) }
             let backend = try RemoteSettings.resolved(settings, for: names, judge: opened.judgePlace)
-            let file = try AnswerFile.open(for: purpose + taskName, by: names, isResumed: resumes, notify: environment.notify)
+            // With and without notes a model gets different requests, so one file can keep the answers to both.
+            let asking = given != nil && names.first?.name == names.last?.name ? [names[0]] : names
+            let file = try AnswerFile.open(
+                for: purpose + (given == nil ? "" : "notes ") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
             let policies = try await policies(names, on: shelf, backend: backend, keeping: file?.answers, host: programs)
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels) }
             try await programs.prepare(judging: opened, backend: backend)
             if let note = opened.note { environment.notify(note) }
-            let usual = EvaluationSettings()
+            if let given, compare != nil, !given.notebook.notes(of: .system).isEmpty {
+                environment.notify("note: the system message in \(given.path) is one of the notes, so the compared model does not get it")
+            }
             let work = PreparedEvaluation(
-                task: opened, levels: levels, policies: policies,
+                task: opened, levels: levels, policies: policies, notes: given,
                 settings: EvaluationSettings(
                     problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem),
                 maximumTokens: room, listing: listing, environment: environment)
@@ -214,7 +223,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     }
 
     /// Reports that a task has fewer problems than were requested.
-    private func noteShortage(_ count: Int, of task: OpenedTask, in environment: RunEnvironment) {
+    func noteShortage(_ count: Int, of task: OpenedTask, in environment: RunEnvironment) {
         guard let problems, count < problems else { return }
         let place = levels.isEmpty ? "" : " on these levels"
         environment.notify("note: '\(task.family.card.slug)' has only \(counted(count, "held-out problem"))\(place), not \(problems)")
@@ -226,6 +235,8 @@ struct PreparedEvaluation: Sendable {
     let task: OpenedTask
     let levels: [Int]
     let policies: [MeasuredPolicy]
+    /// The notes of the first policy.
+    let notes: GivenNotes?
     let settings: EvaluationSettings
     /// The most tokens of a response; nil for the task's limit.
     let maximumTokens: Int?
@@ -233,11 +244,16 @@ struct PreparedEvaluation: Sendable {
     let listing: URL?
     let environment: RunEnvironment
 
+    /// The policies as they answer; if the first has notes, both are decoded in the same way.
+    var models: [AnsweringModel] {
+        policies.enumerated().map { notes == nil ? AnsweringModel($1) : AnsweringModel($1, with: $0 == 0 ? notes : nil) }
+    }
+
     /// Measures each policy in turn.
     func measurements() async throws -> [AccuracyMeasurement] {
         var (measurements, settings) = ([AccuracyMeasurement](), settings)
-        for policy in policies {
-            let measurement = try await measure(policy, settings: settings)
+        for (policy, model) in zip(policies, models) {
+            let measurement = try await measure(policy, as: model, settings: settings)
             if let note = measurement.note { environment.notify(note) }
             if let failure = measurement.failure, policies.count > 1 { throw failure }
             measurements.append(measurement)
@@ -254,7 +270,7 @@ struct PreparedEvaluation: Sendable {
     ///
     /// - Returns: The outcome, and the endpoint's error if one ended the measurement early.
     func outcome(of way: Way) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
-        let (family, measured) = (task.family, policies[0]), view = display(of: measured)
+        let (family, measured, model) = (task.family, policies[0], models[0]), view = display(of: model)
         defer { view.close() }
         let evaluator = Evaluator(
             family: family, levels: levels, settings: EvaluationSettings(problems: settings.problems),
@@ -262,28 +278,31 @@ struct PreparedEvaluation: Sendable {
             events: { view.receive($0) })
         let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
         let measurement = try await evaluator.measure(
-            way.plan, by: measured.policy, on: problems, isGrowing: measured.budget == nil,
+            way.plan, by: model.policy, on: problems, isGrowing: measured.budget == nil,
             endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
-        let done = measurement.solutions.count
-        if done < problems.count {
-            let spent = end.failure == nil ? measured.budget?.note(measured: done, of: problems.count) : nil
-            environment.notify("note: " + (spent ?? "the result is that of the first \(done) of \(counted(problems.count, "problem"))"))
+        if let note = end.note(measured: measurement.solutions.count, of: problems.count, budget: measured.budget) {
+            environment.notify("note: " + note)
         }
         let outcome = try EffortOutcome(
-            measurement, of: way.effort, named: way.named, model: measured.policy, task: family.card.slug, problems: problems.count,
+            measurement, of: way.effort, named: way.named, model: measured.policy, name: model.name, task: family.card.slug,
+            problems: problems.count,
             votedBy: task.file?.votedBy)
         return (outcome, end.failure)
     }
 
-    private func measure(_ measured: MeasuredPolicy, settings: EvaluationSettings) async throws -> AccuracyMeasurement {
-        let view = display(of: measured)
+    private func measure(_ measured: MeasuredPolicy, as model: AnsweringModel, settings: EvaluationSettings) async throws
+        -> AccuracyMeasurement
+    {
+        let view = display(of: model)
         defer { view.close() }
         return try await evaluation(
-            of: measured, on: task.family, levels: levels, settings: settings, maximumTokens: maximumTokens, clock: environment.world.clock
+            of: measured, as: (model.policy, model.weightsHash), on: task.family, levels: levels, settings: settings,
+            maximumTokens: maximumTokens, clock: environment.world.clock
         ) { view.receive($0) }
     }
 
-    private func display(of measured: MeasuredPolicy) -> any ProgressDisplay {
-        environment.display(titled: "\(shortName(measured.policy.name)) on \(task.family.card.slug)")
+    /// The display of a model's progress.
+    func display(of model: AnsweringModel) -> any ProgressDisplay {
+        environment.display(titled: "\(shortName(model.name)) on \(task.family.card.slug)")
     }
 }

@@ -1,0 +1,41 @@
+import Autodidact
+import TaskLibrary
+
+/// A user's file of notes with which a model is evaluated.
+struct GivenNotes: Sendable {
+    let path: String
+    let notebook: Notebook
+
+    /// Reads the notes, and refuses them if they hold a problem that is held out.
+    ///
+    /// - Throws: `BadInput`, or `LoopError.noProblems`.
+    init(file path: String, for task: OpenedTask, levels: [Int], problems: Int) throws {
+        (self.path, notebook) = (path, try Notebook(file: path))
+        var settings = RunSettings()
+        (settings.levels, settings.evaluation) = (levels, EvaluationSettings(problems: problems, sealedProblems: 0))
+        do {
+            try notebook.checkIsFree(ofEvaluationsOf: task.family, settings: settings, file: path)
+        } catch let error as BadInput where task.file != nil && !(task.rows is JobTask) {
+            throw BadInput("\(error), or, if 'autodidact improve' wrote the notes, name its task.job with --task, which has its splits")
+        }
+    }
+}
+
+/// A measured model as it answers: with its notes, if it has any.
+struct AnsweringModel: Sendable {
+    let policy: any Policy
+    /// The name in results, such as `seedling + notes.md`.
+    let name: String
+    /// Identifies the weights together with the notes.
+    let weightsHash: String
+
+    /// The model as it is.
+    init(_ measured: MeasuredPolicy) { (policy, name, weightsHash) = (measured.policy, measured.policy.name, measured.weightsHash) }
+
+    /// The model as a run of notes measures it, where an endpoint's responses are not held to a task's labels.
+    init(_ measured: MeasuredPolicy, with notes: GivenNotes?) {
+        policy = NotedPolicy(measured.policy, notebook: notes?.notebook ?? Notebook(), isAtEndpoint: measured.endpoint != nil)
+        name = measured.policy.name + (notes.map { " + " + $0.path } ?? "")
+        weightsHash = notes.map { ContentHash.hexadecimal(of: measured.weightsHash + $0.notebook.text) } ?? measured.weightsHash
+    }
+}
