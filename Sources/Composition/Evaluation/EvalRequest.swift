@@ -33,7 +33,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var guidance: Float?
     /// A file of notes for the prompts of `model`, as `Notebook(file:)` reads it; nil for none.
     public var notes: String?
-    /// A second model, which is evaluated on the same problems, without adapter and notes.
+    /// A second model, which is evaluated on the same problems, without adapter, and of the notes with their system message alone.
     public var compare: String?
     /// The path of a new file for the greedy responses of `model` and their verdicts, as JSON lines.
     public var responses: String?
@@ -175,9 +175,6 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels) }
             try await programs.prepare(judging: opened, backend: backend)
             if let note = opened.note { environment.notify(note) }
-            if let given, compare != nil, !given.notebook.notes(of: .system).isEmpty {
-                environment.notify("note: the system message in \(given.path) is one of the notes, so the compared model does not get it")
-            }
             let work = PreparedEvaluation(
                 task: opened, levels: levels, policies: policies, notes: given,
                 settings: EvaluationSettings(
@@ -246,7 +243,8 @@ struct PreparedEvaluation: Sendable {
 
     /// The policies as they answer; if the first has notes, both are decoded in the same way.
     var models: [AnsweringModel] {
-        policies.enumerated().map { notes == nil ? AnsweringModel($1) : AnsweringModel($1, with: $0 == 0 ? notes : nil) }
+        policies.enumerated().map { place, policy in
+ notes.map { AnsweringModel(policy, with: $0, isCompared: place > 0) } ?? AnsweringModel(policy) }
     }
 
     /// Measures each policy in turn.

@@ -33,9 +33,12 @@ struct AnsweringModel: Sendable {
     init(_ measured: MeasuredPolicy) { (policy, name, weightsHash) = (measured.policy, measured.policy.name, measured.weightsHash) }
 
     /// The model as a run of notes measures it, where an endpoint's responses are not held to a task's labels.
-    init(_ measured: MeasuredPolicy, with notes: GivenNotes?) {
-        policy = NotedPolicy(measured.policy, notebook: notes?.notebook ?? Notebook(), isAtEndpoint: measured.endpoint != nil)
-        name = measured.policy.name + (notes.map { " + " + $0.path } ?? "")
-        weightsHash = notes.map { ContentHash.hexadecimal(of: measured.weightsHash + $0.notebook.text) } ?? measured.weightsHash
+    ///
+    /// A compared model gets only the system message, as the base of an improvement does.
+    init(_ measured: MeasuredPolicy, with notes: GivenNotes, isCompared: Bool) {
+        let notebook = isCompared ? Notebook(notes.notebook.notes(of: .system)) : notes.notebook
+        policy = NotedPolicy(measured.policy, notebook: notebook, isAtEndpoint: measured.endpoint != nil)
+        name = measured.policy.name + (isCompared ? "" : " + " + notes.path)
+        weightsHash = notebook.notes.isEmpty ? measured.weightsHash : ContentHash.hexadecimal(of: measured.weightsHash + notebook.text)
     }
 }
