@@ -2,7 +2,7 @@ import Texts
 
 /// A memory of solved questions, retrieved by word overlap and shown as examples before similar questions.
 ///
-/// It is a value in memory; a server keeps its own on disk (`MemoryEntry`).
+/// Its cases are the examples of a `Notebook`; a server keeps its own memory on disk (`MemoryEntry`).
 ///
 /// ```swift
 /// var memory = CaseMemory()
@@ -21,30 +21,35 @@ public struct CaseMemory: Sendable {
 
         /// A question with its answer.
         public init(question: String, answer: String) { (self.question, self.answer) = (question, answer) }
+
+        /// The question and the answer of an example.
+        package init(_ example: Note) { self.init(question: example.topic, answer: example.text) }
     }
+
+    /// The notebook that holds the cases.
+    public private(set) var notebook: Notebook
 
     /// All cases, in the order in which their questions came.
-    public private(set) var cases: [Case] = []
-    private var index = WordIndex()
-    /// The index of each question, keyed by its text with white space collapsed.
-    private var known: [String: Int] = [:]
+    public var cases: [Case] { notebook.notes(of: .example).map(Case.init) }
 
     /// The minimum share of words that a shown case has in common with the question; less similar ones cost tokens and can mislead.
-    public var leastLikeness = 0.5
-
-    /// A memory of these cases.
-    public init(_ cases: some Sequence<Case> = []) { for known in cases { keep(known) } }
-
-    /// Stores a case, replacing any earlier case with the same question.
-    public mutating func keep(_ new: Case) {
-        if let place = known[new.question.collapsingSpace] {
-            cases[place] = new
-            return
-        }
-        known[new.question.collapsingSpace] = cases.count
-        index.append(new.question)
-        cases.append(new)
+    public var leastLikeness: Double {
+        get { notebook.leastLikeness }
+        set { notebook.leastLikeness = newValue }
     }
+
+    /// A memory of these cases, with a least likeness of 0.5 and the highest limit of tokens.
+    public init(_ cases: some Sequence<Case> = []) {
+        notebook = Notebook()
+        (notebook.leastLikeness, notebook.tokenLimit) = (0.5, CountLimits.items)
+        for known in cases { keep(known) }
+    }
+
+    /// A memory of a notebook's examples, within its limit of tokens.
+    public init(notebook: Notebook) { self.notebook = notebook }
+
+    /// Stores a case as `Notebook.keep` stores an example, replacing any earlier case with the same question.
+    public mutating func keep(_ new: Case) { notebook.keep(Note(.example, new.answer, topic: new.question)) }
 
     /// Stores a case only if showing it helps the model with other questions whose answers are known.
     ///
@@ -77,7 +82,7 @@ public struct CaseMemory: Sendable {
     ///
     /// Rare words count more: log(1 + cases / cases with the word).
     public func cases(like question: String, atMost count: Int) -> [Case] {
-        index.indices(like: question, atLeast: leastLikeness, atMost: count).map { cases[$0] }
+        notes(for: question, atMost: count).filter { $0.kind == .example }.map(Case.init)
     }
 
     /// The tokens of a question preceded by similar cases, the most similar last; the bare question if no case is similar or fits.
@@ -96,19 +101,26 @@ public struct CaseMemory: Sendable {
         return prompt
     }
 
-    /// The same for a question that is a conversation: the cases are earlier turns, after its system messages.
+    /// The same for any question and with the notebook's other notes, which are placed as in `Notebook.conversation`.
     fileprivate func prompt(asking question: Question, by policy: any Policy, showing count: Int, within room: Int) throws -> [TokenID] {
+        if question.conversation == nil, notebook.notes.allSatisfy({ $0.kind == .example }) {
+            return try prompt(for: question.prompt, by: policy, showing: count, within: room)
+        }
         let bare = try policy.prompt(asking: question)
-        guard var shown = question.conversation else { return bare }
-        var prompt = bare
-        for next in cases(like: question.lastMessage, atMost: count) {
-            var longer = shown
-            let example = [ConversationTurn(.user, next.question), ConversationTurn(.assistant, next.answer)]
-            longer.turns.insert(contentsOf: example, at: shown.turns.prefix { $0.speaker == .system }.count)
-            let tokens = try policy.prompt(of: longer)
-            if tokens.count - bare.count <= room { (shown, prompt) = (longer, tokens) }
+        let asked = question.conversation ?? AskedConversation([ConversationTurn(.user, question.prompt)])
+        var (shown, prompt) = ([Note](), bare)
+        for next in notes(for: question.lastMessage, atMost: count) {
+            let longer = try policy.prompt(of: asked.adding(shown + [next]))
+            if longer.count - bare.count <= room { (shown, prompt) = (shown + [next], longer) }
         }
         return prompt
+    }
+
+    private func notes(for question: String, atMost count: Int) -> [Note] {
+        var searched = notebook
+        // At a likeness of 0 a notebook also shows notes that share no word with the question.
+        (searched.retrieved, searched.leastLikeness) = (count, max(leastLikeness, .leastNormalMagnitude))
+        return searched.notes(for: question)
     }
 }
 
@@ -126,7 +138,7 @@ extension Policy {
     }
 }
 
-/// A solver that samples one response after similar cases from a memory.
+/// A solver that samples one response after similar cases from a memory, and the other notes of its notebook.
 public struct Recall: Solver {
     /// The source of the cases.
     public let memory: CaseMemory
@@ -136,6 +148,9 @@ public struct Recall: Solver {
     /// Creates a solver that uses a memory.
     public init(from memory: CaseMemory, showing cases: Int = 4) { (self.memory, self.cases) = (memory, cases) }
 
+    /// Creates a solver that uses a notebook within its limits.
+    public init(from notebook: Notebook) { self.init(from: CaseMemory(notebook: notebook), showing: notebook.retrieved) }
+
     /// `recall`.
     public var name: String { "recall" }
 
@@ -144,11 +159,7 @@ public struct Recall: Solver {
         let (policy, response) = (means.policy, means.options.maximumTokens)
         var drafts = try means.begin(questions) { question in
             let bare = try policy.prompt(asking: question), context = policy.contextLength - bare.count
-            if question.conversation != nil {
-                return try memory.prompt(asking: question, by: policy, showing: cases, within: min(means.tokens, context) - response)
-            }
-            return try memory.prompt(
-                for: question.prompt, by: policy, showing: cases, within: min(means.tokens, context) - response)
+            return try memory.prompt(asking: question, by: policy, showing: cases, within: min(means.tokens, context) - response)
         }
         try await means.write(drafts.indices.map { DraftOrder(place: $0) }, to: &drafts)
         return drafts.map { $0.solution(keeping: 0, confidence: $0.all[0].certainty) }

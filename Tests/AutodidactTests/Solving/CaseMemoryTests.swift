@@ -58,6 +58,17 @@ struct CaseMemoryTests {
         #expect(bare.tokens == bare.completion.tokens.count)
     }
 
+    @Test("the cases are the examples of a notebook, whose other notes reach the prompt too")
+    func notebook() async throws {
+        var notebook = try Notebook(text: CaseMemory([Self.key, Self.lunch]).notebook.text, file: "notes.md")
+        #expect(CaseMemory(notebook: notebook).cases == [Self.key, Self.lunch] && notebook.leastLikeness == 0.5)
+        notebook.keep(Note(.rule, "Be brief."))
+        let policy = AnsweringPolicy(.replies { $0 })
+        let means = SolvingMeans(policy, tokens: 1000, options: SamplingOptions(maximumTokens: 200), key: SeedTree(root: 1))
+        let prompt = try await Recall(from: notebook).solutions(to: [Question(asking: "When is lunch?")], with: means)[0].response
+        #expect(prompt.hasPrefix("Rules:\n- Be brief.") && prompt.contains("At noon.") && !prompt.contains("tin"))
+    }
+
     /// A policy that is as sure of a known answer as this, by whether a hint stands before the question.
     private static func policy(_ belief: @escaping @Sendable (_ hinted: Bool, _ context: String) -> Double) -> AnsweringPolicy {
         AnsweringPolicy(.scores { belief($0.contains("hint"), $0) })
