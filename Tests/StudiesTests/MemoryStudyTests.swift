@@ -61,13 +61,12 @@ struct MemoryStudyTests {
         let policy = AnsweringPolicy(replies: { prompt in
             [.init(text: Self.read(prompt).map { $0.shown ?? Self.failure(at: $0.asked) } ?? "")]
         })
-        let arm = try #require(try LTMOMNEStudy().arms(.quick).last)
-        let measurements = try await arm.run(try await StudyBench.alone(policy))
+        let measurements = try await LTMOMNEStudy.measurements(on: try await StudyBench.alone(policy), problems: 10)
         for name in ["asked again", "asked again, over a vote", "right rather than wrong answers"] {
             #expect(measurements[name] == 1, "\(name)")
         }
         // The last number is another one there.
-        #expect(measurements["asked alike"] == 0 && measurements["lost on new questions"] == 0)
+        #expect(measurements["in use"] == 0 && measurements["asked alike"] == 0 && measurements["lost on new questions"] == 0)
     }
 
     @Test("solved parts of what fails enter the library where they help, and only a model that reads them gains", arguments: [true, false])
@@ -89,5 +88,18 @@ struct MemoryStudyTests {
             #expect(measurements[name] == (reads ? 1 : 0), "\(name)")
         }
         #expect(measurements["entries"] == (reads ? 6 : 0) && measurements["elsewhere over one response"] == 0)
+    }
+
+    @Test("a library gains in a stream only if the model reads the sub-tasks that earlier answers left", arguments: [true, false])
+    func stream(reads: Bool) async throws {
+        let policy = AnsweringPolicy(replies: { prompt in
+            guard let (asked, shown) = Self.read(prompt) else { return [.init(text: "")] }
+            let right = Self.family.oracleResponse(for: asked)
+            let isReminded = reads && shown.map { $0.split(separator: "\n").prefix(3) == right.split(separator: "\n").prefix(3) } ?? false
+            return [.init(text: isReminded ? right : Self.failure(at: asked))]
+        })
+        let measurements = try await ChemAgentStudy.measurements(on: try await StudyBench.alone(policy), world: 3, admits: false, at: 1)
+        #expect(measurements["gained in use"] == (reads ? 1 : 0))
+        #expect((try #require(measurements["rise in use"]) > 0) == reads)
     }
 }

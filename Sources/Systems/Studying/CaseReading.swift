@@ -39,6 +39,16 @@ extension ArithmeticFamily {
         let others = (2...99).lazy.compactMap { self.problem(asking: "\(problem.prompt[...last])\($0)") }
         return Array(others.filter { $0.split == split && $0.id != problem.id }.prefix(count))
     }
+
+    /// At most `count` random siblings of each chain.
+    func siblings(of chains: [Problem], each count: Int, in split: Split, key: SeedTree) -> [Problem] {
+        chains.flatMap { siblings(of: $0, count: 98, in: split).drawn(count, key: key(named: $0.id)) }
+    }
+
+    /// At most `count` sealed siblings of each chain, in random order.
+    func stream(around chains: [Problem], each count: Int, key: SeedTree) -> [Problem] {
+        siblings(of: chains, each: count, in: .sealed, key: key).sorted { key("order")(named: $0.id).key < key("order")(named: $1.id).key }
+    }
 }
 
 extension CaseMemory {
@@ -48,24 +58,15 @@ extension CaseMemory {
     }
 }
 
-extension StudyArm {
-    /// Two arms that measure the same: a model that was first taught to read cases, and the base model as it comes.
-    static func reading(
-        _ taught: String, _ scale: StudyScale, problems count: Int,
-        measuring measure: @escaping @Sendable (StudyBench) async throws -> Measurements
-    ) throws -> [StudyArm] {
-        let teacher = Teacher.reader(problems: scale.pick(1200, quick: 16))
-        let plain = ["problems": "\(count)"]
-        return [
-            StudyArm(
-                taught, "first taught to use cases shown before a question", budget: .own(because: "it is taught first"),
-                settings: text(of: teacher.settings, in: Teacher.self).merging(plain) { $1 }
-            ) { bench in
-                try await bench.train(teacher, on: ArithmeticFamily(), levels: [2], generations: 1)
-                return try await measure(bench)
-            },
-            StudyArm(
-                "as it comes", "the base model", budget: .own(because: "it is taught nothing"), settings: plain, run: measure),
-        ]
+extension Prelude {
+    /// The training of `Teacher.reader`.
+    static let reading = Prelude(on: ArithmeticFamily(), levels: [2], by: { Teacher.reader(problems: $0.pick(1200, quick: 16)) })
+}
+
+extension SolverMeasurement.Way {
+    /// The share of right answers among the first and among the second half of at least two judged problems.
+    var halves: (first: Double, second: Double) {
+        let shares = share_P.compactMap(\.self)
+        return (Array(shares[..<(shares.count / 2)]).mean, Array(shares[(shares.count / 2)...]).mean)
     }
 }
