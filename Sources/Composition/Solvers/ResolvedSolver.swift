@@ -80,9 +80,12 @@ package struct ResolvedSolver: Sendable {
         }
         let isFree = limits.temperature == 0 && !policy.drawsGreedily
         if isFree { notify("note: model '\(policy.name)' takes no temperature, so it answers at its own") }
+        let noteFiles = SolverNoteFiles(for: task?.family, levels: levels, on: host.environment.world.disk)
+        context.noteFiles = noteFiles
         let plan = SolvingPlan(
             try await make(context), attempts: limits.attempts, tokens: limits.tokens == 0 ? nil : limits.tokens,
             temperature: isFree ? 1 : limits.temperature)
+        identity += noteFiles.identity
         return OpenedSolver(
             card: card, plan: plan, preparationTokens: spent.value.withLock { $0 }, identity: identity.joined(separator: " "))
     }

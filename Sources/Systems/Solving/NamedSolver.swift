@@ -89,6 +89,8 @@ public struct SolverContext: Sendable {
     public var critic: (policy: any Policy, rating: Rating)?
     /// Gets the tokens that the preparation of a solver has sampled or scored.
     public var spend: @Sendable (_ tokens: Int) -> Void = { _ in }
+    /// Opens the files of notes that settings name.
+    package var noteFiles: (any NoteFiles)?
     /// Gets notes on the preparation.
     public var notify: @Sendable (String) -> Void = { _ in }
 

@@ -5,7 +5,7 @@ public enum SolverCatalogue {
     /// Every named solver, the plainest first.
     public static let all: [any NamedSolver.Type] = [
         Direct.self, WeightedVote.self, CheckAndRevise.self, NamedCriticSearch.self, NamedRefinement.self, Reranking.self, SelfDebug.self,
-        RAIN.self, SEAgent.self, IterativeDeepening.self, ChemAgent.self,
+        RAIN.self, SEAgent.self, IterativeDeepening.self, ChemAgent.self, LTMOMNE.self,
     ]
 
     /// The solver of a slug or alias; nil if there is none.
