@@ -47,13 +47,13 @@ public enum SystemCatalogue {
     private static let search = [
         SystemEntry(AlphaLLM.self), SystemEntry(ReSTMCTS.self), SystemEntry(SelfDebugStudy.self),
         SystemEntry(IterativeDeepeningStudy.self), SystemEntry(RAINStudy.self), SystemEntry(SEAgentStudy.self),
-        SystemEntry(SWESearchStudy.self),
+        SystemEntry(SWESearchStudy.self), SystemEntry(AutoEvolve.self),
     ]
 
     private static let agents = [
         SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
         SystemEntry(GUIReflection.self), SystemEntry(UIGenie.self), SystemEntry(WebEvolver.self), SystemEntry(NExTSearch.self),
-        SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self),
+        SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self), SystemEntry(Cradle.self),
     ]
 
     private static let beyondLanguage = [
