@@ -108,7 +108,7 @@ extension CommandLineTests {
                         asked.values.contains { $0.count == 9 } && asked.values.allSatisfy { $0.count(where: $0.suffix(1).contains) == 1 })
                     #expect(try await Self.run(eval + growing + "solver.problems=2", in: place).failed(2, naming: "solver.saveNotes"))
 
-                    let heldOut = try #require(asked.values.last?.last)
+                    let heldOut = try #require(asked.values.joined().last { $0.contains("office") })
                     try (saved + "\n## Rule\nMind the gap.\n").write(to: file, atomically: true, encoding: .utf8)
                     let second = try await Self.run(eval + growing + "solver.notes=notes.md", in: place)
                     #expect(second.code == 0 && asked.values.contains { $0.first?.contains("Mind the gap.") == true }, "\(second)")
