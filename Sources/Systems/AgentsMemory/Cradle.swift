@@ -15,7 +15,8 @@ public struct Cradle: NoteRecipe {
     public static let departures = [
         "Observations and actions are text; the paper reads the screen and moves keyboard and mouse.",
         "A skill is a list of actions that the model reads and repeats; the paper's is a Python function that is called.",
-        "The model reflects after an episode, and the environment judges success; the paper's reflects after each action, and judges itself.",
+        "The model reflects after an episode, and the environment judges success; the paper's reflects after each action, and judges "
+            + "itself.",
         "Skills are retrieved by their words, and have to pass the gate; the paper compares embeddings, and keeps all that compile.",
         "There is no task inference and no running summary, since the model sees its whole episode.",
     ]
