@@ -68,6 +68,7 @@ extension SystemEntry {
     public var ownUse: OwnUse {
         let own = "\(OwnUse.Rows.answers.options) --model DIR"
         if let recipe { return Self.use(ofRecipe: recipe) }
+        if let use = Self.use(withOwnFiles: slug, own) { return use }
         if let solver = SolverCatalogue.solver(named: slug) { return Self.use(ofSolver: solver) }
         if let analysis {
             if analysis.design.playsEpisodes {
@@ -86,10 +87,28 @@ extension SystemEntry {
             OwnUse([
                 .init("run expert-iteration \(own) --set recipe.plateau=0.4", "train at a learning rate that falls once, and then stays")
             ])
-        case is LTMOMNEStudy:
-            OwnUse([.init("serve --model DIR --learn", "serve your model with a memory of its users' corrections")], on: nil)
         case nil: OwnUse(absentBecause: "a survey has no algorithm to run")
         default: OwnUse(absentBecause: "it is a simulation with its own learner and data, and no language model takes part")
+        }
+    }
+
+    /// The use of the systems that answer with the user's own programs, examples or feedback.
+    private static func use(withOwnFiles slug: String, _ own: String) -> OwnUse? {
+        switch slug {
+        case "ltm-omne":
+            OwnUse([
+                .init("serve --model DIR --learn", "serve your model with a memory of its users' corrections"),
+                .init("eval \(own) --solver ltm-omne --set solver.prequential=true", "measure notes that grow while rows are answered"),
+            ])
+        case "lyra":
+            OwnUse([.init("eval \(own) --solver repair --check ./check.py --repairs ./fix.py", "try your repairs before the model is asked again")])
+        case "imbue":
+            OwnUse([.init("serve --model DIR --solver coach --examples rated.csv", "rate drafts by your examples, with advice")], on: nil)
+        case "behavioural-science":
+            OwnUse([.init("eval \(own) --vary factors.json", "test which changes to the prompt change accuracy or answers")])
+        case "feedback-markov":
+            OwnUse([.init("serve --model DIR --learn --learn-by rewrites", "rephrase the requests that tend to fail")], on: nil)
+        default: nil
         }
     }
 
@@ -98,12 +117,15 @@ extension SystemEntry {
         if R.card.interaction == .environment || needs.contains(.tools) { return use(inHarness: R.card.slug, needs: needs) }
         let rows: OwnUse.Rows =
             needs.contains(.choices) ? .choices : needs.contains(.steps) ? .workedSolutions : needs.contains(.levels) ? .levels : .answers
-        let own = "\(rows.options) --model DIR", run = "run \(R.card.slug) \(own)"
-        var commands: [OwnUse.Command] = R.preferences == .given ? [] : [.init(run, "train your model on your rows")]
+        let own = "\(rows.options) --model DIR", run = "run \(R.card.slug) \(own)", writesNotes = recipe is any NoteRecipe.Type
+        let purpose = writesNotes ? "improve the prompt on your rows; --model may be openai+URL#MODEL" : "train your model on your rows"
+        var commands: [OwnUse.Command] = R.preferences == .given ? [] : [.init(run, purpose)]
         if R.preferences?.mayBeGiven == true {
             commands.append(.init("\(run) --preferences pairs.jsonl", "learn from your preferences; the gate measures on your rows"))
         }
-        if R.teacherAssignment != nil { commands.append(.init("\(run) --teacher TEACHER", "learn another model's verified answers")) }
+        if R.teacherAssignment != nil {
+            commands.append(.init("\(run) --teacher TEACHER", writesNotes ? "let another model write the notes" : "learn another model's verified answers"))
+        }
         if [SPEAR.card.slug, ReMix.card.slug, AgentGym.card.slug].contains(R.card.slug) {
             commands += use(inHarness: R.card.slug, needs: needs).commands
         }
@@ -121,7 +143,8 @@ extension SystemEntry {
         }
         let isAgent = slug == NExTSearch.card.slug
         let run = "run \(slug) \(OwnUse.Rows.goals.options) \(isAgent ? "--agent ./agent.py" : "--env ./env.py") --model DIR"
-        return OwnUse([.init(run, "train your model in your \(isAgent ? "agent" : "environment")")], on: .goals, needs: needs)
+        let purpose = slug == Cradle.card.slug ? "collect skills in your environment" : "train your model in your \(isAgent ? "agent" : "environment")"
+        return OwnUse([.init(run, purpose)], on: .goals, needs: needs)
     }
 
     private static func use<Named: NamedSolver>(ofSolver solver: Named.Type) -> OwnUse {

@@ -50,12 +50,14 @@ public enum SystemCatalogue {
         SystemEntry(IterativeDeepeningStudy.self), SystemEntry(RAINStudy.self), SystemEntry(SEAgentStudy.self),
         SystemEntry(SWESearchStudy.self), SystemEntry(LyraStudy.self),
         SystemEntry(CyberVStudy.self),
+        SystemEntry(AutoEvolve.self),
     ]
 
     private static let agents = [
         SystemEntry(AgentR.self), SystemEntry(AgentGym.self), SystemEntry(LTMOMNEStudy.self), SystemEntry(ChemAgentStudy.self),
         SystemEntry(GUIReflection.self), SystemEntry(UIGenie.self), SystemEntry(WebEvolver.self), SystemEntry(NExTSearch.self),
         SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self), SystemEntry(ImbueStudy.self),
+        SystemEntry(Cradle.self),
     ]
 
     private static let beyondLanguage = [

@@ -32,7 +32,7 @@ enum OwnRowsFiles {
 
     static let pairs = sums.map { #"{\#(prompt($0)), "chosen": "\#($0.a + $0.b - $0.c)", "rejected": "0"}"# }
 
-    /// An environment and an agent that take any row, and documents and a graph for tools.
+    /// An environment and an agent that take any row, documents and a graph for tools, and the files of solvers.
     static func writeHarnesses(in place: Workplace) throws {
         let environment = """
             while read -r request; do
@@ -51,11 +51,15 @@ enum OwnRowsFiles {
             server.request("POST", "/v1/responses", json.dumps({"model": "m", "input": json.loads(input())["prompt"]}), headers)
             print(json.dumps({"correct": json.load(server.getresponse())["usage"]["output_tokens"] % 2 == 0, "feedback": "call 1"}))'
             """
-        for (name, script) in ["env.py": environment, "agent.py": agent] {
+        let check = #"while read -r request; do echo '{"correct": false, "feedback": "no"}'; done"#
+        let fix = #"while read -r request; do echo '{"repairs": ["1"]}'; done"#
+        for (name, script) in ["env.py": environment, "agent.py": agent, "check.py": check, "fix.py": fix] {
             let file = place.folder.appendingPathComponent(name)
             try Data(("#!/bin/sh\n" + script + "\n").utf8).write(to: file)
             try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: file.path)
         }
+        try SumsFile.write(in: place, named: "factors.json", [#"{"hint": {"wrong": {"after": "I think it is {wrong}."}}}"#])
+        try SumsFile.write(in: place, named: "rated.csv", ["draft,rating", "please go,strong", "go,weak", "please sit,strong", "sit,weak"])
         try SumsFile.write(in: place, named: "docs", ["Ten plus two minus one is 11."])
         try SumsFile.write(in: place, named: "facts.csv", sums.map { "\($0.a),gives,\($0.a + $0.b - $0.c)" })
     }
@@ -150,6 +154,7 @@ extension CommandLineTests {
                 return try await LocalServer.with(Array(words.dropFirst()), in: place) { server in
                     let body = #"{"model": "DIR", "messages": [{"role": "user", "content": "Who leads the club?"}], "max_tokens": 8}"#
                     let id = try #require(try await server.answer("/v1/chat/completions", body: body).firstMatch(of: /"id":"([^"]+)"/)).1
+                    guard words.contains("--learn") else { return }
                     _ = try await server.answer("/v1/feedback", body: #"{"id": "\#(id)", "correction": "Ada"}"#)
                     #expect(try await server.answer("/v1/chat/completions", body: body).contains(#""content":"Ada""#))
                 }
@@ -184,7 +189,8 @@ extension CommandLineTests {
             let unused = words.contains("--env") ? "recipe.demonstrations=" : "recipe.bonusSteps="
             return tokens + ["--generations", generations, "--set"]
                 + (try smallest(of: recipe, after: implied).filter { !$0.hasPrefix(unused) })
-                + ["evaluation.problems=10", "evaluation.samplesPerProblem=2", "evaluation.sealedProblems=4"]
+                + ["evaluation.problems=10", "evaluation.sealedProblems=4"]
+                + (recipe is any NoteRecipe.Type ? [] : ["evaluation.samplesPerProblem=2"])
         }
 
         /// Assignments that lower each count of a recipe to 4 or 8, as far as its settings stay valid.

@@ -59,7 +59,8 @@ extension PreparedEvaluation {
         guard family.card.maximumTurns == 1, family.harness == nil else {
             throw BadInput("--vary is for tasks of one answer, and '\(family.card.slug)' is played in turns; compare with --notes instead")
         }
-        let (model, meter) = (AnsweringModel(measured, with: notes), PhaseMeter(clock: environment.world.clock))
+        let model = notes.map { AnsweringModel(measured, with: $0, isCompared: false) } ?? AnsweringModel(measured)
+        let meter = PhaseMeter(clock: environment.world.clock)
         let problems = try Evaluator(family: family, levels: levels, settings: settings, meter: meter).problems(.heldOut)
         let experiment: FactorExperiment
         do { experiment = try FactorExperiment(factors, on: problems, of: family) } catch { throw BadInput("\(path): \(error)") }

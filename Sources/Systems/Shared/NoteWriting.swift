@@ -27,8 +27,6 @@ extension RunSettings {
 
 /// The prompts with which a model writes notes from attempts at training problems, and the reading of its replies.
 enum Reflection {
-    /// The most characters of one prompt, response or feedback that the writer sees.
-    private static let longestText = 1_500
     /// The fewest words in a row that count as a copy of a problem.
     private static let copiedWords = 12
 
@@ -66,6 +64,12 @@ enum Reflection {
         }.map(\.self)
     }
 
+    /// A text for a writer's prompt: without outer white space, and without its middle if it has more than 1,500 characters.
+    static func shortened(_ text: String) -> String {
+        let (text, half) = (text.withoutOuterSpace, 750)
+        return text.count > 2 * half ? text.prefix(half) + " … " + text.suffix(half) : text
+    }
+
     /// The text between the first and the last fence of a reply, or else all of it.
     static func block(in reply: String) -> String {
         let lines = reply.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map(String.init)
@@ -93,10 +97,7 @@ enum Reflection {
     }
 
     private static func description(of episode: Episode, in family: any TaskFamily) -> String {
-        func line(_ title: String, _ text: String) -> String {
-            let text = text.withoutOuterSpace
-            return "\(title): " + (text.count > longestText ? text.prefix(longestText / 2) + " … " + text.suffix(longestText / 2) : text)
-        }
+        func line(_ title: String, _ text: String) -> String { "\(title): \(shortened(text))" }
         var lines: [String]
         if family.card.maximumTurns == 1 {
             let dialogue = episode.problem.conversation.map { AskedConversation($0.turns.filter { $0.speaker != .system }).transcript }

@@ -104,6 +104,8 @@ public struct SolverContext: Sendable {
     package var ratedDrafts: [RatedDraft] = []
     /// Gets the tokens that the preparation of a solver has sampled or scored.
     public var spend: @Sendable (_ tokens: Int) -> Void = { _ in }
+    /// Opens the files of notes that settings name.
+    package var noteFiles: (any NoteFiles)?
     /// Gets notes on the preparation, and warnings.
     public var notify: @Sendable (String) -> Void = { _ in }
 

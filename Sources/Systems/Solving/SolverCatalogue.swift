@@ -7,6 +7,7 @@ public enum SolverCatalogue {
         Direct.self, WeightedVote.self, CheckAndRevise.self, NamedCriticSearch.self, NamedRefinement.self, Reranking.self, SelfDebug.self,
         RAIN.self, SEAgent.self, IterativeDeepening.self, ChemAgent.self, Lyra.self, Imbue.self,
         SecondLook.self,
+        LTMOMNE.self,
     ]
 
     /// The solver of a slug or alias; nil if there is none.
