@@ -134,21 +134,39 @@ extension UseStore {
 
     /// Notes that earlier weights are served again.
     public func rollBack(to earlier: ServedWeights, at time: Double) throws(StoreError) {
+        try serve(earlier, outcome: "rolled back", reason: "somebody asked for it", at: time)
+    }
+
+    /// Notes that the owner has replaced the served notes; a rollback leads to them again.
+    package func replace(_ served: ServedWeights, by identifier: String, reason: String, at time: Double) throws(StoreError) {
+        let next = ServedWeights(number: served.number + 1, weights: identifier, run: nil, before: served.number)
+        try serve(next, outcome: "replaced", reason: reason, at: time)
+    }
+
+    /// The times at which all rounds began, in seconds since 1970.
+    package func roundTimes() throws(StoreError) -> [Double] {
+        try read("read the rounds of learning") {
+            try $0.db.rows("SELECT opened FROM learning_round").map { try reader($0).value("opened") }
+        }
+    }
+
+    /// Records a change of the served weights that no gate has decided.
+    private func serve(_ next: ServedWeights, outcome: String, reason: String, at time: Double) throws(StoreError) {
         try database.write("note a rollback") { db in
             let last = try Int.fetchOne(db, sql: "SELECT max(number) FROM served") ?? 0
             try db.execute(
                 sql: "INSERT INTO served (number, time, weights, run, before) VALUES (?, ?, ?, ?, ?)",
-                arguments: [last + 1, time, earlier.weights, earlier.run, earlier.before])
+                arguments: [last + 1, time, next.weights, next.run, next.before])
             // An open round began from weights that are no longer served.
             try db.execute(
                 sql: "UPDATE learning_round SET closed = ?, outcome = 'given up', reason = ?, weights = ? WHERE closed IS NULL",
-                arguments: [time, "the weights that it began with were rolled back", earlier.weights])
+                arguments: [time, "the weights that it began with were \(outcome)", next.weights])
             let round = (try Int.fetchOne(db, sql: "SELECT max(number) FROM learning_round") ?? 0) + 1
             try db.execute(
                 sql: """
                     INSERT INTO learning_round (number, opened, lessons, closed, outcome, reason, weights)
-                    VALUES (?, ?, (SELECT coalesce(max(lessons), 0) FROM learning_round), ?, 'rolled back', 'somebody asked for it', ?)
-                    """, arguments: [round, time, time, earlier.weights])
+                    VALUES (?, ?, (SELECT coalesce(max(lessons), 0) FROM learning_round), ?, ?, ?, ?)
+                    """, arguments: [round, time, time, outcome, reason, next.weights])
         }
     }
 

@@ -29,6 +29,24 @@ package struct ConversationLesson: Sendable, Hashable {
     }
 }
 
+/// A lesson with the topic that it belongs to.
+package struct TopicLesson: Sendable, Hashable {
+    /// The identity of a lesson without its words.
+    package struct Source: Sendable, Hashable, Codable {
+        /// As `Topic.digest` and `Topic.wording`.
+        package let topic: String, wording: String
+        /// The digest of its conversation and its answer.
+        package let content: String
+        /// Its entry in the memory, if it has one.
+        package let entry: MemoryEntry.ID?
+    }
+
+    package let lesson: ConversationLesson
+    /// The id of its application; nil if it is for everybody.
+    package let application: String?
+    package let source: Source
+}
+
 /// The lessons, and the questions that wait for the owner.
 extension UseStore {
     package func tally() throws(StoreError) -> UseTally {
@@ -82,22 +100,28 @@ extension UseStore {
     /// Users' lessons are weighed with their present reliability. A lesson is left out if its system message is unknown, or if a
     /// turn was forgotten.
     package func conversationLessons(last count: Int) throws(StoreError) -> [ConversationLesson] {
+        try topicLessons(last: count).map(\.lesson)
+    }
+
+    /// The same with their topics.
+    package func topicLessons(last count: Int) throws(StoreError) -> [TopicLesson] {
         try read("read lessons") { editor in
-            let sql =
-                "SELECT * FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally) "
-                + "ORDER BY time DESC LIMIT ?"
-            return try editor.db.rows(sql, [count]).reversed().compactMap { row in
-                let reader = editor.reader(row), key: Int64 = try reader.value("key")
-                guard let conversation = try editor.conversation(of: row), !conversation.turns.contains(where: \.isForgotten) else {
-                    return nil
-                }
-                if try reader.value("teacher") == TopicEditor.Teacher.owner.rawValue {
-                    return ConversationLesson(conversation, answer: try reader.text("taught"), certainty: 1)
-                }
-                guard let lesson = try TopicClaims(of: key, in: editor, reweighing: true).lesson, let right = lesson.right else {
-                    return nil
-                }
-                return ConversationLesson(conversation, answer: right, certainty: lesson.certainty)
+            try editor.db.rows("SELECT * \(Self.teaching) ORDER BY time DESC LIMIT ?", [count]).reversed().compactMap(editor.lesson(in:))
+        }
+    }
+
+    /// The lessons that the topics of these digests still have.
+    package func topicLessons(of topics: Set<String>) throws(StoreError) -> [TopicLesson] {
+        try read("read lessons") { editor in
+            try topics.compactMap { try editor.db.row("SELECT * \(Self.teaching) AND digest = ?", [$0]).flatMap(editor.lesson(in:)) }
+        }
+    }
+
+    /// The application of each of the newest lessons, and the time since which it has had its answer.
+    package func lessonTimes(last count: Int) throws(StoreError) -> [(application: String?, since: Double)] {
+        try read("read lessons") { editor in
+            try editor.db.rows("SELECT application, since \(Self.teaching) ORDER BY time DESC LIMIT ?", [count]).map {
+                (try reader($0).optional("application"), try reader($0).value("since"))
             }
         }
     }
@@ -147,12 +171,30 @@ extension UseStore {
         }
     }
 
+    private static let teaching = "FROM topic WHERE taught IS NOT NULL AND teacher >= (SELECT least_teacher FROM tally)"
     private static let disputed = "SELECT * FROM topic WHERE disputed IS NOT NULL ORDER BY disputed DESC LIMIT ?"
 }
 
 extension TopicEditor {
+    /// The lesson of a topic; nil if it has no right answer, its system message is unknown, or a turn was forgotten.
+    fileprivate func lesson(in row: Row) throws -> TopicLesson? {
+        let reader = reader(row), lesson: ConversationLesson
+        guard let conversation = try conversation(of: row), !conversation.turns.contains(where: \.isForgotten) else { return nil }
+        if try reader.value("teacher") == Teacher.owner.rawValue {
+            lesson = ConversationLesson(conversation, answer: try reader.text("taught"), certainty: 1)
+        } else {
+            guard let claimed = try TopicClaims(of: try reader.value("key"), in: self, reweighing: true).lesson, let right = claimed.right
+            else { return nil }
+            lesson = ConversationLesson(conversation, answer: right, certainty: claimed.certainty)
+        }
+        let source = TopicLesson.Source(
+            topic: try reader.value("digest"), wording: try reader.value("wording"),
+            content: Topic.digest([conversation.transcript, lesson.answer]), entry: try reader.optional("entry"))
+        return TopicLesson(lesson: lesson, application: try reader.optional("application"), source: source)
+    }
+
     /// The conversation in which a topic was last judged, or else the topic under its application's system message; nil if that is unknown.
-    fileprivate func conversation(of row: Row) throws -> AskedConversation? {
+    private func conversation(of row: Row) throws -> AskedConversation? {
         let judged = """
             SELECT answer.* FROM statement JOIN answer ON answer.key = statement.answer
             WHERE statement.topic = ? AND is_for = 1 AND answer.topic = ? ORDER BY statement.time DESC LIMIT 1
