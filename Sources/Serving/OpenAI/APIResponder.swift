@@ -5,7 +5,7 @@ import WebServer
 
 /// The request handler of the OpenAI API (models, completions, chat completions, responses, embeddings), feedback, health and metrics.
 struct APIResponder<Engine: GenerationEngine>: Sendable {
-    let engine: Engine
+    let source: AnswerSource<Engine>
     let model: ServedModelName
     /// Authenticates requests.
     let bearer: Bearer
@@ -24,8 +24,17 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         _ engine: Engine, model: ServedModelName, bearer: Bearer, limits: ServerLimits, clock: any WorldClock,
         journal: (any UseJournal)? = nil, isLocal: Bool = true, options: ServerOptions = ServerOptions()
     ) {
-        (self.engine, self.model, self.bearer, self.limits, self.clock, self.journal) = (engine, model, bearer, limits, clock, journal)
-        (page, self.options) = (WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins), options)
+        self.init(
+            from: .engine(engine), model: model, bearer: bearer, limits: limits, clock: clock, journal: journal, isLocal: isLocal,
+            options: options)
+    }
+
+    init(
+        from source: AnswerSource<Engine>, model: ServedModelName, bearer: Bearer, limits: ServerLimits, clock: any WorldClock,
+        journal: (any UseJournal)?, isLocal: Bool, options: ServerOptions
+    ) {
+        (self.source, self.model, self.bearer, self.limits, self.clock, self.journal) = (source, model, bearer, limits, clock, journal)
+        (page, self.options) = (WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins, notes: options.notes), options)
     }
 
     /// Responds to a request; the task is cancelled if the client disconnects.
@@ -97,33 +106,36 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let work = journal?.answering()
         // The questions that the owner tries on the page are not those of users.
         let journal = head.isOfOwnPage && bearer.admitsOwner(head) ? nil : journal
-        var parsed = try CompletionRequest(body: body, for: endpoint, solver: options.solver)
+        var parsed = try CompletionRequest(body: body, for: endpoint, solver: options.solver, isRelayed: source.engine == nil)
         if options.isGreedyByDefault && !parsed.statesTemperature && parsed.samples == 1 { parsed.temperature = 0 }
         let asked = parsed
         guard model.isMeant(by: asked.model) else { throw .noModel(asked.model) }
         let root = entropy()
-        var plan = try CompletionPlan(asked, for: engine, root: root)
+        let notes = asked.conversation.flatMap { options.notes?.edition(for: Inquiry($0).asker.application) }
+        var plan = try source.plan(asked, notebook: notes?.notebook, root: root)
         let journaled: JournaledRequest? =
-            if let journal { try await JournaledRequest(asked, journal: journal, engine: engine) } else { nil }
-        let (solved, ticket): (SolvedAnswer?, GenerationTicket)
+            if let journal { try await JournaledRequest(asked, journal: journal, engine: source.engine, notes: notes) } else { nil }
+        let started: StartedAnswer
         if let known = journaled?.remembered {
             // The memory has its calls in one form, whatever the model's is.
             plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
-            (solved, ticket) = (
-                asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) }, known.ticket
-            )
+            started = StartedAnswer(
+                ticket: known.ticket,
+                solved: asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) })
         } else {
-            if let journaled, !journaled.recalled.isEmpty { plan = try CompletionPlan(journaled.asked, for: engine, root: root) }
-            (solved, ticket) = try await answer(plan.asked, plan)
+            if let journaled, journaled.asked != asked { plan = try source.plan(journaled.asked, notebook: notes?.notebook, root: root) }
+            started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
         }
+        let ticket = started.ticket
         let prefix = endpoint == .chat ? "chatcmpl-" : endpoint == .completions ? "cmpl-" : ""
         let metadata = ResponseMetadata(
             plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
-            model: model.name, fingerprint: ticket.weights ?? model.fingerprint,
-            logprobs: LogprobFormatter { [engine] in engine.spelling(of: $0) }, cachedTokens: ticket.cachedTokens, solved: solved,
-            memory: journaled?.remembered?.json)
+            model: model.name, fingerprint: notes?.fingerprint ?? ticket.weights ?? model.fingerprint,
+            logprobs: LogprobFormatter { [engine = source.engine] in engine?.spelling(of: $0) ?? TokenSpelling(bytes: [], isMark: false) },
+            cachedTokens: ticket.cachedTokens, solved: started.solved, memory: journaled?.remembered?.json, upstreamUsage: started.usage)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
+        writer.upstreamUsage = started.usage
         writer.began = { [clock] in journaled?.begin(as: metadata, at: clock.secondsSince1970()) }
         writer.ended = { [clock, work] sequences in
             withExtendedLifetime(work) { journaled?.record(sequences, as: metadata, at: clock.secondsSince1970()) }
@@ -135,32 +147,6 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             ticket.cancel()
         }
         return answer(head, .ok, try whole.get(), endsConnection: head.endsConnection)
-    }
-
-    /// Starts generation: directly on the engine, or with the solver of the requested reasoning effort.
-    private func answer(_ asked: CompletionRequest, _ plan: CompletionPlan) async throws(APIError) -> (SolvedAnswer?, GenerationTicket) {
-        guard let solver = asked.solver, asked.effort != .low || !asked.isStreamed else {
-            do { return (nil, try engine.submit(plan.request)) } catch { throw error == .busy ? .busy : .stopping }
-        }
-        while true {
-            let (answering, weights) = (engine.answering, engine.answering.weights)
-            do {
-                let solved = try await SolvedAnswer(asked, solver: solver, plan: plan, by: answering, journal: journal)
-                return (solved, solved.ticket(weights: weights))
-            } catch GenerationRefusal.stopped where answering.weights != engine.answering.weights {
-                // The weights were replaced meanwhile, so start again with the new ones.
-                continue
-            } catch GenerationRefusal.busy {
-                throw .busy
-            } catch is GenerationRefusal {
-                throw .stopping
-            } catch is CancellationError {
-                throw .stopping
-            } catch {
-                let way = asked.effort == nil ? "solver" : "reasoning effort"
-                throw .invalid("solving with \(way) \(solver.name) failed: \("\(error)".shown)", parameter: "reasoning_effort")
-            }
-        }
     }
 
     private func answer(_ head: HTTPRequest, _ status: HTTPResponse.Status, _ node: JSONNode, endsConnection: Bool) -> Response {

@@ -22,7 +22,6 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         }
     }
 
-    private let engine: Engine
     private let address: ListenAddress
     private let drain: Duration
     private let logger: Logger
@@ -50,8 +49,18 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         _ engine: Engine, as model: ServedModelName, at address: ListenAddress, token: Secret?, limits: Limits, clock: any WorldClock,
         logger: Logger, journal: (any UseJournal)?, options: ServerOptions
     ) throws(ListeningError) {
+        try self.init(
+            from: .engine(engine), as: model, at: address, token: token, limits: limits, clock: clock, logger: logger, journal: journal,
+            options: options)
+    }
+
+    /// The same with an engine or a relay.
+    package init(
+        from source: AnswerSource<Engine>, as model: ServedModelName, at address: ListenAddress, token: Secret?, limits: Limits,
+        clock: any WorldClock, logger: Logger, journal: (any UseJournal)?, options: ServerOptions
+    ) throws(ListeningError) {
         guard token != nil || address.isLoopback else { throw .noToken(address) }
-        (self.engine, self.address, self.logger, drain) = (engine, address, logger, limits.drain)
+        (self.address, self.logger, drain) = (address, logger, limits.drain)
         var server = ServerLimits()
         (server.connections, server.bodyBytes, server.answersTakeLong) = (limits.connections, limits.bodyBytes, true)
         // Long enough that OpenAI's client closes a kept-alive connection first.
@@ -59,7 +68,7 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         // A body of the maximum size may arrive as slowly as 64 KiB a second.
         server.bodyTime = .seconds(max(60, limits.bodyBytes >> 16))
         responder = APIResponder(
-            engine, model: model, bearer: Bearer(token: token, ownerToken: options.ownerToken), limits: server, clock: clock,
+            from: source, model: model, bearer: Bearer(token: token, ownerToken: options.ownerToken), limits: server, clock: clock,
             journal: journal,
             isLocal: address.isLoopback, options: options)
     }
@@ -77,7 +86,7 @@ public struct APIServer<Engine: GenerationEngine>: Sendable {
         }
         let (endings, ending) = AsyncStream.makeStream(of: String?.self)
         return try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { [engine] in await engine.run() }
+            group.addTask { [engine = responder.source.engine] in await engine?.run() }
             group.addTask {
                 for await _ in stop { break }
                 ending.yield(nil)

@@ -54,14 +54,15 @@ struct ChoicesFormat: EndpointFormat {
     }
 
     private func usage(_ sequences: [SequenceOutput]) -> JSONNode {
-        let reasoning = head.solved?.reasoningTokens ?? 0
-        let (prompt, completion) = (plan.promptTokens, sequences.reduce(reasoning) { $0 + $1.tokens.count })
+        let (prompt, cached, completion, reasoning) = head.usage(of: sequences)
         var members: [String: JSONNode] = [
             "prompt_tokens": .number("\(prompt)"), "completion_tokens": .number("\(completion)"),
             "total_tokens": .number("\(prompt + completion)"),
-            "prompt_tokens_details": .object(["cached_tokens": .number("\(head.cachedTokens())")]),
+            "prompt_tokens_details": .object(["cached_tokens": .number("\(cached)")]),
         ]
-        if head.solved != nil { members["completion_tokens_details"] = .object(["reasoning_tokens": .number("\(reasoning)")]) }
+        if head.solved != nil || reasoning > 0 {
+            members["completion_tokens_details"] = .object(["reasoning_tokens": .number("\(reasoning)")])
+        }
         return .object(members)
     }
 

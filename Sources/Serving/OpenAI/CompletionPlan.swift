@@ -5,7 +5,7 @@ import Texts
 /// A request, tokenized and checked against the engine's limits.
 struct CompletionPlan: Sendable {
     let asked: CompletionRequest
-    let request: GenerationRequest
+    var request: GenerationRequest
     /// The text of each prompt, for answers that echo it.
     let promptTexts: [String]
     /// Separates tool calls from text; nil if the model may call no tools.
@@ -15,7 +15,7 @@ struct CompletionPlan: Sendable {
 
     /// - Parameter root: A fresh random number, which seeds the sampling if the request has no seed.
     /// - Throws: If a prompt is invalid, or leaves no room in the context for a completion.
-    init(_ asked: CompletionRequest, for engine: some GenerationEngine, root: UInt64) throws(APIError) {
+    init(_ asked: CompletionRequest, for engine: some GenerationEngine, notebook: Notebook? = nil, root: UInt64) throws(APIError) {
         let parameter = asked.endpoint.promptName
         let sequences = asked.prompts.count * asked.samples
         guard sequences <= engine.sequencesAtMost else {
@@ -27,21 +27,16 @@ struct CompletionPlan: Sendable {
         let shape = try OutputConstraint(asked, form: form, canConstrain: engine.takesConstraints)
         var (prompts, texts): ([[TokenID]], [String]) = ([], [])
         for prompt in asked.prompts {
-            let tokens = try Self.tokens(of: prompt, called: parameter, engine: engine)
+            let tokens = try Self.tokens(of: prompt, called: parameter, engine: engine, notebook: notebook)
             guard !tokens.isEmpty else { throw .invalid("'\(parameter)' is empty", parameter: parameter, code: "invalid_value") }
             prompts.append(tokens)
             if case .text(let text) = prompt { texts.append(text) } else { texts.append(asked.echoes ? engine.text(of: tokens) : "") }
         }
         let room = engine.contextLength - (prompts.map(\.count).max() ?? 0)
         let wanted = try Self.tokens(for: asked, room: room, context: engine.contextLength, parameter: parameter)
-        let options = SamplingOptions(
-            temperature: asked.temperature, topK: asked.topK, topP: asked.topP, maximumTokens: wanted, stopStrings: asked.stops)
-        let keys = prompts.indices.map { prompt in
-            // With a seed, equal prompts get equal completions; without one, they are sampled independently.
-            asked.seed.map { SeedTree(root: UInt64(bitPattern: Int64($0))) } ?? SeedTree(root: root)("prompt", prompt)
-        }
         var request = GenerationRequest(
-            prompts: prompts, samples: asked.samples, options: options, keys: keys, alternatives: asked.alternatives)
+            prompts: prompts, samples: asked.samples, options: asked.options(maximumTokens: wanted), keys: asked.keys(root: root),
+            alternatives: asked.alternatives)
         request.penalties = asked.penalties
         request.continuesText = asked.endpoint == .completions
         request.scoresPrompts = asked.echoes && asked.alternatives != nil
@@ -79,15 +74,16 @@ struct CompletionPlan: Sendable {
     }
 
     private static func tokens(
-        of prompt: CompletionRequest.Prompt, called name: String, engine: some GenerationEngine
+        of prompt: CompletionRequest.Prompt, called name: String, engine: some GenerationEngine, notebook: Notebook?
     ) throws(APIError) -> [TokenID] {
         switch prompt {
         case .conversation(let conversation):
             do {
-                return try engine.prompt(of: conversation)
+                guard let notebook else { return try engine.prompt(of: conversation) }
+                return try NotedPolicy(EnginePolicy(engine, name: ""), notebook: notebook).prompt(of: conversation)
             } catch {
                 let (parameter, message) =
-                    switch error {
+                    switch error as? ConversationRefusal ?? .messages("\(error)") {
                     case .messages(let reason): (name, "the model's chat template rejects '\(name)': \(reason.shown)")
                     case .tools(let reason): (name, "the model's chat format cannot render the tool calls in '\(name)': \(reason.shown)")
                     case .arguments(let reason):
@@ -125,5 +121,18 @@ struct CompletionPlan: Sendable {
                 parameter: parameter)
         }
         return min(room, asked.maximumTokens ?? (asked.endpoint == .completions ? CompletionRequest.defaultTokens : room))
+    }
+}
+
+extension CompletionRequest {
+    /// The sampling options with this token limit.
+    func options(maximumTokens: Int) -> SamplingOptions {
+        SamplingOptions(temperature: temperature, topK: topK, topP: topP, maximumTokens: maximumTokens, stopStrings: stops)
+    }
+
+    /// The random key of each prompt: with a seed, equal prompts get equal completions; without one, they are sampled independently.
+    func keys(root: UInt64) -> [SeedTree] {
+        prompts.indices.map { prompt in seed.map { SeedTree(root: UInt64(bitPattern: Int64($0))) } ?? SeedTree(root: root)("prompt", prompt)
+        }
     }
 }

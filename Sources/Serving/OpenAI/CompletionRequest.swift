@@ -61,6 +61,10 @@ struct CompletionRequest: Sendable, Hashable {
     var tools: RequestedTools?
     /// The reasoning effort; nil for plain sampling.
     var effort: Effort?
+    /// Whether an upstream API answers, which then gets the reasoning effort.
+    var isRelayed = false
+    /// The reasoning effort for the upstream API; nil to send none.
+    var upstreamEffort: String?
     /// The solver that answers: that of the effort, else the server's own; nil for a direct answer.
     var solver: ServedSolver?
     /// Whether the client has chosen a temperature.
@@ -71,6 +75,9 @@ struct CompletionRequest: Sendable, Hashable {
     var user: String?
     /// The request parameters that a response of `responses` echoes.
     var repeated: [String: JSONNode] = [:]
+
+    /// The conversation; nil for a request that continues texts.
+    var conversation: AskedConversation? { if case .conversation(let conversation)? = prompts.first { conversation } else { nil } }
 
     /// OpenAI's default token limit for `completions`.
     static let defaultTokens = 16
@@ -96,13 +103,14 @@ extension CompletionRequest {
     ///
     /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks. No parameter that would change the answer
     ///   is ignored.
-    init(body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil) throws(APIError) {
+    init(body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil, isRelayed: Bool = false) throws(APIError) {
         var fields = try RequestFields(body)
         guard let model = try fields.string("model") else {
             throw .invalid("'model' is missing: name the model, see /v1/models", parameter: "model", code: "missing_required_parameter")
         }
         self.init(endpoint, model: model)
         if endpoint != .completions { self.solver = solver }
+        self.isRelayed = isRelayed
         try readSampling(&fields)
         switch endpoint {
         case .completions: try readCompletions(&fields)

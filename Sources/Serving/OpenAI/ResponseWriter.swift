@@ -12,6 +12,8 @@ struct ResponseWriter: Sendable {
     private let keepsScores: Bool
     private let promptTokens: Int
     private let counts: ServedCounts
+    /// The counts of an upstream API; nil if the server counts the tokens itself.
+    var upstreamUsage: TokenUsage?
     /// Called before the first event of a stream.
     var began: @Sendable () -> Void = {}
     /// Called once with all sequences: before the client sees their end, or after it has stopped their stream.
@@ -81,7 +83,8 @@ struct ResponseWriter: Sendable {
     /// Counts the tokens, also those of a response that was cancelled.
     private func count(_ sequences: [SequenceOutput]) {
         let generated = sequences.reduce(0) { $0 + $1.tokens.count }
-        counts.add(promptTokens: promptTokens, cachedTokens: ticket.cachedTokens(), completionTokens: generated)
+        let usage = upstreamUsage ?? (promptTokens, ticket.cachedTokens(), generated, 0)
+        counts.add(promptTokens: usage.prompt, cachedTokens: usage.cached, completionTokens: usage.completion)
     }
 }
 
@@ -123,4 +126,12 @@ struct ResponseMetadata: Sendable {
     var solved: SolvedAnswer?
     /// The description of the memory entry that answers; nil if the model does.
     var memory: JSONNode?
+    /// The counts of an upstream API; nil if the server counts the tokens itself.
+    var upstreamUsage: TokenUsage?
+
+    /// The tokens of the finished response.
+    func usage(of sequences: [SequenceOutput]) -> TokenUsage {
+        let reasoning = solved?.reasoningTokens ?? 0
+        return upstreamUsage ?? (plan.promptTokens, cachedTokens(), sequences.reduce(reasoning) { $0 + $1.tokens.count }, reasoning)
+    }
 }

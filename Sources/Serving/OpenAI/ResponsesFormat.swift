@@ -145,11 +145,10 @@ struct ResponsesFormat: EndpointFormat {
         members.merge(asked.repeated) { $1 }
         members["memory"] = head.memory
         if let sequence {
-            let reasoning = head.solved?.reasoningTokens ?? 0
-            let (input, output) = (head.plan.promptTokens, reasoning + sequence.tokens.count)
+            let (input, cached, output, reasoning) = head.usage(of: [sequence])
             members["usage"] = .object([
                 "input_tokens": .number("\(input)"), "output_tokens": .number("\(output)"), "total_tokens": .number("\(input + output)"),
-                "input_tokens_details": .object(["cached_tokens": .number("\(head.cachedTokens())"), "cache_write_tokens": .number("0")]),
+                "input_tokens_details": .object(["cached_tokens": .number("\(cached)"), "cache_write_tokens": .number("0")]),
                 "output_tokens_details": .object(["reasoning_tokens": .number("\(reasoning)")]),
             ])
             if let solved = head.solved { members.merge(solved.members) { $1 } }

@@ -12,7 +12,13 @@ struct JournaledRequest: Sendable {
     private let inquiry: Inquiry
 
     /// Consults the memory; nil for a request that is not a conversation, or that the journal cannot take.
-    init?(_ asked: CompletionRequest, journal: any UseJournal, engine: some GenerationEngine) async throws(APIError) {
+    ///
+    /// - Parameters:
+    ///   - engine: Nil if an upstream API answers.
+    ///   - notes: The request's notes, beside which the memory adds no examples, so that the prompt is the tested one.
+    init?(_ asked: CompletionRequest, journal: any UseJournal, engine: (any GenerationEngine)?, notes: ServedNotes.Edition?)
+        async throws(APIError)
+    {
         guard asked.prompts.count == 1, case .conversation(let conversation) = asked.prompts[0] else { return nil }
         var inquiry = Inquiry(conversation, user: asked.user ?? "", format: asked.format.schema)
         let found: Recollection
@@ -26,9 +32,9 @@ struct JournaledRequest: Sendable {
         }
         (self.asked, self.journal, self.inquiry) = (asked, journal, inquiry)
         remembered = try RememberedAnswer(found.matches, for: asked, inquiry: inquiry, engine: engine)
-        recalled = remembered.map { [$0.match.entry.id] } ?? []
+        recalled = remembered.map { [$0.match.entry.id] } ?? notes?.entries(shownFor: inquiry.question) ?? []
         // An entry would only confuse the model as an example before its own question.
-        if found.matches.isEmpty { insert(found.examples, into: conversation, engine: engine) }
+        if found.matches.isEmpty, notes == nil, let engine { insert(found.examples, into: conversation, engine: engine) }
     }
 
     /// Lets the answer take feedback while it is streamed.

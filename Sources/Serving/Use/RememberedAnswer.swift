@@ -12,21 +12,26 @@ struct RememberedAnswer: Sendable {
     let isCut: Bool
 
     /// Takes the first match that fits the request's tools and format; nil if none does, or the request asks for more than one text.
-    init?(_ matches: [Recollection.Match], for asked: CompletionRequest, inquiry: Inquiry, engine: some GenerationEngine) throws(APIError) {
+    ///
+    /// Without an engine there is no tokenizer to cut an answer with, so the model answers if the entry may exceed the token limit.
+    init?(_ matches: [Recollection.Match], for asked: CompletionRequest, inquiry: Inquiry, engine: (any GenerationEngine)?) throws(APIError)
+    {
         guard asked.samples == 1, asked.alternatives == nil, !matches.isEmpty else { return nil }
         let shape = AnswerShape(of: inquiry, required: asked.tools)
         guard let match = matches.first(where: { shape.misfit($0.entry.answer) == nil }) else { return nil }
         let whole = match.entry.answer, stop = asked.stops.compactMap { whole.firstRange(of: $0)?.lowerBound }.min()
         let text = stop.map { String(whole[..<$0]) } ?? whole
-        let (tokens, most) = (try Self.tokens(of: text[...], engine: engine), asked.maximumTokens ?? .max)
+        let most = asked.maximumTokens ?? .max
+        if engine == nil && TokenEstimate.of(text) > most { return nil }
+        let tokens: [TokenID] = if let engine { try Self.tokens(of: text[...], engine: engine) } else { [] }
         (self.match, isCut) = (match, tokens.count > most || stop != nil)
         var (given, reason) = (text, stop == nil ? StopReason.endOfText : .stopString)
-        if tokens.count > most {
+        if tokens.count > most, let engine {
             // A part of a call is no text for the user.
             (given, reason) = (ToolCall.split(whole).calls.isEmpty ? engine.text(of: Array(tokens.prefix(most))) : "", .length)
         }
         ticket = .answered(
-            tokens.prefix(most).map { GeneratedToken($0, logprob: nil) }, text: given, stopReason: reason, weights: engine.weights)
+            tokens.prefix(most).map { GeneratedToken($0, logprob: nil) }, text: given, stopReason: reason, weights: engine?.weights)
     }
 
     /// The member `memory` of a response, which says that it came from there.

@@ -14,18 +14,14 @@ struct SolvedAnswer: Sendable {
 
     /// Answers the question of a request with a solver.
     ///
-    /// - Parameters:
-    ///   - engine: The engine that answers. Its weights produce the whole answer, even if newer ones are promoted meanwhile.
-    ///   - journal: Extracts final answers and calibrates confidence, if there is one.
-    /// - Throws: `GenerationRefusal` if the engine is full or stops; `CancellationError`; or an error of the solver.
-    init(
-        _ asked: CompletionRequest, solver: ServedSolver, plan: CompletionPlan, by engine: any GenerationEngine, journal: (any UseJournal)?
-    ) async throws {
-        guard case .conversation(var conversation)? = asked.prompts.first, let last = conversation.turns.popLast() else {
+    /// - Parameter journal: Extracts final answers and calibrates confidence, if there is one.
+    /// - Throws: `GenerationRefusal` if an engine is full or stops; `CancellationError`; or an error of the solver or the model.
+    init(_ plan: CompletionPlan, solver: ServedSolver, by model: any Policy, journal: (any UseJournal)?) async throws {
+        let asked = plan.asked
+        guard var conversation = asked.conversation, let last = conversation.turns.popLast() else {
             preconditionFailure("a solver was asked for without a conversation")
         }
-        var policy = EnginePolicy(engine, name: asked.model, after: conversation)
-        policy.cacheScopes = plan.request.cacheScopes
+        let policy = ContinuedPolicy(wrapped: model, earlier: conversation)
         var way = solver.plan
         if asked.statesTemperature { way.temperature = nil }
         var options = plan.request.options
@@ -112,8 +108,10 @@ extension CompletionRequest {
             throw .invalid("'\(name)' is \(stated.shown) and 'reasoning.effort' \(reasoning.shown); send one of them", parameter: name)
         }
         if let word = stated ?? reasoning {
+            // With `none` a client may only mean to do without the server's solver.
+            if isRelayed && (word != "none" || solver == nil) { upstreamEffort = word }
             solver = nil
-            if word != "none" {
+            if word != "none" && !isRelayed {
                 guard let effort = Effort(rawValue: ["minimal": "low", "xhigh": "high"][word] ?? word) else {
                     throw .unsupported(name, "is '\(word.shown)'; it must be none, minimal, low, medium, high or xhigh")
                 }

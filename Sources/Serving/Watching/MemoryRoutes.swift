@@ -54,7 +54,7 @@ struct MemoryRoutes {
             try await request.refuseFields(within: limits)
             guard let id = Int64(name) else { throw MemoryRefusal.notFound("there is no change '\(name.shown)'; see GET /v1/changes") }
             return try WatchPage.json(of: try await owner.decide(id, decision))
-        case .file, .report, .events, .rollback, .exportFile: return nil
+        case .file, .report, .events, .rollback, .notes, .exportFile: return nil
         }
     }
 

@@ -9,6 +9,7 @@ enum PageRoute {
     case report
     case events
     case rollback
+    case notes
     case entries
     /// A memory entry, with its id as the path spells it.
     case entry(String)
@@ -27,7 +28,8 @@ enum PageRoute {
     private static let fixed: [Substring: PageRoute] = [
         "/": .file(WatchPage.html, type: "text/html; charset=utf-8"),
         "/watch.css": .file(WatchPage.css, type: "text/css; charset=utf-8"), "/v1/learning": .report,
-        "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/memory": .entries, "/v1/memory/try": .preview,
+        "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/learning/notes": .notes, "/v1/memory": .entries,
+        "/v1/memory/try": .preview,
         "/v1/memory/import": .importFile, "/v1/memory/export": .exportFile, "/v1/questions": .questions, "/v1/disputes": .disputes,
         "/v1/changes": .changes,
     ]
@@ -57,7 +59,7 @@ enum PageRoute {
 
     var methods: [HTTPRequest.Method] {
         switch self {
-        case .file, .report, .events, .exportFile, .questions, .disputes, .changes: [.get, .head]
+        case .file, .report, .events, .notes, .exportFile, .questions, .disputes, .changes: [.get, .head]
         case .entries: [.get, .head, .post]
         case .rollback, .preview, .importFile, .change: [.post]
         case .entry: [.patch, .post, .delete]

@@ -34,6 +34,8 @@ final class WatchPage: Sendable {
     private let bearer: Bearer
     /// Rejects cross-site requests.
     let site: SiteGuard
+    /// The served notes; nil if the server learns weights.
+    private let notes: ServedNotes?
     /// Waits until the next poll of the report.
     private let pause: @Sendable () async throws -> Void
     private let isClosed = Mutex(false)
@@ -44,10 +46,10 @@ final class WatchPage: Sendable {
     ///   - isLocal: Whether the server listens on loopback.
     ///   - pause: Waits until the next poll of the report; one second, except in tests.
     init(
-        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(),
+        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(), notes: ServedNotes? = nil,
         pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }
     ) {
-        (self.bearer, self.pause, site) = (bearer, pause, SiteGuard(isLocal: isLocal, origins: origins))
+        (self.bearer, self.notes, self.pause, site) = (bearer, notes, pause, SiteGuard(isLocal: isLocal, origins: origins))
     }
 
     /// Responds to a request; nil if its path does not belong to the page.
@@ -62,7 +64,8 @@ final class WatchPage: Sendable {
             let memory = MemoryRoutes(journal: journal, request: request, limits: limits)
             switch route {
             case .file(let text, let type): return answer(head, .ok, text, [.contentType: type])
-            case .report: return answer(head, .ok, try Self.json(of: await journal.report()))
+            case .report: return answer(head, .ok, try Self.json(of: await report(about: journal)))
+            case .notes: return try notesFile(head)
             case .events: return stream(head, (.eventStream, events(about: journal)))
             case .exportFile: return stream(head, try memory.export())
             case .rollback:
@@ -86,12 +89,39 @@ final class WatchPage: Sendable {
     /// Ends each event stream at its next poll, so that draining does not wait for them.
     func close() { isClosed.withLock { $0 = true } }
 
+    /// The journal's report with the member `notes`, if notes are served.
+    private struct Report: Equatable, Encodable {
+        let use: UseReport
+        let notes: [ServedNotes.Listing]?
+
+        private enum CodingKeys: CodingKey { case notes }
+
+        func encode(to encoder: any Encoder) throws {
+            try use.encode(to: encoder)
+            var container = encoder.container(keyedBy: CodingKeys.self)
+            try container.encodeIfPresent(notes, forKey: .notes)
+        }
+    }
+
+    private func report(about journal: any UseJournal) async -> Report { Report(use: await journal.report(), notes: notes?.listings) }
+
+    /// The whole text of the notebook for everybody, or for the application that the query names.
+    private func notesFile(_ head: HTTPRequest) throws(APIError) -> Response {
+        let application = try QueryParameters(of: head, known: ["application"])["application"]
+        guard let edition = notes?.edition(for: application), edition.listing.application == application else {
+            let fault = notes == nil ? "this server learns weights, and has no notes" : "this application has no notes of its own"
+            throw .invalid("\(fault); see GET /v1/learning", code: "not_found", status: .notFound)
+        }
+        let fields: HTTPFields = [.contentType: "text/markdown; charset=utf-8", .contentDisposition: "attachment; filename=\"notes.md\""]
+        return answer(head, .ok, edition.notebook.text, fields)
+    }
+
     /// A stream of the current report, and of each changed one.
     private func events(about journal: any UseJournal) -> ResponseBody {
         ResponseBody { [self] write in
-            var (last, quiet): (UseReport?, Int) = (nil, 0)
+            var (last, quiet): (Report?, Int) = (nil, 0)
             while !isClosed.withLock({ $0 }) {
-                let report = await journal.report()
+                let report = await self.report(about: journal)
                 if report != last {
                     try await write(Array("data: \(Self.json(of: report))\n\n".utf8))
                     (last, quiet) = (report, 0)
@@ -109,7 +139,8 @@ final class WatchPage: Sendable {
 
     private func rollBack(_ journal: any UseJournal) async throws -> JSONNode {
         guard let weights = try await journal.rollBack() else {
-            throw APIError.invalid("there are no earlier weights to roll back to", code: "no_earlier_weights", status: .conflict)
+            let learned = notes == nil ? "weights" : "notes"
+            throw APIError.invalid("there are no earlier \(learned) to roll back to", code: "no_earlier_weights", status: .conflict)
         }
         return .object(["weights": .string(weights)])
     }

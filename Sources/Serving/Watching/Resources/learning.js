@@ -1,13 +1,16 @@
-// The view of the training: accuracy, lessons and decisions.
+// The view of the training: accuracy, lessons, decisions and notes.
 import { counted, fill, labelled, make, moment, page, passage, percent, set } from "./elements.js";
 import { AccuracyPlot } from "./plot.js";
+import { download } from "./requests.js";
 
 const plot = new AccuracyPlot(page.plot, page.reading);
 
 export function showLearning(report) {
+    const subject = report.notes ? "notes" : "weights";
     const outcomes = {
-        "refused": "The weights that learned these were no better",
-        "rolled back": "The weights that learned these are rolled back",
+        "refused": `The ${subject} that learned these were no better`,
+        "rolled back": `The ${subject} that learned these are rolled back`,
+        "replaced": "The notes that learned these are replaced",
     };
     const learned = outcomes[report.decisions[0]?.outcome] ?? "All are learned";
     const waiting = report.waiting === 0 ? learned : `${report.waiting.toLocaleString("en")} wait for the next run`;
@@ -16,6 +19,17 @@ export function showLearning(report) {
     const disputes = report.disputes.map(question => ({ question }));
     fill(page.lessons, [...disputes, ...report.lessons], JSON.stringify, lessonRow);
     fill(page.decisions, report.decisions, JSON.stringify, decisionRow);
+    set(page.subject, subject);
+    page["notes-link"].hidden = !report.notes;
+    fill(page.notes, report.notes ?? [], JSON.stringify, notesRow);
+}
+
+function notesRow({ application, summary, text, isCut }) {
+    const button = make("button", "", "Download"), query = application ? `?${new URLSearchParams({ application })}` : "";
+    button.addEventListener("click", () => download(`v1/learning/notes${query}`, "notes.md"));
+    const whose = application === "none" ? "Requests without a system message" : application ? `Application ${application}` : "Everybody";
+    const rest = isCut ? [make("p", "soft", "The download has the rest.")] : [];
+    return make("li", "", make("div", "row", make("p", "", `${whose}: ${summary}`), button), make("pre", "", text), ...rest);
 }
 
 function lessonRow(lesson) {

@@ -1,5 +1,5 @@
 // Requests to the server, with the token. Paths are relative, so that a proxy may serve the page under another one.
-import { say, sentence } from "./elements.js";
+import { make, say, sentence } from "./elements.js";
 
 export const tokenName = "autodidact-token";
 
@@ -33,6 +33,17 @@ export const read = async (path, options) => (await ask(path, options)).json();
 
 /** The sentence for a request that failed. */
 export const failure = error => error instanceof Refusal ? sentence(`Refused: ${error.message}`) : "The server did not answer.";
+
+/** Saves the response to a request as a file; a link could not send the token. */
+export async function download(path, name) {
+    try {
+        const href = URL.createObjectURL(await (await ask(path)).blob());
+        Object.assign(make("a", ""), { href, download: name }).click();
+        setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    } catch (error) {
+        say(failure(error), true);
+    }
+}
 
 /** Requests a change and shows the outcome; returns the server's answer, or null if the request failed. */
 export async function change(method, path, body, done, show = say) {

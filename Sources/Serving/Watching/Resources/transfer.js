@@ -1,7 +1,7 @@
 // Import and export of the memory, and forgetting a user.
 import { twice } from "./controls.js";
-import { counted, make, page, say, sentence, set } from "./elements.js";
-import { ask, change, failure } from "./requests.js";
+import { counted, page, sentence, set } from "./elements.js";
+import { change, download } from "./requests.js";
 
 function showImport(text, isRefused = false) {
     set(page.imported, text);
@@ -31,16 +31,7 @@ page.import.addEventListener("submit", async event => {
 });
 
 for (const format of ["jsonl", "csv"]) {
-    page[`export-${format}`].addEventListener("click", async () => {
-        try {
-            // A link could not send the token.
-            const href = URL.createObjectURL(await (await ask(`v1/memory/export?format=${format}`)).blob());
-            Object.assign(make("a", ""), { href, download: `memory.${format}` }).click();
-            setTimeout(() => URL.revokeObjectURL(href), 60_000);
-        } catch (error) {
-            say(failure(error), true);
-        }
-    });
+    page[`export-${format}`].addEventListener("click", () => download(`v1/memory/export?format=${format}`, `memory.${format}`));
 }
 
 twice(page["forget-user"], "Press again to forget", async () => {

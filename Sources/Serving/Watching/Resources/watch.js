@@ -41,7 +41,7 @@ function showView() {
 }
 
 twice(page.rollback, "Press again to roll back", () =>
-    change("POST", "v1/learning/rollback", null, answer => `The weights ${answer.weights} answer again.`));
+    change("POST", "v1/learning/rollback", null, answer => `The ${page.subject.textContent} ${answer.weights} answer again.`));
 addEventListener("hashchange", showView);
 showView();
 watch(show);
