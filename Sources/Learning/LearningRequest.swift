@@ -24,7 +24,7 @@ public struct LearningRequest: Sendable, Hashable {
     public var window: Int
     /// Whether remembered answers are used for equal and similar questions.
     public var usesMemory: Bool
-    /// Assignments of the form `key=value` for the runs, whose recipe is `from-use`.
+    /// Assignments of the form `key=value` for the runs, whose recipe is that of the method.
     public var settings: [String]
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined: Bool
@@ -32,6 +32,12 @@ public struct LearningRequest: Sendable, Hashable {
     public var runner: Runner
     /// Whether feedback serves only the `user` who gave it, and never trains the weights.
     public var isPrivate = false
+    /// The way of learning; nil for notes if the model is behind an API or has notes, and otherwise weights.
+    public var method: LearningMethod?
+    /// The most calls of one round to a model behind an API; nil for 1,000.
+    public var calls: Int?
+
+    package static let defaultCalls = 1000
 
     /// A request with the defaults of `autodidact serve --learn`, except that training runs in this process.
     public init(

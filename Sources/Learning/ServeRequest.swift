@@ -4,6 +4,7 @@ public import Composition
 import Foundation
 public import LanguageModel
 import Logging
+import Remote
 import Reports
 public import RunStore
 public import Serving
@@ -22,9 +23,9 @@ import Texts
 public struct ServeRequest: Sendable {
     /// The weights to serve.
     public enum Source: Sendable, Hashable {
-        /// A model's name, its directory or its name on the hub, optionally with the directory of a PEFT adapter.
+        /// A model's name, directory or name on the hub, optionally with the directory of a PEFT adapter; or `openai+URL#MODEL`.
         case model(String, adapter: String? = nil, weights: WeightUse = .frozen)
-        /// The incumbent of a run: its id, a prefix of the id, or `last`. With learning, `last` skips the server's own training runs.
+        /// The weights or notes of a run: its id, a prefix of the id, or `last`. With learning, `last` skips the server's own runs.
         case run(String)
         /// The run of this name if there is one, else the model.
         case runOrModel(String)
@@ -66,6 +67,10 @@ public struct ServeRequest: Sendable {
     public var solverTask: TaskRequest?
     /// Whether programs that the solver tests run without a sandbox.
     public var isUnconfined = false
+    /// The path of a file of notes, which conversations get in place of a run's own; nil for none.
+    public var notes: String?
+    /// Assignments such as `backend.connections=4` for a model at an endpoint.
+    public var backendSettings: [String] = []
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -107,7 +112,7 @@ public struct ServeRequest: Sendable {
         try checkRanges(limits.ranges)
         if name?.isEmpty == true { throw BadInput("--name is empty") }
         guard token != nil || address.isLoopback else { throw ListeningError.noToken(address) }
-        try learning?.check(in: environment)
+        try learning?.check()
         _ = try solver?.resolved()
         if solver == nil, solverTask != nil || isUnconfined {
             throw BadInput("a solver's task or sandbox would have no effect without one")
@@ -119,131 +124,97 @@ public struct ServeRequest: Sendable {
         var options = ServerOptions(ownerToken: ownerToken)
         do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
         try await environment.fetchJudge(of: learning?.task.verifier ?? solverTask?.verifier)
-        let model = try await opened(environment: environment, storeOption: storeOption) { try openStore(false) }
+        let source = try await OpenedSource(self, environment: environment, storeOption: storeOption) { try openStore(false) }
+        var (request, environment) = (self, environment)
+        request.learning = try learning?.resolved(for: source, in: environment)
+        if let endpoint = source.endpoint { environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) } }
         if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
-        options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
-        // An unchanged agent should get the decoding that was tested.
-        if model.run?.taskFile?.harness != nil && solver == nil {
+        options.encoderFailed = { [environment] in environment.notify("--embeddings: \(errorMessage(for: $0))") }
+        options.notes = source.notebook.map(ServedNotes.init)
+        // An unchanged client should get the decoding that was tested.
+        let hasNotes = source.notebook != nil || request.learning?.method?.writesNotes == true
+        if solver == nil && (hasNotes || source.run?.taskFile?.harness != nil) {
             options.isGreedyByDefault = true
-            environment.notify("note: the run was trained in a harness, so requests without a temperature are answered greedily")
+            let reason = hasNotes ? "notes are tested at temperature 0" : "the run was trained in a harness"
+            environment.notify("note: \(reason), so requests without a temperature are answered greedily")
         }
         let isUnconfined = isUnconfined || learning?.isUnconfined == true
-        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { [options] programs in
-            var options = options
-            options.solver = try await servedSolver(for: model, host: programs) {
-                do { return try openStore(false) } catch let error as StoreError where error.isOfMissingRun { return nil }
+        return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
+            func serve(through connection: ServedEndpoint.Connection?) async throws -> Result {
+                try await request.serve(source, through: connection, options: options, programs: programs, while: work, store: openStore)
             }
-            guard let learning else { return try await serve(model, options: options, environment: environment, while: work) }
-            let server = try await LearningServer(self, learning: learning, serving: model, encoder: options.encoder, programs: programs) {
-                try openStore(true)
-            }
-            return try await server.during { [options] in
-                try await serve(server.model, learning: server, options: options, environment: environment, while: work)
-            }
+            guard let endpoint = source.endpoint else { return try await serve(through: nil) }
+            return try await endpoint.connected(in: programs, waiting: limits.waiting, serve)
         }
     }
 
-    private func opened(environment: RunEnvironment, storeOption: String, store openStore: () throws -> RunStore) async throws
-        -> ServedModel
-    {
-        if learning != nil && precision == .fastest {
-            throw BadInput("--precision fastest: --learn serves the exact weights that its gate has tested; leave one of them out")
-        }
-        let shelf = try environment.shelf(), precision = learning == nil ? precision : .exact
-        func model(_ name: String, adapter: String? = nil, weights: WeightUse = .frozen) async throws -> ServedModel {
-            try await shelf.fetch([name], environment: environment)
-            let use = uses8BitWeights ? .frozenIn8Bits : weights
-            return try ServedModel(
-                name, adapterFolder: adapter, conversation: conversation, on: shelf, weights: use,
-                precision: try precision ?? (use == .changing ? .exact : Precision(testedWithAdapter: adapter)))
-        }
-        func incumbent(of name: String) async throws -> ServedModel {
-            let store = try openStore()
-            // The server's own runs become `last`, and a restart with the same request must find the same model.
-            let original = learning != nil && name == "last" ? try store.runs().first { !LessonFiles.areLearned(by: $0.manifest) } : nil
-            let run = try original ?? store.run(name)
-            if uses8BitWeights && learning != nil {
-                throw BadInput("--weights 8bit: --learn trains and tests run \(run.id) with its exact weights; leave one of them out")
-            }
-            try await shelf.fetch([run.manifest.exactModel], environment: environment)
-            return try ServedModel(
-                incumbentOf: run, in: store, storeOption: storeOption, conversation: conversation, on: shelf,
-                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision ?? Precision(testedIn: run.manifest))
-        }
-        switch source {
-        case .model(let name, let adapter, let weights): return try await model(name, adapter: adapter, weights: weights)
-        case .run(let name): return try await incumbent(of: name)
-        // A run's id has no slash.
-        case .runOrModel(let name) where name.contains("/"): return try await model(name)
-        case .runOrModel(let name):
-            do {
-                return try await incumbent(of: name)
-            } catch let error as StoreError where error.isOfMissingRun {
-                if shelf.models.contains(where: { $0.name == name }) { return try await model(name) }
-                guard let meant = nearestName(to: name, among: shelf.models.map(\.name)) else { throw error }
-                throw BadInput("there is no run and no model '\(name.shown)'; did you mean '\(meant)'?")
-            }
-        }
-    }
-
+    /// Opens the solver and the learner, and serves.
     private func serve<Result: Sendable>(
-        _ model: ServedModel, learning: LearningServer? = nil, options: ServerOptions, environment: RunEnvironment,
+        _ source: OpenedSource, through connection: ServedEndpoint.Connection?, options: ServerOptions, programs: ProgramHost,
+        while work: @escaping @Sendable (RunningServer) async throws -> Result, store openStore: (_ creating: Bool) throws -> RunStore
+    ) async throws -> Result {
+        var options = options
+        options.solver = try await servedSolver(for: source, endpoint: connection?.policy, host: programs) {
+            do { return try openStore(false) } catch let error as StoreError where error.isOfMissingRun { return nil }
+        }
+        guard let learning else {
+            return try await listen(source, relay: connection?.relay, options: options, environment: programs.environment, while: work)
+        }
+        let server = try await LearningServer(self, learning: learning, serving: source, encoder: options.encoder, programs: programs) {
+            try openStore(true)
+        }
+        options.notes = server.notes
+        return try await server.during { [options] in
+            try await listen(
+                source, relay: connection?.relay, learning: server, options: options, environment: programs.environment, while: work)
+        }
+    }
+
+    private func listen<Result: Sendable>(
+        _ source: OpenedSource, relay: EndpointRelay?, learning: LearningServer? = nil, options: ServerOptions, environment: RunEnvironment,
         while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {
-        for note in model.notes { environment.notify("note: " + note) }
-        if model.conversation.format.template?.readsDate == true {
-            environment.notify("note: the chat template asks for today's date, and gets \(ChatTemplate.fixedDate), as in training")
-        }
+        for note in source.remarks { environment.notify("note: " + note) }
         let (clock, cores) = (environment.world.clock, environment.cores)
-        let batch = try limits.engineLimits(for: model, cores: cores)
+        var running = RunningServer(
+            model: name ?? source.name, waiting: limits.waiting, embeddings: options.encoder?.name, notes: options.notes?.summary,
+            access: learning == nil ? nil : accessRules(upstream: source.endpoint?.address.url))
+        let answers: AnswerSource<EngineSwitch>
+        var fingerprint: String?
+        switch (source.backend, relay) {
+        case (.local(let first), _):
+            let model = learning?.local?.model ?? first, batch = try limits.engineLimits(for: model, cores: cores)
+            if model.conversation.format.template?.readsDate == true {
+                environment.notify("note: the chat template asks for today's date, and gets \(ChatTemplate.fixedDate), as in training")
+            }
+            (answers, fingerprint) = (
+                .engine(learning?.local?.engine ?? EngineSwitch(model.engine(batch, cores: cores))), model.fingerprint
+            )
+            (running.conversation, running.context, running.sequences) = (model.conversation.format.name, batch.context, batch.rows)
+            (running.precision, running.arithmetic) = (model.computed.precision, model.computed.arithmetic)
+        case (.endpoint(let endpoint), let relay?):
+            answers = .relay { RelayedCalls(through: relay) }
+            (running.conversation, running.sequences) = (endpoint.conversation, endpoint.settings.connections)
+            running.upstream = endpoint.address.description
+        case (.endpoint, nil): preconditionFailure("a source behind an API is connected before the server listens")
+        }
         let served = ServedModelName(
-            name ?? model.name, longName: name == nil ? model.longName : nil, fingerprint: model.fingerprint,
-            created: Int(clock.secondsSince1970()))
+            running.model, longName: name == nil ? source.longName : nil, fingerprint: fingerprint, created: Int(clock.secondsSince1970()))
         let server = try APIServer(
-            learning?.engine ?? EngineSwitch(model.engine(batch, cores: cores)), as: served, at: address, token: token,
+            from: answers, as: served, at: address, token: token,
             limits: .init(connections: limits.connections, bodyBytes: limits.bodyKiB << 10, drain: .seconds(limits.drainSeconds)),
             clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: learning?.journal,
             options: options)
-        let (format, computed) = (model.conversation.format.name, model.computed)
-        let (result, isDrained) = try await server.serve { address in
-            try await work(
-                RunningServer(
-                    model: served.name, address: "http://\(address)/v1", conversation: format, context: batch.context,
-                    sequences: batch.rows, waiting: batch.waiting, precision: computed.precision, arithmetic: computed.arithmetic,
-                    embeddings: options.encoder?.name, access: learning == nil ? nil : accessRules))
+        let (result, isDrained) = try await server.serve { [running] address in
+            var running = running
+            running.address = "http://\(address)/v1"
+            return try await work(running)
         }
         guard isDrained else {
             throw WorkFailed("requests that were still open after \(limits.drainSeconds) s were cut off; see --drain")
         }
         return result
     }
-}
-
-/// A server that listens, with the limits that it chose.
-public struct RunningServer: Sendable, Hashable, Codable {
-    /// The model's name in requests.
-    public let model: String
-    /// The base URL for OpenAI clients, such as `http://127.0.0.1:8000/v1`.
-    public let address: String
-    /// The conversation format.
-    public let conversation: String
-    /// The most tokens of a prompt and its answer.
-    public let context: Int
-    /// The sequences in one batch.
-    public let sequences: Int
-    /// The sequences that may be queued.
-    public let waiting: Int
-    /// The precision of its answers; nil only if decoded from the output of an earlier release.
-    public let precision: Precision?
-    /// The arithmetic of its matrix products; nil if `precision` is.
-    public let arithmetic: Arithmetic?
-    /// The name of the sentence encoder at `/v1/embeddings`; nil if there is none.
-    public let embeddings: String?
-    /// The rules for who can see and teach what, one sentence each; nil if the server does not learn.
-    public let access: [String]?
-
-    /// The URL of the page that shows a learning server's progress.
-    public var page: String { String(address.dropLast("v1".count)) }
 }
 
 extension APIServer {
@@ -261,15 +232,5 @@ extension APIServer {
         }()
         let isDrained = try await serve(until: stops) { listening.yield($0) }
         return (try await result, isDrained)
-    }
-}
-
-extension StoreError {
-    /// Whether the error only means that there is no such run.
-    fileprivate var isOfMissingRun: Bool {
-        switch self {
-        case .unknownRun, .noRuns, .noStore: true
-        default: false
-        }
     }
 }

@@ -24,11 +24,17 @@ struct ServeCommand: AsyncParsableCommand {
             valueName: "run"))
     var runName: String?
 
-    @Option(help: "Serve this model: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION] of the Hugging Face hub.")
+    @Option(
+        help: ArgumentHelp(
+            "Serve this model: a name from 'autodidact models', a directory, OWNER/NAME[@REVISION] of the Hugging Face hub, or "
+                + "openai+URL#MODEL to relay to an API."))
     var model: String?
 
     @Option(help: ArgumentHelp("Serve the model with this adapter, a directory in PEFT's format.", valueName: "dir"))
     var adapter: String?
+
+    @Option(help: ArgumentHelp("Put these notes into the prompts, in place of a run's own.", valueName: "file"))
+    var notes: String?
 
     @Option(help: ArgumentHelp("The model's name for clients. (default: the run's id, or the last part of the model's name)"))
     var name: String?
@@ -42,7 +48,15 @@ struct ServeCommand: AsyncParsableCommand {
                 + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL.", valueName: "model"))
     var embeddings: String?
 
-    @OptionGroup var solver: SolverSettingsOptions
+    @OptionGroup var solver: SolverOptions
+
+    @Option(
+        name: .customLong("set"), parsing: .upToNextOption,
+        help: ArgumentHelp(
+            "Change a setting of the solver or of an endpoint, such as solver.attempts=16 or backend.connections=32.",
+            valueName: "key=value"))
+    var assignments: [String] = []
+
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var precision: PrecisionOptions
 
@@ -56,7 +70,6 @@ struct ServeCommand: AsyncParsableCommand {
     func validate() throws {
         if let runName, let model { throw ValidationError("'\(runName)' names a run and --model '\(model)' a model; name one of them") }
         if adapter != nil && model == nil { throw ValidationError("--adapter needs --model, the model that it belongs to") }
-        if remote.keyFile != nil && embeddings == nil { throw ValidationError("--api-key-file would have no effect without --embeddings") }
         if let name, name.isEmpty { throw ValidationError("--name is empty") }
         if let conversation { try ConversationHelp.check(conversation) }
     }
@@ -80,13 +93,13 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func request() throws -> ServeRequest {
-        let solver = try solver.request()
+        let (solver, backend) = try solver.request(among: assignments)
         var request = ServeRequest(
             source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
             limits: server.limits, learning: try learning.request(hasSolver: solver != nil))
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
-        (request.embeddings, request.solver) = (embeddings, solver)
+        (request.embeddings, request.solver, request.notes, request.backendSettings) = (embeddings, solver, notes, backend)
         if solver != nil && !learning.isOn {
             (request.solverTask, request.isUnconfined) = (learning.task.map(learning.own.request), learning.programs.isUnconfined)
         }
@@ -106,9 +119,12 @@ struct ServeCommand: AsyncParsableCommand {
             signal.finish()
         } perform: {
             let precision = [server.precision?.rawValue, server.arithmetic?.rawValue].compactMap(\.self).joined(separator: " in ")
-            console.note(
-                "serving '\(server.model)' at \(server.address) (conversation \(server.conversation), context \(server.context), "
-                    + "\(server.sequences) sequences together, precision \(precision))")
+            let details =
+                server.upstream.map { "relayed to \($0), \(server.sequences) requests together" }
+                ?? "conversation \(server.conversation), context \(server.context), \(server.sequences) sequences together, "
+                + "precision \(precision)"
+            console.note("serving '\(server.model)' at \(server.address) (\(details))")
+            if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }
             if learns { console.note("it learns from feedback: watch it at \(server.page)") }
             for rule in server.access ?? [] { console.note("- " + rule) }

@@ -1,4 +1,4 @@
-import ArgumentParser
+public import ArgumentParser
 import Autodidact
 import Composition
 import Foundation
@@ -9,8 +9,15 @@ import Systems
 struct LearningOptions: ParsableArguments {
     @Flag(
         name: .customLong("learn"),
-        help: "Keep answers and feedback, remember correct answers, and train on them in the background; see docs/LEARNING.md.")
+        help: "Keep answers and feedback, remember correct answers, and learn from them in the background; see docs/LEARNING.md.")
     var isOn = false
+
+    @Option(
+        name: .customLong("learn-by"),
+        help: ArgumentHelp(
+            "Whether lessons train the weights, or become notes or rules in the prompt. (default: notes for a model at an endpoint or "
+                + "with notes, else weights)", valueName: "method"))
+    var method: LearningMethod?
 
     @Option(
         help: ArgumentHelp(
@@ -43,6 +50,13 @@ struct LearningOptions: ParsableArguments {
         transform: WholeNumber.reader(1...CountLimits.items))
     var window: Int?
 
+    @Option(
+        name: .customLong("learn-calls"),
+        help: ArgumentHelp(
+            "The most calls of one round to a model at an endpoint. (default: \(LearningRequest.defaultCalls))", valueName: "count"),
+        transform: WholeNumber.reader(LearningRequest.callCounts))
+    var calls: Int?
+
     @Flag(name: .customLong("no-memory"), help: "Do not use remembered answers for equal or similar questions.")
     var isWithoutMemory = false
 
@@ -51,14 +65,16 @@ struct LearningOptions: ParsableArguments {
 
     @Option(
         name: .customLong("learn-set"), parsing: .upToNextOption,
-        help: ArgumentHelp("Change a setting of the training runs, as --set does for 'run \(FromUse.card.slug)'.", valueName: "key=value")
+        help: ArgumentHelp(
+            "Change a setting of the rounds, as --set does for 'run \(FromUse.card.slug)' or the recipe of --learn-by.",
+            valueName: "key=value")
     )
     var assignments: [String] = []
 
     private static let defaults = LearningRequest()
 
     func validate() throws {
-        try WholeNumber.check(LearningRequest.ranges(lessonsPerRound: after, window: window))
+        try WholeNumber.check(LearningRequest.ranges(lessonsPerRound: after, window: window, calls: calls))
     }
 
     /// Returns the request, or nil without `--learn`.
@@ -71,7 +87,7 @@ struct LearningOptions: ParsableArguments {
                 ("--learn-from", window != nil),
                 ("--no-memory", isWithoutMemory), ("--learn-set", !assignments.isEmpty),
                 ("--unsafe-exec", programs.isUnconfined && !hasSolver),
-                ("--private-memory", isPrivate),
+                ("--private-memory", isPrivate), ("--learn-by", method != nil), ("--learn-calls", calls != nil),
             ]
             guard let option = given.first(where: \.1)?.0 ?? (hasSolver && task != nil ? nil : own.firstGiven) else { return nil }
             throw BadInput("\(option) would have no effect without --learn")
@@ -81,7 +97,9 @@ struct LearningOptions: ParsableArguments {
             task: own.request(task), retain: retain, lessonsPerRound: after ?? Self.defaults.lessonsPerRound,
             window: window ?? Self.defaults.window, usesMemory: !isWithoutMemory, settings: assignments,
             isUnconfined: programs.isUnconfined, runner: .childProcess(program))
-        request.isPrivate = isPrivate
+        (request.isPrivate, request.method, request.calls) = (isPrivate, method, calls)
         return request
     }
 }
+
+extension LearningMethod: ExpressibleByArgument {}

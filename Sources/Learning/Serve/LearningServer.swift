@@ -3,16 +3,19 @@ import Backends
 import Composition
 import Foundation
 import LanguageModel
+import Remote
 import RunStore
+import Serving
 import TaskLibrary
 import Tensors
 import Texts
 
-/// A served model with its journal, its learner, and the switch that routes requests to promoted weights.
+/// A served model with its journal, its learner, and the weights or notes that it learns.
 struct LearningServer: Sendable {
-    /// The model to serve first: the one that this store served last.
-    let model: ServedModel
-    let engine: EngineSwitch
+    /// The local model that this store served last, with the switch that routes requests to promoted weights; nil for a relay.
+    let local: (model: ServedModel, engine: EngineSwitch)?
+    /// The served notes; nil if weights are learned.
+    let notes: ServedNotes?
     let journal: LiveJournal
     private let learner: Learner
     private let notify: @Sendable (String) -> Void
@@ -22,47 +25,44 @@ struct LearningServer: Sendable {
     /// - Parameter openStore: Called after all other checks, so that a refused request creates no store.
     /// - Throws: `BadInput` if the store has learned for another model; `StoreError.learnsAlready` if another server learns in it.
     init(
-        _ request: ServeRequest, learning: LearningRequest, serving opened: ServedModel, encoder: (any SentenceEncoder)?,
+        _ request: ServeRequest, learning: LearningRequest, serving source: OpenedSource, encoder: (any SentenceEncoder)?,
         programs: ProgramHost, store openStore: () throws -> RunStore
     ) async throws {
         let environment = programs.environment
-        let (clock, cores) = (environment.world.clock, environment.cores)
+        let clock = environment.world.clock
         notify = environment.notify
         let task = learning.task.name == nil ? nil : try OpenedTask(learning.task, programs: programs)
         try await programs.prepare(judging: task)
         if let note = task?.note { notify(note) }
-        // A served run may have its own conversation format, which further training must keep.
-        let usual = opened.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
-        let format = request.conversation ?? (opened.conversation.format.name == usual ? nil : opened.conversation.format.name)
-        let plan = LearningPlan(
-            learning, conversation: format, instruction: opened.conversation.instruction,
-            taught: try ModelCardFile.tasks(in: opened.origin))
-        try plan.check(for: task, programs: programs)
+        let (plan, format) = try Self.plan(learning, for: source, of: request)
+        let run = try plan.check(for: task, programs: programs)
+        if let endpoint = source.endpoint { try run.check(.endpoint(endpoint.address)) }
+        if task != nil {
+            try source.notebook?.checkIsFree(ofEvaluationsOf: run.family, settings: run.settings, file: request.notes ?? source.name)
+        }
         let runs = try openStore()
         let lock = try LearningLock(in: runs)
         try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName])
         var use = try UseStore(folder: runs.folder)
-        let firstWeights = await opened.weightsHash(cores: cores)
-        let serving = try use.serving(first: firstWeights, at: clock.secondsSince1970())
-        let learnedFor = try use.firstServed()
-        guard learnedFor == firstWeights else {
-            let original = try runs.runs().last { $0.weightsHash == learnedFor }.map { "run \($0.id)" } ?? "the model that it began with"
-            throw BadInput(
-                "the store '\(runs.folder.path)' has learned for a model other than '\(opened.name)'; to continue, serve \(original), "
-                    + "or else name a separate store with --store")
+        let subject = try await LearningSubject(
+            source, of: request, plan: plan, format: format, runs: runs, use: use, environment: environment)
+        (local, notes) = (subject.local, subject.notes)
+        var rounds = subject.rounds
+        if let round = try use.openRound(), try !rounds.continues(round, in: use) {
+            let reason = "the server was started with other notes, or learns in another way"
+            try use.end(round.number, outcome: "given up", reason: reason, at: clock.secondsSince1970(), serving: nil)
         }
-        let limits = try request.limits.engineLimits(for: opened, cores: cores)
-        let folders = ServedFolders(
-            in: runs.folder, first: (opened, firstWeights), conversation: format, shelf: try environment.shelf(),
-            makeEngine: { $0.engine(limits, cores: cores, weights: "fp_" + $1.prefix(16)) })
-        model = try folders.model(of: serving.weights)
-        engine = EngineSwitch(try folders.engine(over: model, serving.weights))
-        folders.attach(engine, serving: serving.weights)
-        if try use.train(onlyOnOwnersEntries: learning.isPrivate), serving.before != nil {
+        if try use.train(onlyOnOwnersEntries: learning.isPrivate), notes == nil, try use.servedBefore() != nil {
             notify("note: the served weights may have learned from users before --private-memory; a rollback removes that")
         }
-        if plan.protectsNothing {
+        if learning.isPrivate { try rounds.dropForgotten(in: use) }
+        if notes == nil && plan.protectsNothing {
             notify("note: the gate does not test the model's other skills; try the model after a promotion, and roll back if it got worse")
+        }
+        if let endpoint = source.endpoint {
+            notify(
+                "note: \(counted(plan.lessons, "new lesson")) start a round of at most \(learning.calls ?? LearningRequest.defaultCalls) "
+                    + "calls to \(endpoint.address.url); --learn-after and --learn-calls change that")
         }
         let changes = MeaningSearch.Changes(), encoder = learning.usesMemory ? encoder : nil
         if encoder != nil { use.observer = changes.note }
@@ -72,7 +72,8 @@ struct LearningServer: Sendable {
         let search = MemorySearch(writer, isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
         let throttle = TrainingThrottle()
         journal = LiveJournal(
-            search, model: request.name ?? opened.name, access: request.accessRules, recalls: learning.usesMemory, throttle: throttle,
+            search, model: request.name ?? source.name, access: request.accessRules(upstream: source.endpoint?.address.url),
+            recalls: learning.usesMemory, throttle: throttle,
             clock: clock,
             answers: { response, question in
                 task?.family.answer(in: response, to: question) ?? JudgedResponse.said(in: response)
@@ -82,9 +83,10 @@ struct LearningServer: Sendable {
             // A question matches without the line end that its task has, so the response may begin with that line end.
             return await family.verifier.verdict(on: response.withoutOuterSpace, for: problem).reward.map { $0 >= 1 }
         }
+        // Notes have examples of their own, which the gate has tested.
+        let trial = learning.usesMemory && notes == nil ? local.map { MemoryTrial(search, engine: $0.engine) } : nil
         learner = Learner(
-            journal, runs: runs, lock: lock, served: folders, plan: plan, throttle: throttle,
-            trial: learning.usesMemory ? MemoryTrial(search, engine: engine) : nil, environment: environment)
+            journal, runs: runs, lock: lock, rounds: rounds, throttle: throttle, trial: trial, environment: environment)
         // The learner holds the journal, and a reference cycle would keep the store open.
         journal.attach(
             .init(
@@ -111,6 +113,27 @@ struct LearningServer: Sendable {
             // Stores the last answers.
             try await journal.flush()
             return result
+        }
+    }
+
+    /// The plan of the rounds, and the conversation format if it is not the one that the model's folder implies.
+    private static func plan(_ learning: LearningRequest, for source: OpenedSource, of request: ServeRequest) throws -> (
+        LearningPlan, String?
+    ) {
+        switch source.backend {
+        case .endpoint(let endpoint):
+            return (
+                LearningPlan(
+                    learning, conversation: endpoint.conversation, instruction: nil, taught: [], defaults: request.backendSettings), nil
+            )
+        case .local(let model):
+            // A served run may have its own conversation format, which further training must keep.
+            let usual = model.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
+            let format = request.conversation ?? (model.conversation.format.name == usual ? nil : model.conversation.format.name)
+            // Notes leave the weights' skills as they are, and hold the instruction themselves.
+            if source.notebook != nil { return (LearningPlan(learning, conversation: format, instruction: nil, taught: []), format) }
+            let taught = try ModelCardFile.tasks(in: model.origin)
+            return (LearningPlan(learning, conversation: format, instruction: model.conversation.instruction, taught: taught), format)
         }
     }
 }

@@ -55,13 +55,19 @@ final class InProcessRun: BackgroundRun {
     private let ending = RunEnding()
     private let task: Task<Void, Never>
 
-    init(_ work: TrainingWork, in store: RunStore, environment: RunEnvironment) {
+    convenience init(_ work: TrainingWork, in store: RunStore, environment: RunEnvironment) {
+        self.init {
+            switch work {
+            case .start(let request): _ = try await request.run(in: store, environment: environment)
+            case .resume(let run): _ = try await RunRequest.resume(run, in: store, environment: environment)
+            }
+        }
+    }
+
+    init(_ work: @escaping @Sendable () async throws -> Void) {
         task = Task(priority: .background) { [ending] in
             do {
-                switch work {
-                case .start(let request): _ = try await request.run(in: store, environment: environment)
-                case .resume(let run): _ = try await RunRequest.resume(run, in: store, environment: environment)
-                }
+                try await work()
                 ending.outcome = RunOutcome(failure: nil)
             } catch {
                 ending.outcome = RunOutcome(failure: Task.isCancelled ? nil : errorMessage(for: error))

@@ -26,7 +26,8 @@ struct LessonFiles {
         run.preferences?.path.contains(/\/lessons\/preferences-[0-9]+\.jsonl$/) == true
     }
 
-    private func file(_ kind: String, _ ending: String, of round: LearningRound) -> URL {
+    /// A file of a round.
+    func file(_ kind: String, _ ending: String, of round: LearningRound) -> URL {
         folder.appendingPathComponent("\(kind)-\(round.number).\(ending)")
     }
 
@@ -64,10 +65,15 @@ struct LessonFiles {
         for name in try disk.contents(of: folder) { try disk.remove(folder.appendingPathComponent(name)) }
     }
 
+    /// Returns the lessons, which must be `readable`, as a task with one on each line.
+    static func task(of lessons: [ConversationLesson]) throws -> JSONLTask {
+        try JSONLTask([UInt8](try contents(of: lessons).task), file: "lessons", verifier: AnswerVerifier(.stated))
+    }
+
     /// Returns the numbers of held-out and sealed lessons, which must be `readable`.
     static func splits(of lessons: [ConversationLesson]) throws -> (heldOut: Int, sealed: Int) {
         if lessons.isEmpty { return (0, 0) }
-        let task = try JSONLTask([UInt8](try contents(of: lessons).task), file: "lessons", verifier: AnswerVerifier(.stated))
+        let task = try task(of: lessons)
         return (task.count(.heldOut, levels: []), task.count(.sealed, levels: []))
     }
 

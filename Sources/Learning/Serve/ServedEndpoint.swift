@@ -1,0 +1,69 @@
+import Autodidact
+import Composition
+import Foundation
+import Remote
+import Serving
+
+/// A model behind an API that a server relays to.
+struct ServedEndpoint: Sendable {
+    let address: OpenAIAddress
+    /// The conversation format: `auto` for chat, or `plain`.
+    let conversation: String
+    let settings: BackendSettings
+    let key: Secret?
+
+    /// An open connection to the endpoint.
+    struct Connection: Sendable {
+        let policy: OpenAIPolicy
+        let relay: EndpointRelay
+    }
+
+    /// Reads the settings and the key.
+    ///
+    /// - Throws: `BadInput` for an option of local models, or if the key would also go to the endpoint of `--embeddings`.
+    init(_ address: OpenAIAddress, conversation: String, for request: ServeRequest, environment: RunEnvironment) throws {
+        let local = [
+            ("--precision", request.precision != nil), ("--weights", request.uses8BitWeights), ("--context", request.limits.context != nil),
+            ("--sequences", request.limits.sequences != nil),
+        ]
+        if let option = local.first(where: \.1)?.0 { throw BadInput("\(option) is for local models, and '\(address)' is at an endpoint") }
+        (self.address, self.conversation) = (address, conversation)
+        settings = try RemoteSettings.resolved(request.backendSettings, for: [.endpoint(address)])
+        key = try environment.key(for: [.endpoint(address)])
+        if let name = request.embeddings, ModelName.isRemote(name), let url = try ModelName(name, on: try environment.shelf()).url,
+            url != address.url, try KeyPlace.model.givenKey(in: environment.keyFile) != nil
+        {
+            throw BadInput(
+                "one API key would be sent to \(address.url) and \(url); take --embeddings from the same API, or a local encoder")
+        }
+    }
+
+    /// The text without the key.
+    func hidingKey(in text: String) -> String { key?.hidden(in: text) ?? text }
+
+    /// Probes the endpoint, and keeps the relay to it open until `work` ends.
+    ///
+    /// - Parameter waiting: The requests that may wait for a connection.
+    /// - Throws: `BadInput` if the endpoint cannot be used; the errors of `work`.
+    func connected<Result>(in host: ProgramHost, waiting: Int, _ work: (Connection) async throws -> Result) async throws -> Result {
+        let policy: OpenAIPolicy, notify = host.environment.notify
+        do {
+            policy = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
+        } catch let error where hidingKey(in: errorMessage(for: error)) != errorMessage(for: error) {
+            throw BadInput(hidingKey(in: errorMessage(for: error)))
+        }
+        for loss in policy.losses { notify("note: \(address.url) \(loss)") }
+        var pacing = settings.pacing(at: .endpoint, tell: notify)
+        // A client that waits is better served by an error than by the minutes of retries that suit a run.
+        if settings.patienceSeconds == BackendSettings().patienceSeconds { (pacing.patience, pacing.firstContact) = (.zero, .zero) }
+        let relay = EndpointRelay(to: policy, key: key, pacing: pacing, waiting: waiting)
+        let result: Swift.Result<Result, any Error>
+        do { result = .success(try await work(Connection(policy: policy, relay: relay))) } catch { result = .failure(error) }
+        do { try await relay.close() } catch { notify("note: while closing the connection to \(address.url): \(error)") }
+        return try result.get()
+    }
+}
+
+extension RelayedCalls: UpstreamCalls {}
+
+extension RelayFailure: UpstreamError {}
