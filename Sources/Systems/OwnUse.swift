@@ -101,7 +101,10 @@ extension SystemEntry {
                 .init("eval \(own) --solver ltm-omne --set solver.prequential=true", "measure notes that grow while rows are answered"),
             ])
         case "lyra":
-            OwnUse([.init("eval \(own) --solver repair --check ./check.py --repairs ./fix.py", "try your repairs before the model is asked again")])
+            OwnUse([
+                .init(
+                    "eval \(own) --solver repair --check ./check.py --repairs ./fix.py", "try your repairs before the model is asked again")
+            ])
         case "imbue":
             OwnUse([.init("serve --model DIR --solver coach --examples rated.csv", "rate drafts by your examples, with advice")], on: nil)
         case "behavioural-science":
@@ -124,7 +127,10 @@ extension SystemEntry {
             commands.append(.init("\(run) --preferences pairs.jsonl", "learn from your preferences; the gate measures on your rows"))
         }
         if R.teacherAssignment != nil {
-            commands.append(.init("\(run) --teacher TEACHER", writesNotes ? "let another model write the notes" : "learn another model's verified answers"))
+            commands.append(
+                .init(
+                    "\(run) --teacher TEACHER", writesNotes ? "let another model write the notes" : "learn another model's verified answers"
+                ))
         }
         if [SPEAR.card.slug, ReMix.card.slug, AgentGym.card.slug].contains(R.card.slug) {
             commands += use(inHarness: R.card.slug, needs: needs).commands
@@ -143,7 +149,9 @@ extension SystemEntry {
         }
         let isAgent = slug == NExTSearch.card.slug
         let run = "run \(slug) \(OwnUse.Rows.goals.options) \(isAgent ? "--agent ./agent.py" : "--env ./env.py") --model DIR"
-        let purpose = slug == Cradle.card.slug ? "collect skills in your environment" : "train your model in your \(isAgent ? "agent" : "environment")"
+        let purpose =
+            slug == Cradle.card.slug
+            ? "collect skills in your environment" : "train your model in your \(isAgent ? "agent" : "environment")"
         return OwnUse([.init(run, purpose)], on: .goals, needs: needs)
     }
 

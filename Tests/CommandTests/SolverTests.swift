@@ -25,7 +25,9 @@ extension CommandLineTests {
             + "recipe.problemsPerStep=2 recipe.rankerEpochs=1 evaluation.problems=8 evaluation.samplesPerProblem=1 "
             + "evaluation.sealedProblems=4"
 
-        @Test("each one is measured beside a vote at equal tokens", arguments: SolverCatalogue.all.map { $0.card.slug }.filter { !["repair", "coach"].contains($0) })
+        @Test(
+            "each one is measured beside a vote at equal tokens",
+            arguments: SolverCatalogue.all.map { $0.card.slug }.filter { !["repair", "coach"].contains($0) })
         func measured(slug: String) async throws {
             try await Workplace.with { place in
                 let critic = slug == "rerank" ? " --critic seedling" : ""

@@ -46,14 +46,17 @@ final class DeskEndpoint: Sendable {
         let (count, isCut) = (fields["n"] as? Int ?? 1, fields["max_tokens"] as? Int ?? 0 <= manner.reasoning)
         let text = isCut ? "" : messages.last?.contains("```") == true ? rules(in: messages.last ?? "") : answer(to: messages)
         let (read, written) = (messages.joined().utf8.count / 4, count * (isCut ? fields["max_tokens"] as? Int ?? 0 : 1 + text.count / 4))
-        let call = Call(model: fields["model"] as? String ?? "", messages: messages, seed: fields["seed"] as? Int ?? 0, tokens: read + written)
+        let call = Call(
+            model: fields["model"] as? String ?? "", messages: messages, seed: fields["seed"] as? Int ?? 0, tokens: read + written)
         manner.onCall(
             log.withLock {
                 $0.append(call)
                 return $0.count
             })
         let content = text.replacing("\n", with: "\\n"), end = isCut ? "length" : "stop"
-        let choices = (0..<count).map { #"{"index":\#($0),"message":{"role":"assistant","content":"\#(content)"},"finish_reason":"\#(end)"}"# }
+        let choices = (0..<count).map {
+            #"{"index":\#($0),"message":{"role":"assistant","content":"\#(content)"},"finish_reason":"\#(end)"}"#
+        }
         return #"{"choices":[\#(choices.joined(separator: ","))],"usage":{"prompt_tokens":\#(read),"completion_tokens":\#(written)}}"#
     }
 

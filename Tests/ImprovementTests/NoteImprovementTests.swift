@@ -39,7 +39,8 @@ struct NoteImprovementTests {
             var export = ExportRequest(run: "last")
             export.notes = scratch.path("notes.md")
             _ = try await export.run(in: store)
-            let notes = try scratch.text("notes.md"), job = try await scratch.job("same.csv", scratch.text("rows.csv").split(separator: "\n").map(String.init)).job
+            let notes = try scratch.text("notes.md"),
+                job = try await scratch.job("same.csv", scratch.text("rows.csv").split(separator: "\n").map(String.init)).job
             #expect(try Notebook(file: scratch.path("notes.md")) == store.notebook(of: result.runID))
             #expect(job.rows.allSatisfy { notes.contains("> \($0.prompt)\n") == ($0.split == .train) })
 
@@ -155,11 +156,13 @@ struct NoteImprovementTests {
         let rows = (0..<200).map { "\($0) \($0.isMultiple(of: 2) ? "+" : "*") 1,\($0.isMultiple(of: 2) ? "a" : "b")" }
         var request = ImprovementRequest(file: try scratch.write("signs.csv", ["text,label"] + rows), seconds: 400, model: "seedling")
         (request.by, request.settings) = (means, ["recipe.rounds=1", "recipe.retrieved=0"])
-        let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(tick: .milliseconds(5)), disk: SystemDisk()))
+        let environment = RunEnvironment(
+            modelsFolder: Scratch.models, world: World(clock: TickingClock(tick: .milliseconds(5)), disk: SystemDisk()))
         if means == .notes { (request.seconds, request.calls) = (86_400, 500) }
         let store = try scratch.store(), result = try await request.run(in: store, environment: environment)
         #expect(result.stages.prefix(2).map(\.recipe) == ["notes", "notes"] && result.notebook != nil, "\(result.text())")
-        #expect(means == .notes ? result.budget?.calls ?? .max <= 500 : result.stages[2].recipe == "sft" && result.after.accuracy.value > 0.9)
+        #expect(
+            means == .notes ? result.budget?.calls ?? .max <= 500 : result.stages[2].recipe == "sft" && result.after.accuracy.value > 0.9)
         let new = try scratch.write("new.csv", ["text", "999 + 1"])
         _ = try await ApplyRequest(run: result.id, file: new, output: scratch.path("a.csv")).run(in: store, environment: environment)
         #expect(try scratch.text("a.csv").contains(/999 \+ 1,[ab],0\./))

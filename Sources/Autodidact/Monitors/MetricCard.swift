@@ -4,7 +4,7 @@ extension MetricCard {
     public static let shared: [MetricCard] = {
         let parts = [
             everyRun, served, scored, supervised, policyGradient, clipped, penalty, pairs, selection, ownReward, attempts, search,
-            certainty, critics, processCritics, unread, trainingData, unlearned, givenPreferences, harnessed,
+            certainty, critics, processCritics, unread, trainingData, unlearned, givenPreferences, harnessed, noted,
         ]
         var known: Set<String> = []
         return parts.joined().filter { known.insert($0.name).inserted }
@@ -185,4 +185,9 @@ extension MetricCard {
     private static let precision = MetricCard("exploitation/precision", "share", "correct among the chosen, by the true verdicts")
     private static let own = MetricCard("reward/own", "the reward's", "the method's own reward, which is not the verifier's")
     private static let gap = MetricCard("reward/gap", "the reward's", "own reward minus verdict; growth indicates reward hacking")
+
+    private static let noted = [
+        MetricCard("notes/count", "count", "notes of the candidate"),
+        MetricCard("notes/tokens", "tokens", "estimated tokens of the candidate's notes that every prompt gets"),
+    ]
 }

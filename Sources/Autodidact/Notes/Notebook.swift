@@ -151,7 +151,8 @@ public struct Notebook: Sendable, Equatable {
             // A few more are retrieved, because some may be hidden.
             let wanted = retrieved + (hidesOwn ? 4 : 0), all = shelf.positions.indices
             var found = Array(all.reversed().prefix(leastLikeness > 0 ? 0 : wanted))
-            if leastLikeness > 0 || all.count > retrieved || shelf.positions.reduce(standingTokens, { $0 + notes[$1].tokens }) > tokenLimit {
+            if leastLikeness > 0 || all.count > retrieved || shelf.positions.reduce(standingTokens, { $0 + notes[$1].tokens }) > tokenLimit
+            {
                 let similar = shelf.index.indices(like: question, atLeast: leastLikeness, atMost: wanted)
                 found = similar + found.filter { !similar.contains($0) }
             }

@@ -244,7 +244,8 @@ struct PreparedEvaluation: Sendable {
     /// The policies as they answer; if the first has notes, both are decoded in the same way.
     var models: [AnsweringModel] {
         policies.enumerated().map { place, policy in
- notes.map { AnsweringModel(policy, with: $0, isCompared: place > 0) } ?? AnsweringModel(policy) }
+            notes.map { AnsweringModel(policy, with: $0, isCompared: place > 0) } ?? AnsweringModel(policy)
+        }
     }
 
     /// Measures each policy in turn.

@@ -153,6 +153,10 @@ extension LineUp.Entry {
 
     private static func method(named slug: String) throws -> Method {
         if let solver = SolverCatalogue.solver(named: slug) { return .solver(solver.card) }
+        if SystemCatalogue.system(named: slug)?.recipe is any NoteRecipe.Type {
+            throw BadInput(
+                "recipe '\(slug)' writes notes, and compare trains weights; run it alone, and measure its notes with eval --notes")
+        }
         if SystemCatalogue.system(named: slug) != nil { return .recipe(try RecipeCatalogue.recipe(named: slug)) }
         let names = RecipeCatalogue.all.map { $0.card.slug } + SolverCatalogue.all.map { $0.card.slug }
         let meant = TaskName.isFile(slug) || TaskName.refusal(of: slug) == nil ? "--task " + slug : nearestName(to: slug, among: names)

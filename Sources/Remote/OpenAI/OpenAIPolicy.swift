@@ -105,6 +105,7 @@ extension OpenAIPolicy {
     ) async throws -> OpenAIPolicy {
         guard key == nil || !address.isCleartext else { throw OpenAIError.keyInClear(url: address.url) }
         var transport: any Transport = HTTPTransport(toEndpoint: address.url, key: key)
+        if let key { transport = KeyHidingTransport(transport: transport, key: key) }
         if let spending { transport = MeteredTransport(transport, meter: spending) }
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)
     }

@@ -36,7 +36,8 @@ struct NotebookTests {
             ("Be kind.", "notes.md:1: 'Be kind.' is none of the settings"), ("# Notes\ntokens: many", "notes.md:2: tokens is 'many'"),
             ("format: 2", "use a newer release"), ("\n## Advice\nx", "notes.md:2: the heading 'Advice'"),
             ("## Rule: lengths\nx", "no kind of note"), ("## Rule\n\n## Rule\nx", "notes.md:1: this rule has no text"),
-            ("## Example\nhi", "has no question"), ("## Example\n> a\nb\n## Example\n> a\nc", "notes.md:4: an earlier note has another answer"),
+            ("## Example\nhi", "has no question"),
+            ("## Example\n> a\nb\n## Example\n> a\nc", "notes.md:4: an earlier note has another answer"),
             ("tokens: 5\n## Rule\none two\n## Rule\nthree four", "notes.md:4: with this rule a prompt gets about 8 tokens"),
         ])
     func faults(_ text: String, _ message: String) {
@@ -53,7 +54,9 @@ struct NotebookTests {
         notebook.retrieved = 2
         let system = "Sort tickets.\n\nLabels: a, b.\n\nThink.\n\nRules:\n- One word."
         #expect(
-            notebook.conversation(asking("Late card")).turns.map(\.text) == [system, "my card is lost", "a", "my card is late", "c", "Late card"])
+            notebook.conversation(asking("Late card")).turns.map(\.text) == [
+                system, "my card is lost", "a", "my card is late", "c", "Late card",
+            ])
         #expect(notebook.conversation(asking("x", after: "Sort tickets.")).turns[0].text == system)
         #expect(notebook.conversation(asking("x", after: "Other.")).turns[0].text == "Other.\n\nThink.\n\nRules:\n- One word.")
         #expect(notebook.notes(for: "你们几点关门？").first { $0.kind == .example }?.text == "d")

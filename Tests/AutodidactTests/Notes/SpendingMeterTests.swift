@@ -31,7 +31,9 @@ struct SpendingMeterTests {
     func failures() async throws {
         struct Lost: Error {}
         let now = Mutex(0.0), meter = SpendingMeter(limit: Spending(seconds: 10, calls: 5, tokens: 500)) { now.withLock { $0 } }
-        await #expect(throws: Lost.self) { try await meter.paying(atMost: Spending(calls: 1, tokens: 100)) { () -> (Int, Spending) in throw Lost() } }
+        await #expect(throws: Lost.self) {
+            try await meter.paying(atMost: Spending(calls: 1, tokens: 100)) { () -> (Int, Spending) in throw Lost() }
+        }
         #expect(meter.spent == Spending(calls: 1, tokens: 100))
         now.withLock { $0 = 10 }
         await #expect(throws: BudgetSpent(.time)) { try await meter.paying(atMost: Spending(calls: 1)) { (1, Spending()) } }
