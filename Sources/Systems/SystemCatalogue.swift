@@ -4,7 +4,7 @@ public import Autodidact
 public enum SystemCatalogue {
     /// Every system, by family, the plainest first.
     public static let all: [SystemEntry] =
-        baselines + selfTraining + preferences + reinforcement + critics + search + agents + monitoring + beyondLanguage
+        baselines + selfTraining + preferences + reinforcement + critics + search + agents + corrections + monitoring + beyondLanguage
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
@@ -55,6 +55,8 @@ public enum SystemCatalogue {
         SystemEntry(GUIReflection.self), SystemEntry(UIGenie.self), SystemEntry(WebEvolver.self), SystemEntry(NExTSearch.self),
         SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self),
     ]
+
+    private static let corrections = [SystemEntry(DROC.self), SystemEntry(FeedbackMarkovStudy.self)]
 
     private static let beyondLanguage = [
         SystemEntry(GroupwiseRegretStudy.self), SystemEntry(FairOneSidedStudy.self), SystemEntry(OnlineMatchingStudy.self),

@@ -47,7 +47,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
 
     static let all: [BudgetCase] =
         older + confidenceCritique + rewardRanker + restMCTS + rankedPairs + pairMaking + imitation + curricula + annealed + teaching
-        + guiAgents + replayAndBlame + toolSkills + lookingUp
+        + guiAgents + replayAndBlame + toolSkills + lookingUp + corrections
 
     private static let older: [BudgetCase] = [
         BudgetCase(ExpertIteration.self, "all rounds' episodes") {
