@@ -9,20 +9,23 @@ public enum LearningMethod: String, Sendable, Hashable, CaseIterable {
     case notes
     /// Adds rules that are distilled from corrections to the prompt.
     case rules
+    /// Rewrites requests that tend to fail to the rephrasings with which users succeeded; it starts no rounds.
+    case rewrites
 
-    /// The slug of the recipe that a round runs.
-    package var recipe: String {
+    /// The slug of the recipe that a round runs; nil if the method has no rounds.
+    package var recipe: String? {
         switch self {
         case .weights: FromUse.card.slug
         case .notes: PromptNotes.card.slug
-        case .rules: "droc"
+        case .rules: DROC.card.slug
+        case .rewrites: nil
         }
     }
 
     /// Whether its rounds change notes and no weights.
     var writesNotes: Bool {
         switch self {
-        case .weights: false
+        case .weights, .rewrites: false
         case .notes, .rules: true
         }
     }

@@ -15,7 +15,8 @@ struct LearningOptions: ParsableArguments {
     @Option(
         name: .customLong("learn-by"),
         help: ArgumentHelp(
-            "Whether lessons train the weights, or become notes or rules in the prompt. (default: notes for a model at an endpoint or "
+            "Whether lessons train the weights or become notes or rules in the prompt, or rephrasings become rewrites of requests. "
+                + "(default: notes for a model at an endpoint or "
                 + "with notes, else weights)", valueName: "method"))
     var method: LearningMethod?
 

@@ -33,6 +33,7 @@ final class LiveJournal: ConversationJournal {
         /// The cached plot, with the number of answers and feedback at which it was computed.
         var plot: (size: Int, accuracy: [UseReport.Accuracy])?
         var learner: LearnerActions?
+        var rewrites: LiveRewrites?
     }
 
     let search: MemorySearch
@@ -126,6 +127,7 @@ final class LiveJournal: ConversationJournal {
     }
 
     private func keep(_ answers: [PendingAnswer]) async throws {
+        try await rewrites?.flush()
         var judged = answers
         for (place, pending) in answers.enumerated() {
             guard let response = pending.answer.responses.first, !response.isEmpty else { continue }
@@ -237,6 +239,12 @@ final class LiveJournal: ConversationJournal {
 
     /// Sets the learner's actions, once.
     func attach(_ learner: LearnerActions) { state.withLock { $0.learner = learner } }
+
+    /// Lets the journal rewrite requests.
+    func attach(_ rewrites: LiveRewrites) { state.withLock { $0.rewrites = rewrites } }
+
+    /// The rewrites; nil if requests are not rewritten.
+    var rewrites: LiveRewrites? { state.withLock { $0.rewrites } }
 
     func rollBack() async throws(FeedbackRefusal) -> String? { try await refusing { try await state.withLock { $0.learner }?.rollBack() } }
 

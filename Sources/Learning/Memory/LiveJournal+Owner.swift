@@ -68,6 +68,7 @@ extension LiveJournal: MemoryAdministration {
         // Pending answers would otherwise bring the words back.
         try await flush()
         guard let entries = try await writer.write({ try $0.forget(subject) }) else { throw subject.absence }
+        try await rewrites?.mine(at: now)
         try await purge()
         return entries
     }

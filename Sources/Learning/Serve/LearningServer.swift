@@ -34,6 +34,10 @@ struct LearningServer: Sendable {
         let task = learning.task.name == nil ? nil : try OpenedTask(learning.task, programs: programs)
         try await programs.prepare(judging: task)
         if let note = task?.note { notify(note) }
+        // A server that rewrites requests starts no rounds, but still serves, rolls back and purges the results of earlier ones.
+        let runsRounds = learning.method != .rewrites
+        var learning = learning
+        if !runsRounds { learning.method = source.usualMethod }
         let (plan, format) = try Self.plan(learning, for: source, of: request)
         let run = try plan.check(for: task, programs: programs)
         if let endpoint = source.endpoint { try run.check(.endpoint(endpoint.address)) }
@@ -56,10 +60,10 @@ struct LearningServer: Sendable {
             notify("note: the served weights may have learned from users before --private-memory; a rollback removes that")
         }
         if learning.isPrivate { try rounds.dropForgotten(in: use) }
-        if notes == nil && plan.protectsNothing {
+        if runsRounds && notes == nil && plan.protectsNothing {
             notify("note: the gate does not test the model's other skills; try the model after a promotion, and roll back if it got worse")
         }
-        if let endpoint = source.endpoint {
+        if runsRounds, let endpoint = source.endpoint {
             notify(
                 "note: \(counted(plan.lessons, "new lesson")) start a round of at most \(learning.calls ?? LearningRequest.defaultCalls) "
                     + "calls to \(endpoint.address.url); --learn-after and --learn-calls change that")
@@ -86,7 +90,12 @@ struct LearningServer: Sendable {
         // Notes have examples of their own, which the gate has tested.
         let trial = learning.usesMemory && notes == nil ? local.map { MemoryTrial(search, engine: $0.engine) } : nil
         learner = Learner(
-            journal, runs: runs, lock: lock, rounds: rounds, throttle: throttle, trial: trial, environment: environment)
+            journal, runs: runs, lock: lock, rounds: rounds, runsRounds: runsRounds, throttle: throttle, trial: trial,
+            environment: environment)
+        if !runsRounds {
+            journal.attach(LiveRewrites(writer, log: try RewriteLog(folder: runs.folder)))
+            try await journal.rewrites?.mine(at: journal.now)
+        }
         // The learner holds the journal, and a reference cycle would keep the store open.
         journal.attach(
             .init(
@@ -102,6 +111,7 @@ struct LearningServer: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { [journal, notify] in await journal.run(notify: notify) }
             group.addTask { [learner] in await learner.run() }
+            group.addTask { [journal, notify] in try await journal.mineRewrites(notify: notify) }
             group.addTask { [search = journal.search] in
                 while search.meanings != nil {
                     await search.catchUp(atMost: MeaningSearch.awaited)

@@ -14,6 +14,7 @@ actor Learner {
     private var rounds: any LearningRounds
     private let environment: RunEnvironment
     private let trial: MemoryTrial?
+    private let runsRounds: Bool
     private let throttle: TrainingThrottle
     private var training: (any BackgroundRun)? {
         didSet { throttle.control(training) }
@@ -32,13 +33,15 @@ actor Learner {
     /// The seconds after which a memory trial runs even though the server is never idle.
     private static let patience = 25
 
-    /// - Parameter trial: Tests memory entries between other work; nil if the memory is not used.
+    /// - Parameters:
+    ///   - runsRounds: Whether it learns; otherwise it only rolls back, forgets and tries the memory.
+    ///   - trial: Tests memory entries between other work; nil if the memory is not used.
     init(
-        _ journal: LiveJournal, runs: RunStore, lock: LearningLock, rounds: any LearningRounds,
+        _ journal: LiveJournal, runs: RunStore, lock: LearningLock, rounds: any LearningRounds, runsRounds: Bool,
         throttle: TrainingThrottle, trial: MemoryTrial?, environment: RunEnvironment
     ) {
         (self.journal, self.runs, self.lock, self.rounds) = (journal, runs, lock, rounds)
-        (self.throttle, self.trial, self.environment) = (throttle, trial, environment)
+        (self.runsRounds, self.throttle, self.trial, self.environment) = (runsRounds, throttle, trial, environment)
     }
 
     /// Learns until the task is cancelled.
@@ -140,6 +143,7 @@ actor Learner {
     private func step() async throws {
         if purging != nil { return }
         if try journal.store.duePurge() != nil { return try await purge() }
+        guard runsRounds else { return }
         if let training {
             guard let outcome = training.outcome else { return }
             self.training = nil

@@ -24,6 +24,7 @@ struct LearningPlan: Sendable {
     ///   - defaults: Assignments that hold unless the settings of `learning` have their keys.
     init(_ learning: LearningRequest, conversation: String?, instruction: String?, taught: [String], defaults: [String] = []) {
         let (task, method) = (learning.task.name, learning.method ?? .weights)
+        guard let recipe = method.recipe else { preconditionFailure("\(method) has no rounds to plan") }
         // A round that writes notes may pay for each response, so it reads no more problems than its decision needs.
         var settings = ["generations=1"] + (method.writesNotes ? ["evaluation.stopsEarly=true"] : [])
         if let conversation { settings.append("conversation=\(conversation)") }
@@ -41,7 +42,7 @@ struct LearningPlan: Sendable {
         // Every round evaluates all retained tasks twice.
         if !retained.isEmpty { assign("retention.problems", Self.retainedProblems) }
         request = RunRequest(
-            recipe: method.recipe, task: learning.task, settings: settings, isUnconfined: task != nil && learning.isUnconfined)
+            recipe: recipe, task: learning.task, settings: settings, isUnconfined: task != nil && learning.isUnconfined)
         (lessons, window, runner, self.method) = (learning.lessonsPerRound, learning.window, learning.runner, method)
     }
 
@@ -135,6 +136,7 @@ extension LearningRequest {
         if settings.contains(where: { SettingsChanges.key(of: $0) == "precision" }) {
             throw BadInput("--learn-set precision would not apply to the served model, which is exact; leave it out")
         }
+        if method == .rewrites { try checkRewriting() }
         if case .childProcess(let program) = runner,
             !FileManager.default.isExecutableFile(atPath: program.path) || FileManager.default.fileExists(atPath: program.path + "/")
         {
@@ -142,12 +144,26 @@ extension LearningRequest {
         }
     }
 
+    private func checkRewriting() throws(BadInput) {
+        if isPrivate {
+            throw BadInput("--learn-by rewrites shares wordings among users, which --private-memory forbids; leave out one of them")
+        }
+        let usual = LearningRequest()
+        let given = [
+            ("--learn-after", lessonsPerRound != usual.lessonsPerRound), ("--learn-from", window != usual.window),
+            ("--learn-calls", calls != nil), ("--learn-set", !settings.isEmpty), ("--retain", !retain.isEmpty),
+        ]
+        if let option = given.first(where: \.1)?.0 {
+            throw BadInput("\(option) would have no effect: --learn-by rewrites starts no rounds")
+        }
+    }
+
     /// Returns the request with the method that a source learns by.
     ///
     /// - Throws: `BadInput` if the source cannot learn by the named method, or an option would have no effect.
     func resolved(for source: OpenedSource, in environment: RunEnvironment) throws(BadInput) -> LearningRequest {
-        let needsNotes = source.endpoint != nil || source.notebook != nil, method = method ?? (needsNotes ? .notes : .weights)
-        if needsNotes && !method.writesNotes {
+        let method = method ?? source.usualMethod
+        if method == .weights && source.usualMethod != .weights {
             let reason =
                 source.endpoint == nil ? "training would leave out the notes that are served" : "a model at an endpoint cannot be trained"
             throw BadInput("--learn-by \(method.rawValue): \(reason); take --learn-by notes")
@@ -166,4 +182,9 @@ extension LearningRequest {
         resolved.method = method
         return resolved
     }
+}
+
+extension OpenedSource {
+    /// The method by which it learns unless another is named.
+    var usualMethod: LearningMethod { endpoint != nil || notebook != nil ? .notes : .weights }
 }

@@ -132,7 +132,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
             model: model.name, fingerprint: notes?.fingerprint ?? ticket.weights ?? model.fingerprint,
             logprobs: LogprobFormatter { [engine = source.engine] in engine?.spelling(of: $0) ?? TokenSpelling(bytes: [], isMark: false) },
-            cachedTokens: ticket.cachedTokens, solved: started.solved, memory: journaled?.remembered?.json, upstreamUsage: started.usage)
+            cachedTokens: ticket.cachedTokens, solved: started.solved, memory: journaled?.remembered?.json,
+            rewrite: journaled?.rewrite?.json, upstreamUsage: started.usage)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
         writer.upstreamUsage = started.usage

@@ -144,6 +144,7 @@ struct ChoicesFormat: EndpointFormat {
             "choices": .array(choices), "system_fingerprint": head.fingerprint.map(JSONNode.string) ?? .null,
         ]
         members["memory"] = head.memory
+        members["rewrite"] = head.rewrite
         // A conversation is one prompt, whose ids vLLM returns at the top level; the choices of both endpoints have them too.
         if isChat, isFirst, plan.asked.returnsTokenIDs { members["prompt_token_ids"] = prompt(of: 0) }
         return members

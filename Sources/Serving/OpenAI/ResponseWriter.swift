@@ -126,6 +126,8 @@ struct ResponseMetadata: Sendable {
     var solved: SolvedAnswer?
     /// The description of the memory entry that answers; nil if the model does.
     var memory: JSONNode?
+    /// The description of the question's rewrite; nil if it was answered as it was asked.
+    var rewrite: JSONNode?
     /// The counts of an upstream API; nil if the server counts the tokens itself.
     var upstreamUsage: TokenUsage?
 

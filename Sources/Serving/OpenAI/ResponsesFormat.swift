@@ -144,6 +144,7 @@ struct ResponsesFormat: EndpointFormat {
         ]
         members.merge(asked.repeated) { $1 }
         members["memory"] = head.memory
+        members["rewrite"] = head.rewrite
         if let sequence {
             let (input, cached, output, reasoning) = head.usage(of: [sequence])
             members["usage"] = .object([

@@ -2,12 +2,14 @@ import Autodidact
 
 /// A request to a server that learns: its answer or its examples from the memory, and its record in the journal.
 struct JournaledRequest: Sendable {
-    /// The request, with examples if the memory has any.
+    /// The request, rewritten and with examples if the journal has any.
     private(set) var asked: CompletionRequest
     /// The memory's answer; nil if the model answers.
     private(set) var remembered: RememberedAnswer?
     /// The entry that answers, or those that are examples.
     private(set) var recalled: [MemoryEntry.ID] = []
+    /// The rewrite of its question; nil if that is answered as it was asked.
+    private(set) var rewrite: ServedRewrite?
     private let journal: any UseJournal
     private let inquiry: Inquiry
 
@@ -21,7 +23,7 @@ struct JournaledRequest: Sendable {
     {
         guard asked.prompts.count == 1, case .conversation(let conversation) = asked.prompts[0] else { return nil }
         var inquiry = Inquiry(conversation, user: asked.user ?? "", format: asked.format.schema)
-        let found: Recollection
+        var found: Recollection
         if let journal = journal as? any ConversationJournal {
             inquiry.isPrivate = journal.isPrivate && !inquiry.user.isEmpty
             found = await journal.recollection(for: inquiry)
@@ -31,23 +33,37 @@ struct JournaledRequest: Sendable {
             found = Recollection(matches: own.map { Recollection.Match($0) }, examples: entries)
         }
         (self.asked, self.journal, self.inquiry) = (asked, journal, inquiry)
+        // A known answer to the question as it was asked comes before any rewrite.
+        if let journal = journal as? any RewritingJournal, found.matches.allSatisfy({ $0.similarity != nil }),
+            let rewrite = journal.rewrite(for: inquiry)
+        {
+            inquiry.conversation = rewrite.applied(to: conversation)
+            (self.rewrite, self.asked.prompts) = (rewrite, [.conversation(inquiry.conversation)])
+            found = await journal.recollection(for: inquiry)
+        }
         remembered = try RememberedAnswer(found.matches, for: asked, inquiry: inquiry, engine: engine)
         recalled = remembered.map { [$0.match.entry.id] } ?? notes?.entries(shownFor: inquiry.question) ?? []
         // An entry would only confuse the model as an example before its own question.
-        if found.matches.isEmpty, notes == nil, let engine { insert(found.examples, into: conversation, engine: engine) }
+        if found.matches.isEmpty, notes == nil, let engine { insert(found.examples, into: inquiry.conversation, engine: engine) }
     }
 
     /// Lets the answer take feedback while it is streamed.
     func begin(as metadata: ResponseMetadata, at time: Double) {
         let unfinished = Array(repeating: (text: "", isCut: true), count: asked.samples)
-        (journal as? any ConversationJournal)?.begin(answer(unfinished, as: metadata, at: time))
+        (journal as? any ConversationJournal)?.begin(noted(answer(unfinished, as: metadata, at: time)))
     }
 
     /// Records the answer, also one that the client has stopped.
     func record(_ sequences: [SequenceOutput], as metadata: ResponseMetadata, at time: Double) {
         guard journal is any ConversationJournal || sequences.allSatisfy({ $0.reason != nil }) else { return }
         let responses = sequences.map { (ToolCall.text($0.text, calling: $0.parts.calls), [nil, .length].contains($0.reason)) }
-        journal.record(answer(responses, as: metadata, at: time))
+        journal.record(noted(answer(responses, as: metadata, at: time)))
+    }
+
+    /// Returns an answer after the journal has noted its rewrite, if it has one.
+    private func noted(_ answer: RecordedAnswer) -> RecordedAnswer {
+        if let rewrite { (journal as? any RewritingJournal)?.note(rewrite, in: answer.id) }
+        return answer
     }
 
     private func answer(_ generated: [(text: String, isCut: Bool)], as metadata: ResponseMetadata, at time: Double) -> RecordedAnswer {

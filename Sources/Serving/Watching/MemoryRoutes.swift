@@ -41,6 +41,12 @@ struct MemoryRoutes {
         case .disputes:
             return try WatchPage.json(of: try await owner.disputes(atMost: try QueryParameters(of: head, known: ["limit"]).limit))
         case .changes: return try WatchPage.json(of: try await owner.changes(atMost: try QueryParameters(of: head, known: ["limit"]).limit))
+        case .rewrites:
+            let limit = try QueryParameters(of: head, known: ["limit"]).limit
+            guard let rewrites = try await (journal as? any RewritingJournal)?.currentRewrites() else {
+                throw MemoryRefusal.notFound("this server rewrites no requests; start it with --learn-by rewrites")
+            }
+            return try WatchPage.json(of: Array(rewrites.prefix(limit)))
         case .dispute(let id) where head.method == .post:
             let (answer, topic) = (try await answer(), try owner.topic(ofDispute: id))
             try check(answer, in: topic.format)

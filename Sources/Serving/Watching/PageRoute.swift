@@ -23,6 +23,7 @@ enum PageRoute {
     case changes
     case change(String, BulkChange.Decision)
     case user(String)
+    case rewrites
 
     /// The routes without an id or a name in their path.
     private static let fixed: [Substring: PageRoute] = [
@@ -31,7 +32,7 @@ enum PageRoute {
         "/v1/learning/events": .events, "/v1/learning/rollback": .rollback, "/v1/learning/notes": .notes, "/v1/memory": .entries,
         "/v1/memory/try": .preview,
         "/v1/memory/import": .importFile, "/v1/memory/export": .exportFile, "/v1/questions": .questions, "/v1/disputes": .disputes,
-        "/v1/changes": .changes,
+        "/v1/changes": .changes, "/v1/rewrites": .rewrites,
     ]
 
     init?(_ path: Substring) {
@@ -59,7 +60,7 @@ enum PageRoute {
 
     var methods: [HTTPRequest.Method] {
         switch self {
-        case .file, .report, .events, .notes, .exportFile, .questions, .disputes, .changes: [.get, .head]
+        case .file, .report, .events, .notes, .exportFile, .questions, .disputes, .changes, .rewrites: [.get, .head]
         case .entries: [.get, .head, .post]
         case .rollback, .preview, .importFile, .change: [.post]
         case .entry: [.patch, .post, .delete]

@@ -89,21 +89,26 @@ final class WatchPage: Sendable {
     /// Ends each event stream at its next poll, so that draining does not wait for them.
     func close() { isClosed.withLock { $0 = true } }
 
-    /// The journal's report with the member `notes`, if notes are served.
+    /// The journal's report with the member `notes` if notes are served, and `rewrites` if requests are rewritten.
     private struct Report: Equatable, Encodable {
         let use: UseReport
         let notes: [ServedNotes.Listing]?
+        /// The number of active rewrites.
+        let rewrites: Int?
 
-        private enum CodingKeys: CodingKey { case notes }
+        private enum CodingKeys: CodingKey { case notes, rewrites }
 
         func encode(to encoder: any Encoder) throws {
             try use.encode(to: encoder)
             var container = encoder.container(keyedBy: CodingKeys.self)
             try container.encodeIfPresent(notes, forKey: .notes)
+            try container.encodeIfPresent(rewrites, forKey: .rewrites)
         }
     }
 
-    private func report(about journal: any UseJournal) async -> Report { Report(use: await journal.report(), notes: notes?.listings) }
+    private func report(about journal: any UseJournal) async -> Report {
+        Report(use: await journal.report(), notes: notes?.listings, rewrites: (journal as? any RewritingJournal)?.activeRewrites)
+    }
 
     /// The whole text of the notebook for everybody, or for the application that the query names.
     private func notesFile(_ head: HTTPRequest) throws(APIError) -> Response {

@@ -125,7 +125,7 @@ public struct DROC: NoteRecipe {
             to: [conversation], options: options, key: workshop.seed("rule")(named: episode.problem.id))
         let rule = Self.rule(in: replies[0] ?? "", for: question)
         guard !rule.text.isEmpty, rule.tokens + notebook.standingTokens <= tokenLimit(after: notebook),
-            !Reflection.copies(rule, from: [episode.problem]), await workshop.admits(rule)
+            !Reflection.copies(rule, from: [question]), await workshop.admits(rule)
         else { return nil }
         return rule
     }

@@ -1,4 +1,4 @@
-// The questions that wait for the owner: unanswered, disliked and disputed ones.
+// The questions that wait for the owner: unanswered, disliked, disputed and rewritten ones.
 import { audienceLabel, audienceName } from "./audience.js";
 import { button, editAnswer, tools } from "./controls.js";
 import { counted, fill, labelled, make, moment, page, passage, set } from "./elements.js";
@@ -18,6 +18,24 @@ for (const [name, query, build] of [
         fill(page[name], items.slice(0, limit), item => item.id, build);
         set(page[`${name}-count`], items.length > limit ? `${limit}+` : `${items.length}`);
     });
+}
+
+new Scan(() => !page["questions-view"].hidden && !page["rewrites-choice"].hidden, async () => {
+    fill(page.rewrites, await read(`v1/rewrites?limit=${limit}`), rewrite => JSON.stringify(rewrite), rewriteRow);
+});
+
+export function showRewrites(report) {
+    page["rewrites-choice"].hidden = report.rewrites === undefined;
+    set(page["rewrites-count"], `${report.rewrites ?? ""}`);
+}
+
+function rewriteRow(rewrite) {
+    const { from, to, state, users, friction } = rewrite, percent = share => `${Math.round(100 * share)} %`;
+    const head = make("div", "row", passage(from, "asked"), audienceLabel(rewrite, "for"));
+    const since = friction.rewritten === undefined ? "" : `, ${percent(friction.rewritten)} rewritten`;
+    const about = make("p", "soft", `${state}, from ${counted(users, "user")}; friction ${percent(friction.from)} as asked${since}`);
+    const answer = button("Answer", () => takeQuestion({ question: from, application: rewrite.application }), askIfDraft);
+    return make("li", "", head, labelled(["becomes", to]), tools(head, about, answer));
 }
 
 function questionRow(first) {

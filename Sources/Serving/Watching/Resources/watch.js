@@ -5,7 +5,7 @@ import { twice } from "./controls.js";
 import { counted, fill, make, page, sentence, set } from "./elements.js";
 import { showLearning } from "./learning.js";
 import { showMemory } from "./memory.js";
-import "./questions.js";
+import { showRewrites } from "./questions.js";
 import { change } from "./requests.js";
 import { expireScans, resumeScans } from "./scans.js";
 import "./transfer.js";
@@ -27,6 +27,7 @@ function show(report) {
     showLearning(report);
     showMemory(report);
     showChanges(report);
+    showRewrites(report);
     expireScans(false);
 }
 
