@@ -4,7 +4,7 @@ public import Autodidact
 public enum SystemCatalogue {
     /// Every system, by family, the plainest first.
     public static let all: [SystemEntry] =
-        baselines + selfTraining + preferences + reinforcement + critics + search + agents + monitoring + beyondLanguage
+        baselines + selfTraining + preferences + reinforcement + critics + search + agents + corrections + monitoring + beyondLanguage
 
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
@@ -59,6 +59,8 @@ public enum SystemCatalogue {
         SystemEntry(CoSC.self), SystemEntry(SMART.self), SystemEntry(SymAgent.self), SystemEntry(ImbueStudy.self),
         SystemEntry(Cradle.self),
     ]
+
+    private static let corrections = [SystemEntry(DROC.self), SystemEntry(FeedbackMarkovStudy.self)]
 
     private static let beyondLanguage = [
         SystemEntry(GroupwiseRegretStudy.self), SystemEntry(FairOneSidedStudy.self), SystemEntry(OnlineMatchingStudy.self),
