@@ -104,7 +104,7 @@ def tested(task: Task, system: str) -> tuple[list[bool], float]:
         return list(pool.map(is_right, task.sealed)), meter.tokens / len(task.sealed)
 
 
-def run_gepa(task: Task, seed: int, calls: int, is_tested: bool) -> Outcome:
+def run_gepa(task: Task, seed: int, calls: int, minibatch: int, is_tested: bool) -> Outcome:
     """gepa with its defaults, its cache of evaluations, and a validation set of a twentieth of its calls, as its FAQ advises."""
     gepa, adapter = importlib.import_module("gepa"), importlib.import_module("gepa.adapters.default_adapter.default_adapter")
     meter = Meter(task.model)
@@ -130,6 +130,7 @@ def run_gepa(task: Task, seed: int, calls: int, is_tested: bool) -> Outcome:
         evaluator=evaluate,
         reflection_lm=reflect,
         max_metric_calls=calls,
+        reflection_minibatch_size=minibatch,
         cache_evaluation=True,
         seed=seed,
         logger=Silent(),
@@ -184,9 +185,9 @@ def compare(title: str, tasks: list[Task], arguments: argparse.Namespace, is_tes
     """Runs both optimisers on each task, and prints the means; intervals are over runs, or over the sealed rows of a single run."""
     runs = []
     for seed, task in enumerate(tasks, arguments.seed):
-        peer = run_gepa(task, seed, arguments.calls, is_tested)
+        peer = run_gepa(task, seed, arguments.calls, arguments.minibatch, is_tested)
         runs.append({"gepa": peer, "improve": run_improve(task, seed, peer, arguments.program, is_tested)})
-    print(f"\n{title}: {len(runs)} runs")
+    print(f"\n{title}: {len(runs)} runs, gepa's minibatch {arguments.minibatch}")
     if is_tested:
         print(f"  first prompt: sealed {statistics.mean(100 * statistics.mean(tested(task, first_prompt(task))[0]) for task in tasks):.1f} %")
     for name in ("gepa", "improve"):
@@ -211,6 +212,7 @@ def main() -> None:
     parser.add_argument("--program", default=str(Path(__file__).parents[2] / ".build/release/autodidact"))
     parser.add_argument("--runs", type=int, help="default: 100 for placebo, 20 for scripted, 1 for real")
     parser.add_argument("--calls", type=int, help="gepa's max_metric_calls; default: 1000, or 500 for real")
+    parser.add_argument("--minibatch", type=int, default=3, help="the attempts that gepa reflects on at a time; its default is 3")
     parser.add_argument("--seed", type=int, default=1, help="the seed of the first run")
     parser.add_argument("--tasks", type=Path, help="real: the folder with banking-train.csv and banking-test.csv")
     parser.add_argument("--model", default="HuggingFaceTB/SmolLM2-360M-Instruct", help="real: the model that `autodidact serve` serves")

@@ -188,7 +188,7 @@ struct AnswerSource {
         if let improvement, improvement.result == nil {
             throw BadInput("improvement \(improvement.id) is not finished; finish it with 'autodidact improve --resume \(improvement.id)'")
         }
-        run = try store.run(improvement?.result?.runID ?? name)
+        run = try store.result(named: improvement?.result?.runID ?? name)
         record = try improvement ?? ImprovementFolder.record(ofRun: run.manifest, in: store)
     }
 

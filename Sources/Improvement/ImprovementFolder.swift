@@ -38,7 +38,7 @@ struct ImprovementRecord: Sendable, Codable {
     /// The system message; empty for the conversation format's default.
     let instruction: String
     let maximumTokens: Int
-    let notes: [String]
+    var notes: [String]
     /// Rows that contradict an earlier row.
     let contradictions: [ImprovementResult.Row]
     var stages: [Stage] = []

@@ -121,14 +121,17 @@ final class OpenImprovement {
             recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before,
             seconds: watch.seconds - began,
             command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
-        if plan.ceilings != nil { stage.hasFinalist = generation.candidateHash != summary.before.weightsHash }
+        if plan.ceilings != nil {
+            stage.hasFinalist = generation.candidateHash != summary.before.weightsHash
+            stage.isCut = request.settings.contains { $0.hasPrefix("recipe.stopAfter=") }
+        }
         record.stages.append(ImprovementRecord.Stage(request: request, summary: stage, secondsPerSequence: secondsPerSequence))
         record.pending = nil
         record.evaluationSeconds += summary.seconds[.evaluate]
         try save()
         let outcome =
             stage.hasFinalist == false
-            ? "had no finalist: no candidate was ahead on the training rows"
+            ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
             : "was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → \(Figures.percent(stage.after)) of "
                 + "\(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))")
         environment.notify("Stage \(record.stages.count) \(outcome)")

@@ -56,7 +56,7 @@ struct PreparedJob {
     let contradictions: [ImprovementResult.Row]
     let preferences: [UInt8]?
     /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
-    let instruction: String
+    var instruction: String
 
     /// The most characters of labels that the system message lists, and the most of a schema.
     ///

@@ -78,6 +78,14 @@ struct NoteImprovementTests {
         }
     }
 
+    @Test("'last' is the stage that found the notes, not a later one that changed nothing")
+    func last() async throws {
+        let store = try scratch.store(), rows = DeskEndpoint.rows.enumerated().map { "\($1.text),\($0 % 10 == 0 ? "jade" : $1.desk)" }
+        try scratch.write("rows.csv", ["text,label"] + rows)
+        let result = try await DeskEndpoint(.init(readsRules: false)).serving { try await request($0).run(in: store) }
+        #expect(try store.run("last").id != result.runID && AnswerSource(named: "last", in: store).run.id == result.runID)
+    }
+
     @Test("keeps nothing if no notes help")
     func placebo() async throws {
         let store = try scratch.store()
@@ -85,11 +93,12 @@ struct NoteImprovementTests {
         #expect(!result.isChanged && result.notebook?.summary == "no notes" && result.ending.contains("no further notes helped"))
     }
 
-    @Test("never exceeds its calls or tokens", arguments: [(160, nil), (230, nil), (nil, 9_000), (300, 20_000)] as [(Int?, Int?)])
+    @Test("never exceeds its calls or tokens", arguments: [(180, nil), (230, nil), (nil, 12_000), (300, 20_000)] as [(Int?, Int?)])
     func budget(_ calls: Int?, _ tokens: Int?) async throws {
         let (endpoint, store) = (DeskEndpoint(), try scratch.store())
         let result = try await endpoint.serving { try await request($0, calls: calls, tokens: tokens).run(in: store) }
-        #expect(endpoint.calls.count <= calls ?? .max && endpoint.tokens <= tokens ?? .max && result.after.n >= 8)
+        #expect(endpoint.calls.count <= calls ?? .max && endpoint.tokens <= tokens ?? .max && result.after.n >= 16)
+        #expect(result.isChanged, "a budget that is accepted is enough for a large gain: \(result.text())")
     }
 
     @Test("after an interruption it pays for no answer twice, and keeps to the same budget", arguments: [40, 100, 150])
@@ -108,10 +117,34 @@ struct NoteImprovementTests {
         }
     }
 
-    @Test("a model that reasons gets room for it")
+    @Test("an interruption in the final test costs it no rows that were paid for")
+    func resumesTest() async throws {
+        let whole = try await DeskEndpoint().serving { try await request($0, calls: 180).run(in: try scratch.store("whole")) }
+        let work = Mutex<Task<ImprovementResult, any Error>?>(nil), store = try scratch.store(), last = try #require(whole.budget?.calls)
+        try await DeskEndpoint(.init(onCall: { if $0 == last - 10 { work.withLock { $0?.cancel() } } })).serving { model in
+            let task = Task { try await request(model, calls: 180).run(in: store) }
+            work.withLock { $0 = task }
+            await #expect(throws: CancellationError.self) { try await task.value }
+            #expect(try await ImprovementRequest.resume("last", in: store).after.n >= whole.after.n - 16)
+        }
+    }
+
+    @Test("--instruction replaces the system message of given notes")
+    func instruction() async throws {
+        let (endpoint, notes) = (DeskEndpoint(), try scratch.write("given.md", ["## System", "Old words.", "## Rule", "Be brief."]))
+        try await endpoint.serving { model in
+            var request = request(model, calls: 200)
+            (request.notes, request.instruction) = (notes, "New words.")
+            _ = try await request.run(in: try scratch.store())
+        }
+        let systems = endpoint.calls.filter { $0.messages.last?.hasPrefix("Ticket") == true }.map { $0.messages[0] }
+        #expect(!systems.isEmpty && systems.allSatisfy { $0.hasPrefix("New words.") && $0.contains("Be brief.") })
+    }
+
+    @Test("a model that reasons gets room for it, also as the writer")
     func reasoning() async throws {
         let store = try scratch.store()
-        let result = try await DeskEndpoint(.init(reasoning: 300)).serving { try await request($0, calls: 400).run(in: store) }
+        let result = try await DeskEndpoint(.init(readsExamples: false, reasoning: 700)).serving { try await request($0, calls: 400).run(in: store) }
         #expect(result.after.accuracy.value == 1)
     }
 
@@ -136,7 +169,7 @@ struct NoteImprovementTests {
         let leaking = try scratch.write("leaking.md", DeskEndpoint.rows.map { "## Example\n> \($0.text)\n\($0.desk)" })
         try await endpoint.serving { model in
             let cases: [(String, (inout ImprovementRequest) -> Void)] = [
-                ("give it at least --calls 170", { $0.calls = 50 }), ("at least --tokens", { $0.tokens = 500 }),
+                ("give it at least --calls 180", { $0.calls = 50 }), ("at least --tokens", { $0.tokens = 500 }),
                 ("cannot be trained", { $0.by = .notesAndWeights }), ("add --by notes", { ($0.model, $0.calls) = ("seedling", 500) }),
                 ("name the budget with --tokens", { $0.settings = ["backend.tokenBudget=5"] }),
                 ("recipe.learningRate", { $0.settings = ["recipe.learningRate=1"] }), ("are held out", { $0.notes = leaking }),

@@ -90,6 +90,21 @@ struct NoteLearningTests {
         }
     }
 
+    @Test("an example leaves the notes if its lesson is changed")
+    func withdraws() async throws {
+        try await Upstream.serving { upstream, model in
+            try await upstream.serve(model, { $0.learning = Self.learning(["recipe.rounds=0"]) }) { server in
+                try await Self.teach(server)
+                _ = try await server.report { !$0.decisions.isEmpty }
+                let before = try Notebook(text: try await Self.notes(server, of: Self.shop), file: "").notes
+                let example = try #require(before.first)
+                try await server.correct(example.topic, to: "gone", system: Self.shop, user: "user\(example.topic.suffix(1))")
+                while try await Self.notes(server, of: Self.shop).contains(example.text) { try await Task.sleep(for: .milliseconds(50)) }
+                #expect(try Notebook(text: try await Self.notes(server, of: Self.shop), file: "").notes == Array(before.dropFirst()))
+            }
+        }
+    }
+
     @Test("forgetting an entry removes the notes that were written from it")
     func forgetsWritten() async throws {
         try await Upstream.serving { upstream, model in

@@ -77,7 +77,8 @@ extension Workshop {
 
     /// The reply of the teacher, or else of the model without notes, to each conversation; nil if a reply is missing or empty.
     ///
-    /// A reply that was cut off loses its unfinished last line.
+    /// A reply that was cut off loses its unfinished last line. If reasoning took all of its tokens, it is asked for once more with eight
+    /// times as many.
     /// - Throws: `NotesError`, `BudgetSpent`, or the errors of `continuations(of:options:by:)`.
     public func replies(to conversations: [AskedConversation], options: SamplingOptions, key: SeedTree) async throws -> [String?] {
         let writer = try teacher ?? noted.model
@@ -85,7 +86,18 @@ extension Workshop {
         let fitting = prompts.indices.filter { prompts[$0].count < writer.contextLength }
         let requests = fitting.map { SamplingRequest(prompt: prompts[$0], count: 1, key: key("reply", $0)) }
         var replies = [String?](repeating: nil, count: prompts.count)
-        for (index, completion) in zip(fitting, try await continuations(of: requests, options: options, by: writer).joined()) {
+        var completions = Array(try await continuations(of: requests, options: options, by: writer).joined())
+        let thinking = completions.indices.filter { index in
+            guard completions[index].missing == nil, completions[index].stopReason == .length else { return false }
+            return writer.opensThoughts || JudgedResponse.said(in: writer.decode(completions[index].tokens)) == nil
+        }
+        if !thinking.isEmpty {
+            var longer = options
+            longer.maximumTokens *= 8
+            let again = try await continuations(of: thinking.map { requests[$0] }, options: longer, by: writer).joined()
+            for (index, completion) in zip(thinking, again) { completions[index] = completion }
+        }
+        for (index, completion) in zip(fitting, completions) {
             var text = writer.decode(completion.tokens)
             if completion.stopReason == .length { text = String(text[..<(text.lastIndex(where: \.isNewline) ?? text.startIndex)]) }
             replies[index] = JudgedResponse.said(in: text)

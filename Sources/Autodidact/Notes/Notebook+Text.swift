@@ -39,7 +39,7 @@ extension Notebook {
     public init(text: String, file: String) throws(NotebookError) {
         self.init()
         let lines = Note.lines(of: text.withoutByteOrderMark)
-        let starts = lines.indices.filter { lines[$0].utf8.starts(with: "## ".utf8) }
+        let starts = lines.indices.filter { Self.isHeading(lines[$0]) }
         for index in 0..<(starts.first ?? lines.count) {
             if let reason = read(setting: lines[index].withoutOuterSpace) {
                 throw NotebookError(file: file, line: index + 1, reason: reason)
@@ -50,10 +50,20 @@ extension Notebook {
         }
     }
 
+    /// Whether a line begins with `## `, or is the name of a kind of note after any number of `#`.
+    private static func isHeading(_ line: String) -> Bool {
+        line.utf8.starts(with: "## ".utf8) || line.utf8.first { $0 > 0x20 } == UInt8(ascii: "#") && kind(ofHeading: line) != nil
+    }
+
+    private static func kind(ofHeading line: String) -> Note.Kind? {
+        let name = String(line.withoutOuterSpace.drop { $0 == "#" }).withoutOuterSpace.lowercased()
+        return Note.Kind.allCases.first { kind in ["", "s", ":", "s:"].contains { name == kind.rawValue + $0 } }
+    }
+
     /// Whether a line of a note would be read as a heading or a topic, with or without backslashes before it.
     private static func isMarkup(_ line: String) -> Bool {
-        let rest = line.utf8.drop { $0 == UInt8(ascii: "\\") }
-        return rest.starts(with: "## ".utf8) || rest.first == UInt8(ascii: ">")
+        let rest = String(line.unicodeScalars.drop { $0 == "\\" })
+        return isHeading(rest) || rest.utf8.first == UInt8(ascii: ">")
     }
 
     /// Applies a line before the first note, and returns its fault if it has one.
@@ -90,10 +100,7 @@ extension Notebook {
     /// Adds the note under a heading, and returns its fault if it has one.
     private mutating func read(section lines: ArraySlice<String>) -> String? {
         let heading = String(lines[lines.startIndex].unicodeScalars.dropFirst(3)).withoutOuterSpace
-        let name = String(heading.lowercased().prefix { $0 != ":" })
-        guard let kind = Note.Kind.allCases.first(where: { [$0.rawValue, $0.rawValue + "s"].contains(name) }),
-            heading.count <= name.count + 1
-        else {
+        guard let kind = Self.kind(ofHeading: lines[lines.startIndex]) else {
             return
                 "the heading '\(heading.shown)' is no kind of note; write one of \(Note.Kind.allCases.map(\.rawValue).joined(separator: ", "))"
                 + ", or put a backslash before a line that is text"

@@ -2,6 +2,7 @@ import ArgumentParser
 import Autodidact
 import Composition
 import Improvement
+import Remote
 import Reports
 import Synchronization
 import TaskLibrary
@@ -109,6 +110,9 @@ struct ImproveCommand: AsyncParsableCommand {
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)
+        } catch let error as OpenAIError where id.value != nil {
+            tellOfEnd()
+            throw error
         }
     }
 }

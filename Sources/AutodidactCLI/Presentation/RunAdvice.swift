@@ -96,6 +96,9 @@ extension Advice {
     private static func nothingPromoted(_ records: [GenerationRecord], _ manifest: RunManifest) -> String {
         let only = "there is only the base, and no new model to export; "
         let refused = records.compactMap { record in record.decision.checks.first { !$0.isPassed } }
+        if manifest.hasNotes, records.allSatisfy({ $0.candidateHash == $0.incumbentHash }) {
+            return "there are no new notes: no candidate was ahead on the training problems, or none was usable; try a stronger --teacher"
+        }
         if !records.isEmpty, records.allSatisfy({ $0.candidateHash == $0.incumbentHash }) {
             return only + "no generation changed the weights: the responses to a problem were right or wrong alike, or none was chosen to "
                 + "learn from. Take problems of which the model solves some and not others, or another recipe ('autodidact recipes')"

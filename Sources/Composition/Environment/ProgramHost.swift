@@ -193,8 +193,11 @@ extension ProgramHost {
                 key: "conversation", value: conversation,
                 allowed: "\(ConversationFormat.automatic) (a chat, which the endpoint formats itself) or \(ConversationFormat.plain.name)")
         }
-        var policy = try await OpenAIPolicy.open(
-            address, key: key, from: place, form: form, settings: settings, spending: spending, tell: environment.notify)
+        let (spending, tell) = (spending, environment.notify)
+        @Sendable func open() async throws -> OpenAIPolicy {
+            try await OpenAIPolicy.open(address, key: key, from: place, form: form, settings: settings, spending: spending, tell: tell)
+        }
+        var policy = if let spending { try await spending.inTime(open) } else { try await open() }
         policy.answers = paidAnswers?.answers
         state.withLock { $0.closing.append(("a model", policy.close)) }
         return policy

@@ -18,28 +18,30 @@ struct BudgetedPolicy: ForwardingPolicy, ConstrainedPolicy {
         @Sendable func sample() async throws -> [[Completion]] {
             try await Decoding.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: wrapped)
         }
-        if paysItself { return try await inTime(sample) }
+        if paysItself { return try await meter.inTime(sample) }
         let (calls, read) = (requests.reduce(0) { $0 + $1.count }, requests.reduce(0) { $0 + $1.prompt.count })
         return try await meter.paying(atMost: Spending(calls: calls, tokens: read + calls * options.maximumTokens)) {
-            let groups = try await inTime(sample)
+            let groups = try await meter.inTime(sample)
             return (groups, Spending(calls: calls, tokens: groups.joined().reduce(read) { $0 + $1.tokens.count }))
         }
     }
 
     func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] { try await wrapped.logprobs(of: sequences) }
+}
 
+extension SpendingMeter {
     /// Gives work up shortly after the ceiling of time, so that calls which began before it usually finish.
-    private func inTime(_ work: @escaping @Sendable () async throws -> [[Completion]]) async throws -> [[Completion]] {
-        let seconds = max(0, meter.ceiling.seconds - meter.spent.seconds) + 0.01 * meter.limit.seconds
-        return try await withThrowingTaskGroup(of: [[Completion]]?.self) { group in
+    func inTime<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
+        let seconds = max(0, ceiling.seconds - spent.seconds) + 0.01 * limit.seconds
+        return try await withThrowingTaskGroup(of: Result?.self) { group in
             group.addTask { try await work() }
             group.addTask {
                 try await Task.sleep(for: .seconds(seconds))
                 return nil
             }
             defer { group.cancelAll() }
-            guard case let completions?? = try await group.next() else { throw BudgetSpent(.time) }
-            return completions
+            guard case let result?? = try await group.next() else { throw BudgetSpent(.time) }
+            return result
         }
     }
 }

@@ -12,6 +12,19 @@ extension RunStore {
         guard manifest.hasNotes else { throw BadInput("run \(manifest.runID) trained weights, and has no notes") }
         return try Notebook(try incumbent(of: manifest.runID))
     }
+
+    /// The run that found the notes of a run, whose evidence is the one that describes them; the run itself if it has weights.
+    ///
+    /// The last stage of an improvement usually changes nothing, and is measured on a few rows only.
+    package func origin(of run: RunOverview) throws -> RunOverview {
+        guard run.manifest.hasNotes, let parent = try runs().first(where: { $0.id == run.manifest.parentRun }),
+            parent.weightsHash == run.weightsHash
+        else { return run }
+        return try origin(of: parent)
+    }
+
+    /// The run of an id or a prefix of one; `last` stands for the origin of the newest run.
+    package func result(named name: String) throws -> RunOverview { name == "last" ? try origin(of: try run(name)) : try run(name) }
 }
 
 extension Notebook {
@@ -33,7 +46,7 @@ extension Notebook {
             family: family, levels: settings.levels, settings: settings.evaluation, meter: PhaseMeter(clock: World.system.clock))
         let evaluated = try evaluator.problems(.heldOut) + (settings.evaluation.sealedProblems > 0 ? try evaluator.problems(.sealed) : [])
         let known = NoteGuard(evaluated, of: family, levels: settings.levels)
-        let leaks = notes.filter { $0.kind != .system && known.problem(in: $0) != nil }
+        let leaks = notes.filter { known.problem(in: $0) != nil }
         guard let first = leaks.first else { return }
         throw BadInput(
             "\(file): the \(first.kind.rawValue) '\((first.topic.isEmpty ? first.text : first.topic).collapsingSpace.shown)' and "

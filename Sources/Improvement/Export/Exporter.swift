@@ -34,7 +34,7 @@ struct Exporter {
         adapter = try request.adapter.map { try StagedOutput(try OutputPath.newFolder($0, for: "--adapter")) }
         notes = try request.notes.map { try StagedOutput(try OutputPath.newFile($0, for: "--notes")) }
         tensorBoard = try request.tensorBoard.map { try TensorBoardFolder($0, clock: environment.world.clock) }
-        let run = try store.run(try Self.runName(for: request.run, in: store))
+        let run = try store.result(named: try Self.runName(for: request.run, in: store))
         (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
         improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
     }

@@ -32,15 +32,19 @@ final class NoteImprover {
         var (request, watch) = (request, Stopwatch(clock: host.environment.world.clock))
         let environment = host.environment, isAtEndpoint = request.isAtEndpoint
         var prepared = try await PreparedJob(request, host: host)
-        let notebook = try request.notes.map(Notebook.init(file:)) ?? Notebook()
+        var notebook = try request.notes.map(Notebook.init(file:)) ?? Notebook()
         environment.notify(prepared.job.summary())
+        if let system = notebook.notes(of: .system).first?.text, system != prepared.instruction {
+            if request.instruction == nil { prepared.instruction = system } else { notebook.keep(Note(.system, prepared.instruction)) }
+            environment.notify("note: the system message is that of " + (request.instruction == nil ? "the notes" : "--instruction, not of the notes"))
+        }
         try prepared.checkTakesNotes(notebook, file: request.notes, host: host)
         let name = try await request.fetchModels(environment: environment, pausing: &watch)
         if isAtEndpoint && request.calls == nil && request.tokens == nil { request.calls = ImprovementRequest.defaultCalls }
         meter = Self.meter(for: request, watch: watch, host: host)
         // A call of the shortest prompt, before the real cost is known.
         let least = Spending(calls: 1, tokens: TokenEstimate.of(prepared.instruction) + 8)
-        try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 20 * least), model: name)
+        try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 30 * least), model: name)
         environment.notify(
             "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded."
         )
@@ -64,7 +68,7 @@ final class NoteImprover {
             throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens")
         }
         let planner = NotePlanner(prepared.job, limit: request.budget, call: trial.cost)
-        try request.checkBudget(least: planner.least(after: meter.spent), model: name)
+        try request.checkBudget(least: planner.least(after: meter.spent + (request.budget - Self.usable(of: request))), model: name)
 
         self.model = model
         open = try OpenImprovement(
@@ -101,16 +105,19 @@ final class NoteImprover {
 
     private static func meter(for request: ImprovementRequest, watch: Stopwatch, host: ProgramHost) -> SpendingMeter {
         let meter = SpendingMeter(limit: request.budget) { watch.seconds }
+        meter.ceiling.seconds = usable(of: request).seconds
         host.spending = meter
         return meter
     }
 
-    /// The budget without the time that is kept for giving up open calls, and for the report.
-    private var usable: Spending {
-        var usable = meter.limit
-        usable.seconds = open.record.request.means == .notes ? 0.97 * usable.seconds - 1 : Self.shareBeforeTraining * usable.seconds
+    /// The budget without the time for giving up open calls and for the report, and without the calls that probe an endpoint again.
+    private static func usable(of request: ImprovementRequest) -> Spending {
+        var usable = request.budget - (request.isAtEndpoint ? Spending(calls: 10, tokens: 1_000) : Spending())
+        usable.seconds = request.means == .notes ? max(0, 0.97 * usable.seconds - 1) : shareBeforeTraining * usable.seconds
         return usable
     }
+
+    private var usable: Spending { Self.usable(of: open.record.request) }
 
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
@@ -124,7 +131,8 @@ final class NoteImprover {
         let notes = try open.store.notebook(of: runID)
         model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
         let test = PairedTest(
-            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(try Notebook(model.base)), meter: meter)
+            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(try Notebook(model.base)), meter: meter,
+ call: open.record.callCost ?? Spending())
         guard let measured = try await test.run(known: evaluations) else { throw exhausted(before: "the test") }
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
@@ -196,7 +204,7 @@ final class NoteImprover {
     private func run(_ plan: StagePlan) async throws {
         guard let ceilings = plan.ceilings else { preconditionFailure("a stage of notes has ceilings") }
         let (began, clock, figures) = (open.watch.seconds, environment.world.clock, try open.figures())
-        let room = (ceilings.gate - meter.spent).inWords(within: meter.limit)
+        let room = (ceilings.gate - meter.spent).inWords(within: meter.limit, isBrief: true)
         environment.notify("Stage \(open.record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(room)")
         try model.policy.restore(model.base)
         let setup = try await RunSetup(
@@ -212,14 +220,21 @@ final class NoteImprover {
         (loop.timeBudget, loop.evaluations) = (budget, evaluations)
         let summary = try await loop.run(setup.manifest)
         try open.add(plan, run: setup.manifest.runID, summary: summary, request: request(for: plan, counts: budget.counts), began: began)
+        let metrics = try open.store.generations(of: setup.manifest.runID).first?.metrics ?? [:]
+        if metrics["notes/proposed"] == 0 {
+            let note = "none of the writer's replies was usable: they were empty, cut off, too long, or copied a row; name a stronger --teacher"
+            open.record.notes.append(note)
+            environment.notify("note: " + note)
+        }
     }
 }
 
 extension NotePlanner {
     /// The planner for a job; `isAlone` is false if training follows.
     init(_ job: Job, limit: Spending, call: Spending, settings: PromptNotes.Settings = PromptNotes.Settings(), isAlone: Bool = true) {
+        let rows = job.answered(.train).prefix(200), tokens = rows.reduce(0) { $0 + Note(.example, $1.shownAnswer, topic: $1.prompt).tokens }
         self.init(
-            limit: limit, call: call, heldOut: job.answered(.heldOut).count, testRows: isAlone ? job.answered(.sealed).count : 0,
+            limit: limit, call: call, exampleTokens: max(1, tokens / max(1, rows.count)), mostRetrieved: settings.retrieved, heldOut: job.answered(.heldOut).count, testRows: isAlone ? job.answered(.sealed).count : 0,
             triesExamples: settings.examples > 0 && job.header.harness == nil && job.header.kind != .toolCalls, writes: settings.rounds > 0,
             retrieves: isAlone, noteTokens: settings.tokens)
     }

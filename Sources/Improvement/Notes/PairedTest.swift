@@ -9,6 +9,8 @@ struct PairedTest {
     let improved: NotedPolicy
     let base: NotedPolicy
     let meter: SpendingMeter
+    /// The cost of one call without notes.
+    let call: Spending
 
     /// The held-out rows on which the confidence of a local model is calibrated, if the budget allows.
     private static let calibrationRows = 100
@@ -50,12 +52,14 @@ struct PairedTest {
         let (start, progress) = (meter.spent, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
         defer { progress.end() }
         var (results, done, size) = ([Result](), 0, 8)
-        while size > 0 && done < problems.count {
+        while done < problems.count {
             let block = Array(problems[done...].prefix(size))
             do { results.append(try await work(block)) } catch is BudgetSpent { break }
             done += block.count
             progress.reach(done)
-            size = Int(min(32, 0.9 * Double(done) * (meter.ceiling - meter.spent).multiple(of: meter.spent - start)))
+            // Answers that were kept from before a kill cost nothing, and must not make a block too large to finish.
+            let row = (1 / Double(done) * (meter.spent - start)).combined(with: 2 * call, by: max)
+            size = max(4, Int(min(32, 0.5 * (meter.ceiling - meter.spent).multiple(of: row))))
         }
         return results
     }

@@ -29,12 +29,17 @@ struct NoteRounds: LearningRounds {
     private let plan: LearningPlan
     private let runs: RunStore
     private let environment: RunEnvironment
-    /// The time at which the last finished round of each audience began.
+    /// The time at which the last finished round of each audience began; `lost` if its written notes were removed since.
     private var learned: [String: Double]
     /// The same for the rounds that have failed since the server started.
     private var failed: [String: Double] = [:]
     /// The time of an audience's newest lesson and the number of its lessons when they were too few for a test, with that status.
     private var tooFewAt: [String: (state: [Double], status: String)] = [:]
+
+    /// The number of lessons and the sum of their times when the served examples were last compared with them.
+    private var checkedAt: [Double] = []
+
+    private static let lost = -1.0
 
     private var files: LessonFiles { LessonFiles(folder: runs.folder) }
     private var hasTask: Bool { plan.request.task.name != nil }
@@ -49,13 +54,22 @@ struct NoteRounds: LearningRounds {
         let times = Dictionary(grouping: try store.lessonTimes(last: plan.window)) {
             (hasTask ? nil : $0.application) ?? NoteVersions.everybody
         }
+        if case let state = times.keys.sorted().flatMap({ [Double(times[$0, default: []].count), times[$0, default: []].reduce(0) { $0 + $1.since }] }),
+            state != checkedAt
+        {
+            if case let count = try versions.dropWithdrawn(in: store), count > 0 {
+                environment.notify("\(counted(count, "example")) left the notes, because the lesson was withdrawn or changed")
+            }
+            checkedAt = state
+        }
         let waiting = times.map { audience, lessons in
             let last = max(learned[audience] ?? 0, failed[audience] ?? 0)
             return (
                 audience: audience, new: lessons.count { $0.since > last }, state: [lessons.map(\.since).max() ?? 0, Double(lessons.count)]
             )
         }.sorted { ($1.new, $0.audience) < ($0.new, $1.audience) }
-        for (audience, new, state) in waiting where new >= plan.lessons && tooFewAt[audience]?.state != state {
+        for (audience, new, state) in waiting where tooFewAt[audience]?.state != state {
+            guard new >= plan.lessons || learned[audience] == Self.lost && failed[audience] == nil else { continue }
             let start = try versions.section(of: audience, in: store)
             let (lessons, sources) = hasTask ? ([], []) : try lessons(of: audience, in: store)
             let (testable, heldOut) = try Self.testable(lessons, with: try start.notebook), needed = try plan.fewestHeldOut(in: store)
@@ -123,8 +137,8 @@ struct NoteRounds: LearningRounds {
 
     mutating func dropForgotten(in store: UseStore) throws {
         for audience in try versions.dropForgotten(in: store) {
-            // The remaining lessons count as new, so that a round writes notes without the forgotten ones.
-            try note(audience, learnedAt: nil)
+            // A round begins at once, and writes notes without the forgotten lessons.
+            try note(audience, learnedAt: Self.lost)
             environment.notify("written notes were removed, because they may hold a lesson that was withdrawn")
         }
     }
@@ -157,7 +171,7 @@ struct NoteRounds: LearningRounds {
         return ([], 0)
     }
 
-    private mutating func note(_ audience: String, learnedAt time: Double?) throws {
+    private mutating func note(_ audience: String, learnedAt time: Double) throws {
         learned[audience] = time
         try Self.times(in: runs).write(learned)
     }

@@ -111,6 +111,24 @@ struct NoteVersions: Sendable {
         return weakened
     }
 
+    /// Removes the served examples whose lessons users have withdrawn or changed, and returns their number.
+    func dropWithdrawn(in store: UseStore) throws -> Int {
+        let current = try current(in: store).weights
+        var (version, count) = (try version(current), 0)
+        for (audience, section) in version.sections {
+            guard let rest = try remainder(of: section, in: store)?.0.notebook else { continue }
+            var notebook = try section.notebook
+            let (kept, before) = (Set(rest.notes), notebook.notes.count)
+            notebook.removeAll { $0.kind == .example && !kept.contains($0) }
+            version.sections[audience]?.text = notebook.text
+            count += before - notebook.notes.count
+        }
+        guard count > 0 else { return 0 }
+        try write(version, as: current)
+        try serve(current)
+        return count
+    }
+
     /// The owner's notes with the examples of a section that are still lessons; nil if all of its lessons are.
     private func remainder(of section: Section, in store: UseStore) throws -> (Section, lostWritten: Bool)? {
         let lessons = try store.topicLessons(of: Set(section.sources.map(\.topic))), contents = Set(lessons.map(\.source.content))

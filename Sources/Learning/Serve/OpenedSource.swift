@@ -39,7 +39,10 @@ struct OpenedSource {
         let edited = try request.notes.map(Notebook.init(file:))
         let opener = Opener(request: request, environment: environment, shelf: try environment.shelf(), storeOption: storeOption)
         self = try await opener.source(store: openStore)
-        notebook = edited ?? notebook
+        if var edited {
+            if edited.notes(of: .system).isEmpty, let system = notebook?.notes(of: .system).first { edited.keep(system) }
+            notebook = edited
+        }
         guard case .local(let model) = backend else { return }
         _ = try RemoteSettings.resolved(request.backendSettings, for: [])
         if environment.keyFile != nil && request.embeddings == nil {
@@ -101,7 +104,7 @@ struct OpenedSource {
         }
 
         private func incumbent(of name: String, in store: RunStore) async throws -> OpenedSource {
-            let run = try name == "last" ? lastRun(in: store) : store.run(name)
+            let run = try name == "last" ? store.origin(of: lastRun(in: store)) : store.run(name)
             if request.uses8BitWeights && request.learning != nil {
                 throw BadInput("--weights 8bit: --learn trains and tests run \(run.id) with its exact weights; leave one of them out")
             }

@@ -190,7 +190,7 @@ actor Learner {
     private func start(_ round: LearningRound, after interrupted: RunOverview?) throws {
         training = try rounds.start(round, after: interrupted, in: journal.store)
         report("learns from \(counted(round.lessons, "lesson"))")
-        environment.notify("training on \(counted(round.lessons, "lesson"))")
+        environment.notify("\(rounds.subject == "notes" ? "writing notes from" : "training on") \(counted(round.lessons, "lesson"))")
     }
 
     /// Ends the round of a finished run, and serves the run's result if it was promoted.

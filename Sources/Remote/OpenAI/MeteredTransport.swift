@@ -10,8 +10,16 @@ final class MeteredTransport: Transport {
     private let meter: SpendingMeter
     /// The most tokens that the server is expected to add to a prompt, such as a system message of its own; it grows if it adds more.
     private let added = Mutex(128)
+    /// The seconds of the slowest answer so far.
+    private let slowest = Mutex(0.0)
 
-    init(_ transport: any Transport, meter: SpendingMeter) { (self.transport, self.meter) = (transport, meter) }
+    /// Reports, once, that the endpoint does not count tokens.
+    private let tellOfNoUsage: Mutex<(@Sendable () -> Void)?>
+
+    init(_ transport: any Transport, meter: SpendingMeter, tellOfNoUsage: @escaping @Sendable () -> Void) {
+        (self.transport, self.meter) = (transport, meter)
+        self.tellOfNoUsage = Mutex(tellOfNoUsage)
+    }
 
     private struct Request: Decodable {
         let maxTokens: Int?
@@ -36,7 +44,11 @@ final class MeteredTransport: Transport {
         let written = (request.maxTokens ?? request.maxCompletionTokens ?? 0) * (request.n ?? 1)
         let most = Spending(calls: 1, tokens: body.count + added.withLock { $0 } + written)
         let result = try await meter.paying(atMost: most) {
-            let result = try await transport.attempt(path, body: body, head: head, within: limit)
+            // A request that stalls is given up while there is time to repeat it.
+            let (began, known) = (meter.spent.seconds, slowest.withLock { $0 })
+            let patience = known > 0 ? min(limit, .seconds(max(1, 10 * known, (meter.ceiling.seconds - began) / 3))) : limit
+            let result = try await transport.attempt(path, body: body, head: head, within: patience)
+            if case .reply = result { slowest.withLock { $0 = max($0, meter.spent.seconds - began) } }
             return (result, cost(of: result, sent: body.count, written: written) ?? most)
         }
         switch result {
@@ -58,6 +70,7 @@ final class MeteredTransport: Transport {
         case .reply(let reply):
             // The connection reports a body that cannot be read.
             guard let usage = (try? Self.decoded(Answer.self, from: reply.body))?.usage, let prompt = usage.promptTokens else {
+                tellOfNoUsage.withLock { $0.take() }?()
                 return Spending(calls: 1, tokens: bytes + min(written, reply.body.count))
             }
             let counts = [prompt, usage.completionTokens ?? written, usage.totalTokens ?? 0].map { min(max(0, $0), Spending.unlimited) }

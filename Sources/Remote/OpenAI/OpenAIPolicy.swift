@@ -106,7 +106,11 @@ extension OpenAIPolicy {
         guard key == nil || !address.isCleartext else { throw OpenAIError.keyInClear(url: address.url) }
         var transport: any Transport = HTTPTransport(toEndpoint: address.url, key: key)
         if let key { transport = KeyHidingTransport(transport: transport, key: key) }
-        if let spending { transport = MeteredTransport(transport, meter: spending) }
+        if let spending {
+            transport = MeteredTransport(transport, meter: spending) {
+                pacing.tell("note: \(address.url) reports no usage, so each byte counts as a token, which overstates the cost several times")
+            }
+        }
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)
     }
 

@@ -75,9 +75,12 @@ extension Spending {
     package var inWords: String { inWords(within: self) }
 
     /// The amount in words, without the parts that a budget does not limit.
-    package func inWords(within budget: Spending) -> String {
+    ///
+    /// - Parameter isBrief: Whether to leave out a time of a day or more beside other limits.
+    package func inWords(within budget: Spending, isBrief: Bool = false) -> String {
+        let hasTime = !isBrief || budget.seconds < 86_400 || min(budget.calls, budget.tokens) >= Self.unlimited
         let parts = [
-            Figures.seconds(seconds), Self.limit(budget.calls).map { _ in counted(calls, "call") },
+            hasTime ? Figures.seconds(seconds) : nil, Self.limit(budget.calls).map { _ in counted(calls, "call") },
             Self.limit(budget.tokens).map { _ in counted(tokens, "token") },
         ].compactMap(\.self)
         return parts.count == 1 ? parts[0] : parts.dropLast().joined(separator: ", ") + " and " + parts[parts.count - 1]

@@ -55,7 +55,7 @@ extension ImprovementResult {
         let more = budget == nil ? "more --time" : "a larger budget",
             larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
         let advice = [["next", "give it \(more) or more rows, \(help), or \(larger)"]]
-        let noted = [budget.map { ["spent", $0.sentence] }, isChanged ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil]
+        let noted = [budget.map { ["spent", $0.sentence] }, stages.contains { $0.isPromoted && $0.hasFinalist != nil } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil]
         let facts = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         let blocks = [
             headline,

@@ -50,6 +50,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public let command: String
         /// For a stage of notes, whether a candidate won the race on training rows and met the gate; nil for a stage of training.
         public package(set) var hasFinalist: Bool?
+        /// For a stage of notes, whether the budget ended its search.
+        public package(set) var isCut: Bool?
 
         /// The gate's decision in a word or two.
         var decision: String { isPromoted ? "kept" : hasFinalist == false ? "no finalist" : "refused" }
@@ -244,7 +246,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
             let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
             if baseline.accuracy.value == after.accuracy.value { return "The \(baseline.name) does as well as the model: \(figures)." }
             guard (baseline.difference?.high ?? 0) < 0 else { return "The \(baseline.name) is ahead, but within the noise: \(figures)." }
-            return "The \(baseline.name) wins: \(figures). Use that, or give the model more time or take a larger one."
+            let remedy = budget == nil ? "give the model more time or take a larger one" : "take a larger model or --teacher"
+            return "The \(baseline.name) wins: \(figures). Use that, or \(remedy)."
         }
     }
 }

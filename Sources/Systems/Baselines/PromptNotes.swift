@@ -148,8 +148,9 @@ public struct PromptNotes: NoteRecipe {
         var answers = Set<String>()
         let varied = examples.reversed().filter { answers.insert($0.text).inserted } + examples
         guard settings.retrieved == 0 else {
+            let shots = min(Self.shots, settings.retrieved)
             return [
-                notebook(examples, retrieved: settings.retrieved), notebook(Array(varied.prefix(Self.shots)), retrieved: Self.shots),
+                notebook(examples, retrieved: settings.retrieved), notebook(Array(varied.prefix(shots)), retrieved: shots),
                 notebook(examples, retrieved: max(1, settings.retrieved / 3)),
             ]
         }

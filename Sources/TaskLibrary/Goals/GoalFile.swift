@@ -82,7 +82,7 @@ package struct GoalFile: Sendable {
     package var note: String? {
         let named = isKeyedByPrompt ? prompts : sentences, repeated = named.count - Set(named).count
         guard repeated > 0 else { return nil }
-        let finding = "\(counted(repeated, "row")) of \(file.name) repeat an earlier prompt"
+        let finding = "\(counted(repeated, "row")) of \(file.name) repeat\(repeated == 1 ? "s" : "") an earlier prompt"
         return isKeyedByPrompt
             ? "\(finding) and are left out; if they are different goals, name a field that tells them apart with --prompt-field"
             : "\(finding); each row is a goal of its own, so a prompt may occur in training and in the test"

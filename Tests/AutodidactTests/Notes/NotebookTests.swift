@@ -7,7 +7,7 @@ import Testing
 struct NotebookTests {
     private static let awkward = [
         Note(.system, "Be brief."), Note(.instruction, "## Not a heading\n> not a topic\n\\## nor this\n\n    indented"),
-        Note(.example, "x = 1  # one\r\nprint(x)", topic: "15+2\n"), Note(.rule, "Use metres.", topic: "> lengths\n\nand heights"),
+        Note(.example, "# Example\r\nprint(x)", topic: "15+2\n"), Note(.rule, "Use metres.", topic: "> lengths\n\nand heights"),
         Note(.example, "\u{301}是", topic: "\u{301}几点关门？"), Note(.plan, "1. Read.\n2. Answer."), Note(.skill, "left\nleft", topic: "turn"),
     ]
 
@@ -26,7 +26,7 @@ struct NotebookTests {
 
     @Test("a person's spelling is understood")
     func spelling() throws {
-        let read = try Notebook(text: "Tokens : 50\n\n## RULES:\n\nBe kind.  \n\n## example\n>hello\nhi\n", file: "notes.md")
+        let read = try Notebook(text: "Tokens : 50\n\n## RULES:\n\nBe kind.  \n\n ###example\n>hello\nhi\n", file: "notes.md")
         #expect(read.tokenLimit == 50 && read.notes == [Note(.rule, "Be kind.  "), Note(.example, "hi", topic: "hello")])
     }
 
