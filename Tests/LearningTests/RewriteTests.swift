@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import HTTPTypes
 import RunStore
 import TestSupport
 import Testing
