@@ -42,8 +42,7 @@ final class NoteImprover {
         let least = Spending(calls: 1, tokens: TokenEstimate.of(prepared.instruction) + 8)
         try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 20 * least), model: name)
         environment.notify(
-            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded."
-        )
+            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded.")
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
         var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
@@ -60,9 +59,7 @@ final class NoteImprover {
             opened = try opened.with(maximumTokens: limit)
             trial = try await model.trial(on: opened.family, meter: meter)
         }
-        if trial.isCutOff {
-            throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens")
-        }
+        if trial.isCutOff { throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens") }
         let planner = NotePlanner(prepared.job, limit: request.budget, call: trial.cost)
         try request.checkBudget(least: planner.least(after: meter.spent), model: name)
 
@@ -85,8 +82,7 @@ final class NoteImprover {
         meter = Self.meter(for: record.request, watch: open.watch, host: host)
         try meter.resume(from: folder.spendingFile)
         if record.request.means == .notes && record.callCost != nil {
-            host.environment.notify(
-                "Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
+            host.environment.notify("Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
         }
         let notebook = record.request.notes == nil ? Notebook() : try Notebook(file: folder.firstNotesFile.path)
         var model = try await NoteModel(
@@ -200,8 +196,7 @@ final class NoteImprover {
         environment.notify("Stage \(open.record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(room)")
         try model.policy.restore(model.base)
         let setup = try await RunSetup(
-            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task,
-            teacher: model.teacher
+            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task, teacher: model.teacher
         ) { open.store }
         let budget = TimeBudget(
             training: .infinity, evaluation: .infinity, clock: clock,

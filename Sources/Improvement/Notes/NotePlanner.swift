@@ -50,17 +50,14 @@ struct NotePlanner: Sendable {
         }
         let isExamples = stages.isEmpty && triesExamples
         guard isExamples || writes else { return end("all stages have run") }
-        if let last = stages.last, last.source == Self.written, !last.isPromoted {
-            return end("it stopped because no further notes helped")
-        }
+        if let last = stages.last, last.source == Self.written, !last.isPromoted { return end("it stopped because no further notes helped") }
         let left = limit - test - spent, mean = 1 / Double(max(1, spent.calls)) * spent
         let calls = left.multiple(of: Spending(seconds: mean.seconds, calls: 1, tokens: mean.tokens))
         let least = (Self.fewestCalls.race + Self.fewestCalls.gate) * Double(call.calls)
         guard stages.isEmpty || calls >= least else { return end("too little of the budget was left for another stage") }
 
         // The gate of examples usually stops early, because their gain is large or absent; all that it leaves goes to later stages.
-        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.35 * left, by: min).combined(
-            with: 1.25 * Self.fewestCalls.gate * call, by: max)
+        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.35 * left, by: min).combined(with: 1.25 * Self.fewestCalls.gate * call, by: max)
         let search = isExamples && writes ? (0.4 * left).combined(with: Self.fewestCalls.race * call, by: max) : left - gate
         let responses = calls / Double(call.calls) * (isExamples ? 0.1 : 0.3)
         var settings = [

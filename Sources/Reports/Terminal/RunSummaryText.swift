@@ -138,9 +138,7 @@ private func nextSteps(
     }
     let export =
         "autodidact export \(run)\(places.models) "
-        + (manifest.hasNotes
-            ? "--notes FILE"
-            : manifest.adapter == nil && !manifest.isTrainedElsewhere ? "--model DIR" : "--adapter DIR, or --model DIR with it merged")
+        + (manifest.hasNotes ? "--notes FILE" : manifest.adapter == nil && !manifest.isTrainedElsewhere ? "--model DIR" : "--adapter DIR, or --model DIR with it merged")
     return [report, ("next", export)]
 }
 
