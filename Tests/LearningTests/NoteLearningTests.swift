@@ -105,6 +105,24 @@ struct NoteLearningTests {
         }
     }
 
+    @Test("forgetting an example leaves the entries that only have its label")
+    func forgetsOneOfLabel() async throws {
+        try await Upstream.serving { upstream, model in
+            try await upstream.serve(model, { $0.learning = Self.learning(["recipe.rounds=0"]) }) { server in
+                for number in 1...6 { try await server.correct("crate \(number)", to: "heavy", system: Self.shop, user: "user\(number)") }
+                try await Self.teach(server)
+                _ = try await server.report { !$0.decisions.isEmpty }
+                let notes = try Notebook(text: try await Self.notes(server, of: Self.shop), file: "").notes
+                let example = try #require(notes.first { $0.text == "heavy" })
+                upstream.reply(Upstream.completion(#""content": "heavy""#))
+                try await server.correct(example.topic + " again", to: "heavy", system: Self.shop, user: "user9")
+                _ = try await server.send("DELETE /v1/memory/\(example.topic.suffix(1))", "")
+                let left = String(decoding: try await server.send("GET /v1/memory?text=crate", ""), as: UTF8.self)
+                #expect(left.contains("\"\(example.topic) again\"") && !left.contains("\"\(example.topic)\""))
+            }
+        }
+    }
+
     @Test("forgetting an entry removes the notes that were written from it")
     func forgetsWritten() async throws {
         try await Upstream.serving { upstream, model in

@@ -25,7 +25,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
         self.name = name
         self.family = family
         self.preferences = preferences
-        self.policy = recipe is any NoteRecipe ? { @Sendable in NotedPolicy(policy()) } : policy
+        self.policy = recipe is any NoteRecipe && !(policy() is NotedPolicy) ? { @Sendable in NotedPolicy(policy()) } : policy
     }
 
     /// One generation; a recipe that asks a teacher gets an untrained policy as one.
