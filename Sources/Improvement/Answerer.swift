@@ -65,7 +65,8 @@ struct Answerer {
         // A model that learned preferences writes freely.
         decoding = Decoding(space == .ranking ? .open : space)
         if calibration == nil {
-            let reason = isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : "this run's task has no right answers to calibrate it on"
+            let reason =
+                isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : "this run's task has no right answers to calibrate it on"
             notify("note: confidence stays empty, because \(reason)")
         }
     }
@@ -90,14 +91,18 @@ struct Answerer {
             var means = solver.plan.means(policy, options: options, key: key) { family.answer(in: $0, to: $1) }
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
-                solution.completion.missing != nil ? nil : (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
+                solution.completion.missing != nil
+                    ? nil : (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
             }
         } else {
             let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }
             answers = zip(questions, try await decoding.completions(of: requests, asking: [], options: options, by: policy)).map {
-                $1[0].missing != nil ? nil : (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
+                $1[0].missing != nil
+                    ? nil : (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
             }
         }
-        return prompts.map { prompt in prompt.flatMap { places[$0] }.flatMap { answers[$0] }.map { ($0.text.withoutOuterSpace, $0.confidence) } }
+        return prompts.map { prompt in
+            prompt.flatMap { places[$0] }.flatMap { answers[$0] }.map { ($0.text.withoutOuterSpace, $0.confidence) }
+        }
     }
 }

@@ -100,7 +100,8 @@ struct FinalTest {
         var before = after
         if base.weightsHash != weights.weightsHash || plainBase != nil {
             try await policy.restore(base)
-            before = try await episodes(on: after.map(\.problem), by: plainBase, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
+            before = try await episodes(
+                on: after.map(\.problem), by: plainBase, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
         }
         try family.verifier.confirm()
         return Measurement(
@@ -116,7 +117,8 @@ struct FinalTest {
 
     /// Answers problems in their order, in blocks that are expected to end before the deadline.
     private func episodes(
-        on problems: [Problem], by other: (any Policy)? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch, atLeast fewest: Int
+        on problems: [Problem], by other: (any Policy)? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch,
+        atLeast fewest: Int
     ) async throws -> [Episode] {
         let (began, work) = (watch.seconds, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
         defer { work.end() }

@@ -109,7 +109,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
                 throw BadInput("improvement \(record.id) \(reason); leave --time, --calls and --tokens out")
             }
             let old = record.request
-            (record.request.seconds, record.request.calls, record.request.tokens) = (seconds ?? old.seconds, calls ?? old.calls, tokens ?? old.tokens)
+            (record.request.seconds, record.request.calls, record.request.tokens) = (
+                seconds ?? old.seconds, calls ?? old.calls, tokens ?? old.tokens
+            )
             try record.request.validate()
             // Stages cannot follow a test that has begun.
             (record.testCeiling, record.ending) = (nil, record.testCeiling == nil ? nil : record.ending)
@@ -162,7 +164,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// The user's settings by their keys.
     var overrides: [String: String] {
-        let pairs = settings.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace } }
+        let pairs = settings.map {
+            $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
+        }
         return Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
     }
 
@@ -171,7 +175,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         try Self.check(seconds: seconds)
         try harness?.validate()
         let counts = 1...1_000_000_000_000
-        try checkRanges([("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts)])
+        try checkRanges([
+            ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts),
+        ])
         if isAtEndpoint && means != .notes {
             throw BadInput("--by \(means.rawValue): a model at an endpoint cannot be trained; leave --by out to improve its prompt")
         }

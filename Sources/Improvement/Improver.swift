@@ -95,7 +95,8 @@ final class Improver {
                 continue
             }
             if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
-            switch planner.next(after: stages.map(\.summary), left: record.request.seconds - open.watch.seconds, gateSpent: evaluationSeconds)
+            switch planner.next(
+                after: stages.map(\.summary), left: record.request.seconds - open.watch.seconds, gateSpent: evaluationSeconds)
             {
             case .success(let plan):
                 open.record.pending = ImprovementRecord.Pending(plan: plan)
@@ -159,7 +160,8 @@ final class Improver {
         }
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let seconds = max(0, min(limit - open.watch.seconds, 0.19 * limit - evaluationSeconds))
-        let measured = try await test.run(of: try open.store.incumbent(of: runID), base: model.base, known: evaluations.cache, seconds: seconds)
+        let measured = try await test.run(
+            of: try open.store.incumbent(of: runID), base: model.base, known: evaluations.cache, seconds: seconds)
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)

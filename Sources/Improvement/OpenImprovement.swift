@@ -108,7 +108,9 @@ final class OpenImprovement {
     func add(
         _ plan: StagePlan, run runID: String, summary: RunSummary, request: RunRequest, began: Double, secondsPerSequence: Double = 0
     ) throws {
-        guard let generation = try store.generations(of: runID).first else { preconditionFailure("run \(runID) ended without a generation") }
+        guard let generation = try store.generations(of: runID).first else {
+            preconditionFailure("run \(runID) ended without a generation")
+        }
         var printed = request
         // Run ids differ when the commands are repeated, and each stage follows the one before it.
         if printed.parentRun != nil { printed.parentRun = "last" }

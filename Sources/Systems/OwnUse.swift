@@ -135,7 +135,9 @@ extension SystemEntry {
         if [SPEAR.card.slug, ReMix.card.slug, AgentGym.card.slug].contains(R.card.slug) {
             commands += use(inHarness: R.card.slug, needs: needs).commands
         }
-        if R.self == DROC.self { commands.append(.init("serve --model DIR --learn --learn-by rules", "distil your users' corrections into rules")) }
+        if R.self == DROC.self {
+            commands.append(.init("serve --model DIR --learn --learn-by rules", "distil your users' corrections into rules"))
+        }
         if R.self == RewardRanker.self {
             commands.append(.init("eval \(own) --solver rerank --critic last", "pick the best of several answers by that run's ranker"))
         }

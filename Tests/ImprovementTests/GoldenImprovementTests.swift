@@ -22,7 +22,26 @@ struct GoldenImprovementTests {
         let folder = try ImprovementFolder(creating: try JSONDecoder().decode(ImprovementRecord.self, from: record).id, in: store)
         try record.write(to: folder.url.appendingPathComponent("record.json"))
         try FileManager.default.copyItem(at: fixtures.appendingPathComponent("task.job"), to: folder.jobFile)
+        if format == 4 { try FileManager.default.copyItem(at: fixtures.appendingPathComponent("spending.log"), to: folder.spendingFile) }
         return store
+    }
+
+    @Test("one by notes gives its result, or goes on within its budget", arguments: ["finished.json", "killed.json"])
+    func noted(record: String) async throws {
+        let result = try await ImprovementRequest.resume("last", in: try store(record: record, format: 4), environment: environment)
+        #expect(result.stages.first?.source == "verified examples" && result.budget?.callLimit == 400 && result.budget?.calls ?? .max <= 400)
+    }
+
+    @Test("a file of notes is read whole")
+    func notes() throws {
+        let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-4/notes.md")
+        let notebook = try Notebook(file: file.path)
+        #expect((notebook.tokenLimit, notebook.retrieved, notebook.leastLikeness) == (300, 2, 0.25))
+        #expect(
+            notebook.notes == [
+                Note(.system, "Answer with one of: product, sum."), Note(.rule, "A plus makes a sum.\n## Not a heading", topic: "7 + 1"),
+                Note(.example, "product", topic: "3 * 1\n"),
+            ])
     }
 
     @Test("a finished one gives its result", arguments: [1, 2, 3])

@@ -125,7 +125,8 @@ struct NoteImprovementTests {
             let task = Task { try await request(model, calls: 180).run(in: store) }
             work.withLock { $0 = task }
             await #expect(throws: CancellationError.self) { try await task.value }
-            #expect(try await ImprovementRequest.resume("last", in: store).after.n >= whole.after.n - 16)
+            let resumed = try await ImprovementRequest.resume("last", in: store)
+            #expect(resumed.after.n >= whole.after.n - 16)
         }
     }
 
@@ -144,7 +145,9 @@ struct NoteImprovementTests {
     @Test("a model that reasons gets room for it, also as the writer")
     func reasoning() async throws {
         let store = try scratch.store()
-        let result = try await DeskEndpoint(.init(readsExamples: false, reasoning: 700)).serving { try await request($0, calls: 400).run(in: store) }
+        let result = try await DeskEndpoint(.init(readsExamples: false, reasoning: 700)).serving {
+            try await request($0, calls: 400).run(in: store)
+        }
         #expect(result.after.accuracy.value == 1)
     }
 

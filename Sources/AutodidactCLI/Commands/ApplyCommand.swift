@@ -47,7 +47,8 @@ struct ApplyCommand: AsyncParsableCommand {
                 try await request.run(in: store, environment: environment)
             }
             let unanswered =
-                summary.unanswered > 0 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
+                summary.unanswered > 0
+                ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
             let way = summary.solver.map { " with solver \($0)" } ?? ""
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"

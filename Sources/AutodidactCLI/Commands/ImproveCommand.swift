@@ -89,16 +89,18 @@ struct ImproveCommand: AsyncParsableCommand {
         let (command, console, id) = (self, output.console, ImprovementName(resume))
         var environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
         (environment.tensorBoardFolder, environment.teacherKeyFile) = (tensorboard, noting.teacherKey.teacherKeyFile)
-        let options = CommandPlaces.option("--api-key-file", remote.keyFile)
- + CommandPlaces.option("--teacher-key-file", noting.teacherKey.teacherKeyFile) + store.repeated + models.repeated
+        let options =
+            CommandPlaces.option("--api-key-file", remote.keyFile)
+            + CommandPlaces.option("--teacher-key-file", noting.teacherKey.teacherKeyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
             console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? "stopped before any work")
         }
         do {
             let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
                 if let resume = command.resume {
-                    return try await ImprovementRequest.resume(resume, in: try command.store.openExisting(), environment: environment,
- seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
+                    return try await ImprovementRequest.resume(
+                        resume, in: try command.store.openExisting(), environment: environment,
+                        seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
                 }
                 return try await command.request.run(
                     environment: environment, began: { id.value = $0 }, store: { try command.store.open() })

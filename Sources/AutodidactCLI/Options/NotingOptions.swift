@@ -4,7 +4,8 @@ import Improvement
 /// The options of `improve` for notes in the prompt.
 struct NotingOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The part to improve: weights, notes, or notes,weights. (default: notes behind an API, else weights)", valueName: "part"),
+        help: ArgumentHelp(
+            "The part to improve: weights, notes, or notes,weights. (default: notes behind an API, else weights)", valueName: "part"),
         transform: Self.means)
     var by: ImprovementMeans?
 

@@ -106,7 +106,7 @@ package struct ModelShelf: Sendable {
         if name == "last" {
             return BadInput(
                 "there is no model '\(name)': write the last run's to a folder with 'autodidact export \(name) --model DIR', and name that"
- + "; for a run that wrote notes, name its model, and its export with --notes")
+                    + "; for a run that wrote notes, name its model, and its export with --notes")
         }
         let known = named.map(\.name), word = name.lowercased()
         // Users often remember only the middle of a hub model's name.

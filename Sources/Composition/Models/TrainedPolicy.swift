@@ -91,8 +91,11 @@ package struct TrainedPolicy: Sendable {
         host: ProgramHost
     ) async throws -> TrainedPolicy {
         if opened == nil && run.writesNotes {
-            if let system = notebook?.notes(of: .system).first, !run.settings.instruction.isEmpty, system != Note(.system, run.settings.instruction) {
-                throw BadInput("the notes have another system message than --instruction; leave the option out, or remove '## System' from them")
+            if let system = notebook?.notes(of: .system).first, !run.settings.instruction.isEmpty,
+                system != Note(.system, run.settings.instruction)
+            {
+                throw BadInput(
+                    "the notes have another system message than --instruction; leave the option out, or remove '## System' from them")
             }
             host.keepPaidAnswers()
             return try await TrainedPolicy(

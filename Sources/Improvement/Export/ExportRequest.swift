@@ -57,7 +57,8 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     /// Refuses a request that asks for nothing, or has options without effect.
     package func validate() throws(BadInput) {
         let paths = [
-            ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard), ("--notes", notes),
+            ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard),
+            ("--notes", notes),
         ]
         var options: [String: String] = [:]
         for case (let option, let path?) in paths {
@@ -72,7 +73,8 @@ public struct ExportRequest: Sendable, Hashable, Codable {
             throw BadInput("--role is for --model DIR and --adapter DIR\(gguf == nil ? "; give one of them" : ", not for --gguf")")
         }
         if options.isEmpty {
-            throw BadInput("nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --notes FILE, --episodes FILE or --tensorboard DIR")
+            throw BadInput(
+                "nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --notes FILE, --episodes FILE or --tensorboard DIR")
         }
         if let gguf, URL(fileURLWithPath: gguf).pathExtension.lowercased() != "gguf" {
             throw BadInput("--gguf: programs recognise the format by the name; '\(gguf)' must end in .gguf")

@@ -36,7 +36,8 @@ final class NoteImprover {
         environment.notify(prepared.job.summary())
         if let system = notebook.notes(of: .system).first?.text, system != prepared.instruction {
             if request.instruction == nil { prepared.instruction = system } else { notebook.keep(Note(.system, prepared.instruction)) }
-            environment.notify("note: the system message is that of " + (request.instruction == nil ? "the notes" : "--instruction, not of the notes"))
+            environment.notify(
+                "note: the system message is that of " + (request.instruction == nil ? "the notes" : "--instruction, not of the notes"))
         }
         try prepared.checkTakesNotes(notebook, file: request.notes, host: host)
         let name = try await request.fetchModels(environment: environment, pausing: &watch)
@@ -46,7 +47,8 @@ final class NoteImprover {
         let least = Spending(calls: 1, tokens: TokenEstimate.of(prepared.instruction) + 8)
         try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 30 * least), model: name)
         environment.notify(
-            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded.")
+            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded."
+        )
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
         var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
@@ -63,7 +65,9 @@ final class NoteImprover {
             opened = try opened.with(maximumTokens: limit)
             trial = try await model.trial(on: opened.family, meter: meter)
         }
-        if trial.isCutOff { throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens") }
+        if trial.isCutOff {
+            throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens")
+        }
         let planner = NotePlanner(prepared.job, limit: request.budget, call: trial.cost)
         try request.checkBudget(least: planner.least(after: meter.spent + (request.budget - Self.usable(of: request))), model: name)
 
@@ -86,7 +90,8 @@ final class NoteImprover {
         meter = Self.meter(for: record.request, watch: open.watch, host: host)
         try meter.resume(from: folder.spendingFile)
         if record.request.means == .notes && record.callCost != nil {
-            host.environment.notify("Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
+            host.environment.notify(
+                "Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
         }
         let notebook = record.request.notes == nil ? Notebook() : try Notebook(file: folder.firstNotesFile.path)
         var model = try await NoteModel(
@@ -128,7 +133,7 @@ final class NoteImprover {
         model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
         let test = PairedTest(
             family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(try Notebook(model.base)), meter: meter,
- call: open.record.callCost ?? Spending())
+            call: open.record.callCost ?? Spending())
         guard let measured = try await test.run(known: evaluations) else { throw exhausted(before: "the test") }
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
@@ -204,7 +209,8 @@ final class NoteImprover {
         environment.notify("Stage \(open.record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(room)")
         try model.policy.restore(model.base)
         let setup = try await RunSetup(
-            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task, teacher: model.teacher
+            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task,
+            teacher: model.teacher
         ) { open.store }
         let budget = TimeBudget(
             training: .infinity, evaluation: .infinity, clock: clock,
@@ -217,7 +223,8 @@ final class NoteImprover {
         try open.add(plan, run: setup.manifest.runID, summary: summary, request: request(for: plan, counts: budget.counts), began: began)
         let metrics = try open.store.generations(of: setup.manifest.runID).first?.metrics ?? [:]
         if metrics["notes/proposed"] == 0 {
-            let note = "none of the writer's replies was usable: they were empty, cut off, too long, or copied a row; name a stronger --teacher"
+            let note =
+                "none of the writer's replies was usable: they were empty, cut off, too long, or copied a row; name a stronger --teacher"
             open.record.notes.append(note)
             environment.notify("note: " + note)
         }
@@ -227,9 +234,11 @@ final class NoteImprover {
 extension NotePlanner {
     /// The planner for a job; `isAlone` is false if training follows.
     init(_ job: Job, limit: Spending, call: Spending, settings: PromptNotes.Settings = PromptNotes.Settings(), isAlone: Bool = true) {
-        let rows = job.answered(.train).prefix(200), tokens = rows.reduce(0) { $0 + Note(.example, $1.shownAnswer, topic: $1.prompt).tokens }
+        let rows = job.answered(.train).prefix(200),
+            tokens = rows.reduce(0) { $0 + Note(.example, $1.shownAnswer, topic: $1.prompt).tokens }
         self.init(
-            limit: limit, call: call, exampleTokens: max(1, tokens / max(1, rows.count)), mostRetrieved: settings.retrieved, heldOut: job.answered(.heldOut).count, testRows: isAlone ? job.answered(.sealed).count : 0,
+            limit: limit, call: call, exampleTokens: max(1, tokens / max(1, rows.count)), mostRetrieved: settings.retrieved,
+            heldOut: job.answered(.heldOut).count, testRows: isAlone ? job.answered(.sealed).count : 0,
             triesExamples: settings.examples > 0 && job.header.harness == nil && job.header.kind != .toolCalls, writes: settings.rounds > 0,
             retrieves: isAlone, noteTokens: settings.tokens)
     }

@@ -32,8 +32,9 @@ struct NoteModel {
             let assignments = overrides.merging(["instruction": instruction]) { $1 }.map { "\($0)=\($1)" }.sorted()
             let settings = try ResolvedSettings(of: PromptNotes.self, changes: SettingsChanges(assignments: assignments))
             if settings.run.adapter.isUsed { throw BadInput("--set adapter.rank would have no effect: notes train no weights") }
-            let policy = try await TrainedPolicy(noting: name, notebook: notebook, settings: settings.run, backend: settings.backend, host: host)
-            {
+            let policy = try await TrainedPolicy(
+                noting: name, notebook: notebook, settings: settings.run, backend: settings.backend, host: host
+            ) {
                 try settings.backend.validate(for: Set([$0.place, named?.model.place].compactMap(\.self)))
             }
             return (policy, settings.backend)

@@ -28,7 +28,8 @@ struct NotePlanner: Sendable {
     /// The cost of a call whose prompt has so many further tokens.
     private func call(adding tokens: Int) -> Spending {
         Spending(
-            seconds: call.seconds * Double(call.tokens + tokens) / Double(max(1, call.tokens)), calls: call.calls, tokens: call.tokens + tokens)
+            seconds: call.seconds * Double(call.tokens + tokens) / Double(max(1, call.tokens)), calls: call.calls,
+            tokens: call.tokens + tokens)
     }
 
     /// The examples in a prompt: as many as leave the budget enough for a race, a gate and a test of twice the smallest size.
@@ -70,7 +71,9 @@ struct NotePlanner: Sendable {
         let isExamples = stages.isEmpty && triesExamples
         guard isExamples || writes else { return end("all stages have run") }
         if let last = stages.last, last.source == Self.written, !last.isPromoted {
-            return end(last.isCut == true ? "the budget ended the search before further notes helped" : "it stopped because no further notes helped")
+            return end(
+                last.isCut == true
+                    ? "the budget ended the search before further notes helped" : "it stopped because no further notes helped")
         }
         let left = limit - test - spent, mean = 1 / Double(max(1, spent.calls)) * spent
         let calls = left.multiple(of: Spending(seconds: mean.seconds, calls: 1, tokens: mean.tokens))

@@ -54,7 +54,9 @@ struct NoteRounds: LearningRounds {
         let times = Dictionary(grouping: try store.lessonTimes(last: plan.window)) {
             (hasTask ? nil : $0.application) ?? NoteVersions.everybody
         }
-        if case let state = times.keys.sorted().flatMap({ [Double(times[$0, default: []].count), times[$0, default: []].reduce(0) { $0 + $1.since }] }),
+        if case let state = times.keys.sorted().flatMap({
+            [Double(times[$0, default: []].count), times[$0, default: []].reduce(0) { $0 + $1.since }]
+        }),
             state != checkedAt
         {
             if case let count = try versions.dropWithdrawn(in: store), count > 0 {

@@ -108,7 +108,8 @@ extension OpenAIPolicy {
         if let key { transport = KeyHidingTransport(transport: transport, key: key) }
         if let spending {
             transport = MeteredTransport(transport, meter: spending) {
-                pacing.tell("note: \(address.url) reports no usage, so each byte counts as a token, which overstates the cost several times")
+                pacing.tell(
+                    "note: \(address.url) reports no usage, so each byte counts as a token, which overstates the cost several times")
             }
         }
         return try await open(address, over: transport, hasKey: key != nil, options: options, pacing: pacing)

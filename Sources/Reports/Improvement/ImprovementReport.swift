@@ -8,7 +8,9 @@ extension ImprovementResult {
     /// The sentence that states on which rows the scores were measured.
     var basis: String {
         let rows =
-            after.n < testRows ? "a random \(after.n) of \(testRows) test rows, as many as the \(budget == nil ? "time" : "budget") allowed" : "all \(testRows) test rows"
+            after.n < testRows
+            ? "a random \(after.n) of \(testRows) test rows, as many as the \(budget == nil ? "time" : "budget") allowed"
+            : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals."
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
@@ -40,17 +42,23 @@ extension ImprovementResult {
             [
                 "\(stage.source) (\(stage.recipe))", Figures.seconds(stage.seconds),
                 stage.hasFinalist == false ? "" : "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))",
- stage.hasFinalist == false ? "" : "\(stage.n)", stage.decision,
+                stage.hasFinalist == false ? "" : "\(stage.n)", stage.decision,
             ]
         }
         let options = places.store + places.models
         let commands =
-            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + ["export \(runID) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(runID)"]
+            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + [
+                "export \(runID) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(runID)",
+            ]
         let uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
-        let more = budget == nil ? "more --time" : "a larger budget", larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
+        let more = budget == nil ? "more --time" : "a larger budget",
+            larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
         let advice = [["next", "give it \(more) or more rows, \(help), or \(larger)"]]
-        let noted = [budget.map { ["spent", $0.sentence] }, stages.contains { $0.isPromoted && $0.hasFinalist != nil } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil]
+        let noted = [
+            budget.map { ["spent", $0.sentence] },
+            stages.contains { $0.isPromoted && $0.hasFinalist != nil } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil,
+        ]
         let facts = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         let blocks = [
             headline,
@@ -96,7 +104,9 @@ extension ImprovementResult {
                             note: "Check these rows; a wrong answer in the file teaches and measures wrongly.", suspects, other: "instead")
                     }
                     HTMLReport.section(
-                        "Repeat it", note: "In this order, these commands end with the same \(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
+                        "Repeat it",
+                        note:
+                            "In this order, these commands end with the same \(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
                     ) {
                         stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
                     }
@@ -135,7 +145,10 @@ extension ImprovementResult {
     }
 
     private var stageSection: Markup {
-        HTMLReport.section("Stages", note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")") {
+        HTMLReport.section(
+            "Stages",
+            note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")"
+        ) {
             HTMLReport.table(
                 [.text("learned from"), .figures("time"), .figures("before"), .figures("after"), .figures("n"), .text("gate")],
                 rows: stages.map { stage in
@@ -145,7 +158,12 @@ extension ImprovementResult {
                     return [
                         "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",
                         "\(Figures.percent(stage.after))", "\(stage.n)",
-                        Markup([verdict, tag("div", class: "reason") { Markup(text: stage.hasFinalist == false ? "No candidate was ahead on the training rows." : stage.reason) }]),
+                        Markup([
+                            verdict,
+                            tag("div", class: "reason") {
+                                Markup(text: stage.hasFinalist == false ? "No candidate was ahead on the training rows." : stage.reason)
+                            },
+                        ]),
                     ]
                 })
         }

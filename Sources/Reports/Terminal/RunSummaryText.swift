@@ -107,7 +107,9 @@ private func learned(_ summary: RunSummary, _ manifest: RunManifest, _ standing:
     let isUnchanged = summary.before.weightsHash == summary.after.weightsHash
     guard let adapter = manifest.adapter else {
         let owner = manifest.parentRun == nil ? "base model" : "parent run"
-        return [(manifest.hasNotes ? "notes" : "weights", summary.weightsHash + (isUnchanged ? ", the \(owner)'s: nothing was promoted" : ""))]
+        return [
+            (manifest.hasNotes ? "notes" : "weights", summary.weightsHash + (isUnchanged ? ", the \(owner)'s: nothing was promoted" : ""))
+        ]
     }
     let unchanged = (manifest.parentRun == nil ? "nothing" : "the parent run's adapter") + ": no candidate was promoted"
     return [
@@ -138,7 +140,9 @@ private func nextSteps(
     }
     let export =
         "autodidact export \(run)\(places.models) "
-        + (manifest.hasNotes ? "--notes FILE" : manifest.adapter == nil && !manifest.isTrainedElsewhere ? "--model DIR" : "--adapter DIR, or --model DIR with it merged")
+        + (manifest.hasNotes
+            ? "--notes FILE"
+            : manifest.adapter == nil && !manifest.isTrainedElsewhere ? "--model DIR" : "--adapter DIR, or --model DIR with it merged")
     return [report, ("next", export)]
 }
 

@@ -172,8 +172,11 @@ final class Forgetting {
     /// Removes the condemned responses from the answers that repeated them; a correction of such an answer is its author's own, and stays.
     private func removeCopies() throws {
         // An answer that others have taught without the memory's help, such as a label, is no copy of one example.
-        let isTaughtElsewhere = "SELECT 1 FROM statement JOIN answer ON answer.key = statement.answer WHERE digest = ? AND is_for AND recalled = ''"
-        let common = try Set(shown.values.joined()).filter { try db.row(isTaughtElsewhere + " LIMIT 1", [Topic.digest(ofResponse: $0)]) != nil }
+        let isTaughtElsewhere =
+            "SELECT 1 FROM statement JOIN answer ON answer.key = statement.answer WHERE digest = ? AND is_for AND recalled = ''"
+        let common = try Set(shown.values.joined()).filter {
+            try db.row(isTaughtElsewhere + " LIMIT 1", [Topic.digest(ofResponse: $0)]) != nil
+        }
         for row in condemned.isEmpty ? [] : try db.rows("SELECT key, wording, source, recalled FROM answer WHERE recalled <> ''") {
             let reader = editor.reader(row), digests = condemned[try reader.optional("source") ?? ""] ?? []
             let examples = try reader.value("recalled", as: String.self).split(separator: " ").compactMap { MemoryEntry.ID($0) }

@@ -74,7 +74,8 @@ public struct PromptNotes: NoteRecipe {
         let (races, written) = (settings.examples > 0 ? 3 : 0, settings.rounds * Self.requests.count)
         let taught = settings.examples > 0 && asksTeacher ? min(settings.problems, Self.fewestExamples) : 0
         return GenerationBudget(
-            problems: max(settings.problems + settings.rounds * settings.answers, settings.examples), continuations: settings.problems * (1 + races + written) + written + taught
+            problems: max(settings.problems + settings.rounds * settings.answers, settings.examples),
+            continuations: settings.problems * (1 + races + written) + written + taught
         )
     }
 
@@ -188,12 +189,14 @@ public struct PromptNotes: NoteRecipe {
     }
 
     /// The leader with a new instruction, with further rules, or with a new plan.
-    private func written(from attempts: [Episode], and examples: [Note], round: Int, in race: inout NoteRace, _ workshop: Workshop) async throws -> [Notebook] {
+    private func written(from attempts: [Episode], and examples: [Note], round: Int, in race: inout NoteRace, _ workshop: Workshop)
+        async throws -> [Notebook]
+    {
         let leader = race.leader, words = max(20, min(leader.tokenLimit, settings.writerTokens) / 2)
         let conversations = Self.requests.map {
             Reflection.conversation(
                 asking: "\($0.text) Use at most \(words) words.", notebook: leader, attempts: attempts, examples: examples,
- of: workshop.family)
+                of: workshop.family)
         }
         let options = SamplingOptions(temperature: 1, maximumTokens: settings.writerTokens)
         let replies = try await race.spending(conversations.count) {
@@ -204,7 +207,11 @@ public struct PromptNotes: NoteRecipe {
             let text = Reflection.block(in: reply ?? "")
             var (notebook, notes) = (leader, [Note]())
             for note in (kind == .rule ? Reflection.items(in: text) : [text]).map({ Note(kind, $0) }) where !note.text.isEmpty {
-                if !Reflection.copies(note, from: attempts.map(\.problem.question.lastMessage) + examples.map(\.topic)), await workshop.admits(note) { notes.append(note) }
+                if !Reflection.copies(note, from: attempts.map(\.problem.question.lastMessage) + examples.map(\.topic)),
+                    await workshop.admits(note)
+                {
+                    notes.append(note)
+                }
             }
             let replaced: [Note.Kind] = kind == .instruction ? [.instruction, .rule] : kind == .plan ? [.plan] : []
             notebook.removeAll { $0.topic.isEmpty && replaced.contains($0.kind) && !$0.text.hasPrefix("Examples:\n") }

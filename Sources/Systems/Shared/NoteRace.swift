@@ -74,7 +74,9 @@ struct NoteRace {
         var (count, isBeaten) = (0, false)
         do {
             // Once the leader is beaten, a close contest among the candidates is worth one further round at most.
-            while !field.isEmpty && count < problems.count && !(isBeaten && (field.count == 1 || !screened.isEmpty || count > Self.firstRound)) {
+            while !field.isEmpty && count < problems.count
+                && !(isBeaten && (field.count == 1 || !screened.isEmpty || count > Self.firstRound))
+            {
                 let next = min(problems.count, max(Self.firstRound, 2 * count))
                 if !isBeaten { front = try await played(front, on: Array(0..<next)) }
                 for index in field.indices { field[index] = try await played(field[index], on: Array(0..<next)) }

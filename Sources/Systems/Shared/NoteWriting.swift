@@ -42,7 +42,8 @@ enum Reflection {
         let opening = present.map { "An assistant works with this system message:\n\"\"\"\n\($0)\n\"\"\"" }
         let parts =
             [opening ?? "An assistant works without a system message.", "These are some of its attempts."]
-            + attempts.map { description(of: $0, in: family) } + (answers.isEmpty ? [] : ["These are further inputs of the task."] + answers)
+            + attempts.map { description(of: $0, in: family) }
+            + (answers.isEmpty ? [] : ["These are further inputs of the task."] + answers)
             + [request + " Do not copy the inputs. Put your text between two lines of ```."]
         return AskedConversation([
             ConversationTurn(.system, "You improve the prompts of an assistant by studying its mistakes."),

@@ -86,7 +86,9 @@ package struct JobReader {
         let splits = JobSplits(limited(rows, in: file.name), test: tested)
         (job.rows, contradictions) = (splits.rows, splits.contradictions)
         let repetitions = splits.repetitions + main.file.repetitions.count
-        if repetitions > 0 { notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; each prompt counts once") }
+        if repetitions > 0 {
+            notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; each prompt counts once")
+        }
         if splits.testTwins > 0 {
             notes.append(
                 "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
