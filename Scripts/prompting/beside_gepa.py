@@ -189,7 +189,8 @@ def compare(title: str, tasks: list[Task], arguments: argparse.Namespace, is_tes
         runs.append({"gepa": peer, "improve": run_improve(task, seed, peer, arguments.program, is_tested)})
     print(f"\n{title}: {len(runs)} runs, gepa's minibatch {arguments.minibatch}")
     if is_tested:
-        print(f"  first prompt: sealed {statistics.mean(100 * statistics.mean(tested(task, first_prompt(task))[0]) for task in tasks):.1f} %")
+        first = statistics.mean(statistics.mean(tested(task, first_prompt(task))[0]) for task in tasks)
+        print(f"  first prompt: sealed {100 * first:.1f} %")
     for name in ("gepa", "improve"):
         own = [run[name] for run in runs]
         line = f"  {name}: {statistics.mean(o.calls for o in own):.0f} calls, {statistics.mean(o.tokens for o in own):.0f} tokens"
@@ -201,7 +202,8 @@ def compare(title: str, tasks: list[Task], arguments: argparse.Namespace, is_tes
         print(line)
     if is_tested:
         leads = [[float(ours - theirs) for ours, theirs in zip(run["improve"].sealed, run["gepa"].sealed, strict=True)] for run in runs]
-        print("  lead of improve, points:", mean_with_interval([statistics.mean(lead) for lead in leads] if len(leads) > 1 else leads[0], "+"))
+        units = [statistics.mean(lead) for lead in leads] if len(leads) > 1 else leads[0]
+        print("  lead of improve, points:", mean_with_interval(units, "+"))
     sys.stdout.flush()
     return {"title": title, "runs": [{name: asdict(outcome) for name, outcome in run.items()} for run in runs]}
 

@@ -82,8 +82,8 @@ extension CommandLineTests {
                 "run expert-iteration --model tinker+http://host:1/base --set backend.mismatch=truncate",
                 ["backend.mismatch", "no effect", "expert-iteration", "choose show or stop"]
             ),
-            ("run --model openai+http://host:1/v1#m", ["needs snapshots and training", "'autodidact eval'"]),
-            ("plan --model openai+http://host:1/v1#m", ["needs snapshots and training"]),
+            ("run --model openai+http://host:1/v1#m", ["needs training", "recipes that fit this task: notes"]),
+            ("plan --model openai+http://host:1/v1#m", ["needs training"]),
             ("eval --model openai+http://host:1/v1", ["names no model", "openai+http://HOST:PORT/v1#MODEL"]),
             ("eval --model openai+ftp://host/v1#m", ["has an unknown URL scheme"]),
             ("eval --model openai+http://127.0.0.1:1/v1#m --conversation chatml", ["conversation", "chatml", "plain"]),

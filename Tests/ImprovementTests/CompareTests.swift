@@ -142,7 +142,8 @@ struct ComparisonArithmeticTests {
     private static let defaults = TrainingDefaults(settings: [:], rate: 1e-3, batch: 8)
 
     @Test(
-        "every recipe has a small size, and sizes that follow the work that is wanted", arguments: RecipeCatalogue.all.map { $0.card.slug })
+        "every recipe has a small size, and sizes that follow the work that is wanted",
+        arguments: RecipeCatalogue.all.filter { $0.card.needs.contains(.training) }.map { $0.card.slug })
     func sizes(slug: String) throws {
         let sizing = RecipeSizing(try RecipeCatalogue.recipe(named: slug), given: [:], defaults: Self.defaults, isAdapted: true)
         let smallest = sizing.smallestSize, least = try sizing.recipe(at: smallest).sequences(ofGeneration: 1)

@@ -29,7 +29,8 @@ struct GoldenImprovementTests {
     @Test("one by notes gives its result, or goes on within its budget", arguments: ["finished.json", "killed.json"])
     func noted(record: String) async throws {
         let result = try await ImprovementRequest.resume("last", in: try store(record: record, format: 4), environment: environment)
-        #expect(result.stages.first?.source == "verified examples" && result.budget?.callLimit == 400 && result.budget?.calls ?? .max <= 400)
+        #expect(
+            result.stages.first?.source == "verified examples" && result.budget?.callLimit == 400 && result.budget?.calls ?? .max <= 400)
     }
 
     @Test("a file of notes is read whole")

@@ -29,16 +29,19 @@ struct RecipeCatalogueTests {
         // Settings that were read from text know their ranges as well.
         var tree = SettingsTree(defaults: settings)
         #expect(try tree.resolved() == settings)
-        try tree.apply("learningRate=2")
+        let trains = !(recipe is any NoteRecipe.Type)
+        try tree.apply(trains ? "learningRate=2" : "tokens=1")
         let changed = try tree.resolved()
-        #expect(throws: SettingsError.outOfRange(key: "learningRate", value: "2.0", allowed: "1e-09 to 1.0")) { try changed.validate() }
+        let fault = #expect(throws: SettingsError.self) { try changed.validate() }
+        let rate = SettingsError.outOfRange(key: "learningRate", value: "2.0", allowed: "1e-09 to 1.0")
+        #expect(trains ? fault == rate : fault?.description.contains("tokens") == true)
         for (key, value, _) in tree.keys where Double(value) == nil { checkChoice(key, is: value, in: settings) }
         #expect(!recipe.card.paper.isEmpty && recipe.card.arxiv.contains("."))
-        #expect(recipe.card.needs.isSuperset(of: [.training, .snapshots]))
+        #expect(recipe.card.needs.contains(.snapshots) && recipe.card.needs.contains(.training) == trains)
         // The first generation of some learns given answers alone.
         let budget = R(settings: settings).budget(ofGeneration: 2, stepsPerEpisode: 1)
         // A recipe may learn from what a teacher thinks of given choices, and sample nothing; `sft` learns given answers alone.
-        #expect(budget.problems > 0 && budget.optimizerSteps > 0)
+        #expect(budget.problems > 0 && (budget.optimizerSteps > 0) == trains)
         #expect((budget.episodes + budget.probeSequences + budget.continuations > 0) == (recipe != SFT.self))
     }
 

@@ -37,7 +37,8 @@ struct RecipeFitTests {
         let card = RecipeCatalogue.all[index].card
         let task = TaskCatalogue.families.map(\.card).first { card.misfits(with: $0).isEmpty } ?? Self.task(turns: 1)
         let error = #expect(throws: RecipeMismatch.self) { try RecipeCatalogue.check(card, on: task, capabilities: []) }
-        #expect(error?.description.contains("training") == true && error?.description.contains("'autodidact eval'") == true)
+        let lacking = card.needs.contains(.training) ? "training" : "snapshots"
+        #expect(error?.description.contains(lacking) == true && error?.description.contains("'autodidact eval'") == true)
     }
 
     private static let tasks = TaskCatalogue.families.map(\.card) + [task(turns: 1), task(turns: 9)]

@@ -92,7 +92,8 @@ extension Notebook {
             leastLikeness = share
         default:
             return
-                "'\(line.shown)' is none of the settings tokens, retrieved and likeness; put text under a heading such as '## Instruction'"
+                "'\(line.shown)' is none of the settings tokens, retrieved and likeness; "
+                + "put text under a heading such as '## Instruction'"
         }
         return nil
     }
@@ -102,7 +103,8 @@ extension Notebook {
         let heading = String(lines[lines.startIndex].unicodeScalars.dropFirst(3)).withoutOuterSpace
         guard let kind = Self.kind(ofHeading: lines[lines.startIndex]) else {
             return
-                "the heading '\(heading.shown)' is no kind of note; write one of \(Note.Kind.allCases.map(\.rawValue).joined(separator: ", "))"
+                "the heading '\(heading.shown)' is no kind of note; write one of "
+                + "\(Note.Kind.allCases.map(\.rawValue).joined(separator: ", "))"
                 + ", or put a backslash before a line that is text"
         }
         let content = lines.dropFirst().drop { $0.withoutOuterSpace.isEmpty }

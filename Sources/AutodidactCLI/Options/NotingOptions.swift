@@ -11,7 +11,7 @@ struct NotingOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Most calls to the model and the teacher. (default: \(ImprovementRequest.defaultCalls) behind an API, unless --tokens is given)",
+            "Most calls to all models. (default: \(ImprovementRequest.defaultCalls) behind an API, unless --tokens is given)",
             valueName: "n"), transform: WholeNumber.reader(1...1_000_000_000_000))
     var calls: Int?
 

@@ -69,8 +69,10 @@ extension RunRequest {
         if let parent, parent.hasNotes != run.writesNotes {
             throw BadInput(
                 parent.hasNotes
-                    ? "run \(parent.runID) wrote notes, and recipe '\(type.card.slug)' trains weights; for both, use improve with --by notes,weights"
-                    : "run \(parent.runID) trained weights, and recipe '\(type.card.slug)' writes notes; export them, and name them with --model"
+                    ? "run \(parent.runID) wrote notes, and recipe '\(type.card.slug)' trains weights; "
+                        + "for both, use improve with --by notes,weights"
+                    : "run \(parent.runID) trained weights, and recipe '\(type.card.slug)' writes notes; "
+                        + "export them, and name them with --model"
             )
         }
         if run.recipe.asksTeacher && teacher == nil {

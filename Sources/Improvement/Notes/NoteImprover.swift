@@ -47,7 +47,8 @@ final class NoteImprover {
         let least = Spending(calls: 1, tokens: TokenEstimate.of(prepared.instruction) + 8)
         try request.checkBudget(least: NotePlanner(prepared.job, limit: request.budget, call: least).least(after: 30 * least), model: name)
         environment.notify(
-            "The budget is \(request.budget.inWords), for everything\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded."
+            "The budget is \(request.budget.inWords), for everything"
+                + "\(request.teacher == nil ? "" : ", the teacher included"); it is never exceeded."
         )
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
@@ -184,6 +185,12 @@ final class NoteImprover {
             do {
                 if let plan = open.record.pending?.plan { try await run(plan) }
             } catch let error as BudgetSpent {
+                // If the gate's first look did not fit into the stage's part, the stage gets all that is left, and replays its paid answers.
+                if var plan = open.record.pending?.plan, plan.ceilings?.gate != usable - planner.test {
+                    plan.ceilings?.gate = usable - planner.test
+                    open.record.pending = ImprovementRecord.Pending(plan: plan)
+                    continue
+                }
                 open.record.pending = nil
                 try open.save()
                 return "the \(error.resource.rawValue) ran out before the last stage reached its gate"

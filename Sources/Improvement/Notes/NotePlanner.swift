@@ -80,10 +80,11 @@ struct NotePlanner: Sendable {
         let least = (Self.fewestCalls.race + Self.fewestCalls.gate) * Double(call.calls)
         guard stages.isEmpty || calls >= least else { return end("too little of the budget was left for another stage") }
 
-        // The gate of examples usually stops early, because their gain is large or absent; all that it leaves goes to later stages.
-        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.35 * left, by: min).combined(
-            with: 0.625 * Self.fewestCalls.gate * pair, by: max)
-        let search = isExamples && writes ? (0.4 * left).combined(with: Self.fewestCalls.race * pair, by: max) : left
+        // A lucky finalist among the examples must not use up the budget of written notes; a real gain is large, and is soon proved.
+        let smallest = (Self.fewestCalls.race + Self.fewestCalls.gate) * pair
+        let whole = isExamples && writes ? (0.45 * left).combined(with: 0.625 * smallest, by: max).combined(with: left, by: min) : left
+        let gate = (1.2 * Double(heldOut) * (dearest + dearest)).combined(with: 0.35 * whole, by: min)
+            .combined(with: 0.625 * Self.fewestCalls.gate * pair, by: max)
         let responses = calls / Double(call.calls) * (isExamples ? 0.1 : 0.3)
         var settings = [
             "recipe.problems": "\(Int(min(isExamples ? 64 : 128, max(isExamples ? 16 : 32, responses))))",
@@ -93,7 +94,7 @@ struct NotePlanner: Sendable {
         if isExamples { settings["recipe.retrieved"] = "\(retrieves && mostRetrieved > 0 ? retrieved : 0)" }
         settings["gate.confidence"] = StagePlanner.confidence(after: stages)
         var plan = StagePlan(recipe: PromptNotes.card.slug, source: isExamples ? Self.examples : Self.written, settings: settings)
-        plan.ceilings = StagePlan.Ceilings(search: spent + search.combined(with: left - gate, by: min), gate: spent + left)
+        plan.ceilings = StagePlan.Ceilings(search: spent + (whole - gate), gate: spent + whole)
         return .success(plan)
     }
 }

@@ -127,7 +127,8 @@ extension HTMLReport {
             tag("h1") { Markup(text: standing?.headline ?? conclusion) },
             standing.map { withdrawn($0, conclusion) } ?? .empty,
             tag("p", class: "lead") {
-                "After \(counted(dossier.generations.count, "generation")) of \(dossier.manifest.hasNotes ? "writing notes" : "self-training"), "
+                "After \(counted(dossier.generations.count, "generation")) of "
+                "\(dossier.manifest.hasNotes ? "writing notes" : "self-training"), "
                 tag("code") { "\(dossier.manifest.model)" }
                 " \(standing == nil ? "solves" : "solved") \(Figures.percent(after.meanAtK.value)) of its samples on "
                 "\(counted(after.n, "\(summary.after.split.rawValue) problem")), against \(Figures.percent(before.meanAtK.value)) before. "

@@ -106,7 +106,8 @@ extension ImprovementResult {
                     HTMLReport.section(
                         "Repeat it",
                         note:
-                            "In this order, these commands end with the same \(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
+                            "In this order, these commands end with the same "
+                            + "\(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
                     ) {
                         stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
                     }
