@@ -185,7 +185,7 @@ final class NoteImprover {
             do {
                 if let plan = open.record.pending?.plan { try await run(plan) }
             } catch let error as BudgetSpent {
-                // If the gate's first look did not fit into the stage's part, the stage gets all that is left, and replays its paid answers.
+                // If the gate's first look did not fit, the stage gets all that is left, and replays its paid answers.
                 if var plan = open.record.pending?.plan, plan.ceilings?.gate != usable - planner.test {
                     plan.ceilings?.gate = usable - planner.test
                     open.record.pending = ImprovementRecord.Pending(plan: plan)
