@@ -4,6 +4,7 @@ import Embeddings
 import LanguageModel
 import Remote
 import RunStore
+import Systems
 
 @testable import AutodidactCLI
 @testable import Composition
@@ -39,7 +40,8 @@ enum Refusal {
 
     private static func isTyped(_ error: any Error) -> Bool {
         switch error {
-        case is SettingsError, is TaskFileError, is UnknownTask, is SafetensorsError, is ConfigurationError, is TokenizerError,
+        case is FactorError, is NotebookError, is SettingsError, is TaskFileError, is UnknownTask, is SafetensorsError,
+            is ConfigurationError, is TokenizerError,
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
             is ComparisonError, is CommandAnswerError, is EnvironmentReplyError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,

@@ -91,7 +91,7 @@ public struct Cradle: NoteRecipe {
         let (isNew, usual) = (notebook.notes.allSatisfy(\.topic.isEmpty), Settings())
         if isNew || settings.retrieved != usual.retrieved { notebook.retrieved = settings.retrieved }
         if isNew || settings.likeness != usual.likeness { notebook.leastLikeness = settings.likeness }
-        if settings.tokens != usual.tokens { notebook.tokenLimit = max(settings.tokens, notebook.standingTokens) }
+        notebook.limit(to: settings.tokens)
         for round in 0..<settings.rounds {
             let found: [Note]
             do { found = try await play(round: round, in: workshop) } catch is BudgetSpent where round > 0 {

@@ -148,9 +148,10 @@ public struct DROC: NoteRecipe {
         return [replaced, added]
     }
 
-    /// Notes that a user brings keep their own limit, unless the settings name another.
     private func tokenLimit(after notebook: Notebook) -> Int {
-        settings.tokens == Notebook.defaultTokenLimit ? notebook.tokenLimit : max(settings.tokens, notebook.standingTokens)
+        var limited = notebook
+        limited.limit(to: settings.tokens)
+        return limited.tokenLimit
     }
 }
 

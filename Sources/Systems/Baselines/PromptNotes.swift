@@ -82,8 +82,7 @@ public struct PromptNotes: NoteRecipe {
     public func improve(in workshop: Workshop) async throws {
         var (seen, start) = (Set<Problem.ID>(), try workshop.noted.notebook)
         let problems = try await workshop.problems(budget.problems).filter { seen.insert($0.id).inserted }
-        // Notes that a user brings keep their own limit, unless the settings name another.
-        if settings.tokens != Notebook.defaultTokenLimit { start.tokenLimit = max(settings.tokens, start.standingTokens) }
+        start.limit(to: settings.tokens)
         var race = NoteRace(on: Array(problems.prefix(settings.problems)), leader: start, limit: settings.stopAfter, in: workshop)
         do {
             if settings.examples > 0 { try await tryExamples(of: problems, in: &race, workshop) }

@@ -81,8 +81,7 @@ public struct AutoEvolve: NoteRecipe {
         let problems = try await workshop.problems(settings.questions), questions = problems.map(\.question)
         var start = try workshop.noted.notebook
         start.removeAll { $0.kind == .plan && $0.topic.isEmpty }
-        // Notes that a user brings keep their own limit, unless the settings name another.
-        if settings.tokens != Notebook.defaultTokenLimit { start.tokenLimit = max(settings.tokens, start.standingTokens) }
+        start.limit(to: settings.tokens)
         let options = SamplingOptions(temperature: settings.temperature, maximumTokens: settings.writerTokens)
         func list(_ request: String, after lists: [[String]], call: Int) async throws -> [String] {
             let asked = requests.conversation(request, about: questions, after: lists)

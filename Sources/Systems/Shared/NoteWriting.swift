@@ -25,6 +25,11 @@ extension RunSettings {
     }
 }
 
+extension Notebook {
+    /// Takes a recipe's limit of tokens, unless that is the default: notes that a user brings keep their own limit.
+    mutating func limit(to tokens: Int) { if tokens != Self.defaultTokenLimit { tokenLimit = max(tokens, standingTokens) } }
+}
+
 /// The prompts with which a model writes notes from attempts at training problems, and the reading of its replies.
 enum Reflection {
     /// The fewest words in a row that count as a copy of a problem.
