@@ -48,8 +48,10 @@ extension CommandLineTests {
                 for arm in arms {
                     #expect(arm["name"] is String && arm["estimate"] is Double && arm["low"] is Double && arm["high"] is Double)
                 }
-                // What is studied in place of a language model samples no tokens.
-                #expect(record.model.weightsHash.isEmpty || record.arms.contains { $0.tokens.allSatisfy { $0.sampled + $0.evaluated > 0 } })
+                // What is studied in place of a language model samples no tokens, and `ti-prego` only scores given episodes.
+                #expect(
+                    record.model.weightsHash.isEmpty || slug == "ti-prego"
+                        || record.arms.contains { $0.tokens.allSatisfy { $0.sampled + $0.evaluated > 0 } })
                 #expect(!FileManager.default.fileExists(atPath: place.folder.appendingPathComponent("Atlas").path))
             }
         }

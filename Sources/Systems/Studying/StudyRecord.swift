@@ -149,7 +149,7 @@ extension StudyRecord {
 
     /// The task of the recipe's arm; nil if only the study has it, so that no command can name it.
     package var builtInTask: String? {
-        let task = recipeArm?.settings["task"] ?? "countdown"
+        let task = recipeArm?.settings["task"] ?? recipeArm?.settings["prelude.task"] ?? "countdown"
         return TaskCatalogue.families.contains { task.hasPrefix($0.card.slug) } ? task : nil
     }
 }

@@ -55,7 +55,8 @@ extension CommandLineTests {
             ("autodidact report 1", .words(["report", run])), ("autodidact rollback", .words(["rollback", run])),
             ("autodidact rollback 1 --to 1", .words(["rollback", run, "--to", "0"])),
             ("autodidact study 1", .words(["study", "rlg", "--quick"])), ("autodidact study --atlas", .words(["study", "--atlas"])),
-            ("autodidact serve MODEL --learn", .parsed), ("autodidact serve 1", .server(["serve", run])),
+            ("autodidact serve 1 --learn", .server(["serve", "seedling", "--learn", "--store", "learning"])),
+            ("autodidact serve 1", .server(["serve", run])),
             ("autodidact study swe-search", .parsed),
             (
                 "autodidact run sft --task 1 --verifier judge:MODEL",
