@@ -203,4 +203,23 @@ struct NoteImprovementTests {
         _ = try await ApplyRequest(run: result.id, file: new, output: scratch.path("a.csv")).run(in: store, environment: environment)
         #expect(try scratch.text("a.csv").contains(/999 \+ 1,[ab],0\./))
     }
+
+    @Test("training after notes has them as its instruction, and is tested against the model without them")
+    func handedOver() async throws {
+        let rows = (0..<200).map { "\($0) \($0.isMultiple(of: 2) ? "+" : "*") 1,\($0.isMultiple(of: 2) ? "a" : "b")" }
+        var request = ImprovementRequest(file: try scratch.write("signs.csv", ["text,label"] + rows), seconds: 60, model: "seedling")
+        request.by = .notesAndWeights
+        let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()))
+        func result(afterNotes notes: String, in store: RunStore) async throws -> ImprovementResult {
+            try await ProgramHost.with(in: environment) { host in
+                let open = try await Improver(starting: request, host: host) { store }.open
+                open.record.notedInstruction = open.record.instruction + notes
+                return try await Improver(continuing: open, isResumed: false).finish()
+            }
+        }
+        let noted = try await result(afterNotes: "\n\nRules:\n- b for *", in: try scratch.store("noted"))
+        let plain = try await result(afterNotes: "", in: try scratch.store("plain"))
+        #expect(noted.stages[0].command.contains("b for *") && !plain.stages[0].command.contains("b for *"))
+        #expect(noted.before.accuracy == plain.before.accuracy && noted.after.accuracy.value > 0.9)
+    }
 }

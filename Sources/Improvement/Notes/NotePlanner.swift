@@ -92,6 +92,10 @@ struct NotePlanner: Sendable {
         ]
         settings.merge(isExamples ? ["recipe.rounds": "0"] : ["recipe.examples": "0", "recipe.rounds": "8"]) { $1 }
         if isExamples { settings["recipe.retrieved"] = "\(retrieves && mostRetrieved > 0 ? retrieved : 0)" }
+        // Given answers cost the writer tokens but no calls, so it sees more of them if calls are the scarce part.
+        if !isExamples && left.multiple(of: call(adding: 100)) * Double(call.calls) >= Double(left.calls) {
+            settings["recipe.answers"] = "60"
+        }
         settings["gate.confidence"] = StagePlanner.confidence(after: stages)
         var plan = StagePlan(recipe: PromptNotes.card.slug, source: isExamples ? Self.examples : Self.written, settings: settings)
         plan.ceilings = StagePlan.Ceilings(search: spent + (whole - gate), gate: spent + whole)
