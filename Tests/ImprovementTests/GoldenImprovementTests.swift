@@ -3,6 +3,7 @@ import Composition
 import Foundation
 import Reports
 import RunStore
+import Systems
 import Testing
 
 @testable import Improvement
@@ -12,6 +13,9 @@ import Testing
 struct GoldenImprovementTests {
     private let scratch: Scratch
     private let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()))
+
+    /// The files that the program at commit `8d4967c9` wrote with its model `tiny`.
+    private static let released = URL(fileURLWithPath: #filePath).appending(path: "../../CommandTests/Fixtures/8d4967c9").standardized
 
     init() throws { scratch = try Scratch() }
 
@@ -57,5 +61,35 @@ struct GoldenImprovementTests {
         let store = try store(record: "killed.json", format: format)
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
         #expect(result.after.n == 16 && result.after.accuracy.value > 0.9, "\(result.text())")
+    }
+
+    @Test("one on preferences resumes from its checkpoint, and then learns from its stored preferences")
+    func checkpoint() async throws {
+        let store = try scratch.store()
+        try FileManager.default.copyItem(
+            at: Self.released.appendingPathComponent("improvements"), to: store.folder.appendingPathComponent("improvements"))
+        let folder = try ImprovementFolder(named: "last", in: store)
+        let progress = try #require(try folder.record().pending?.progress)
+        #expect(progress.step == 72 && Int(progress.seconds) == 21)
+        #expect(try folder.snapshot(step: progress.step).weightsHash.hasPrefix("e34e737f16b79410"))
+
+        let world = World(clock: TickingClock(tick: .milliseconds(1)), disk: SystemDisk())
+        let environment = RunEnvironment(modelsFolder: Self.released.appendingPathComponent("Models").path, world: world)
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
+        #expect(result.stages.map(\.recipe).starts(with: ["sft", "dpo"]) && result.after.n == 15, "\(result.text())")
+    }
+
+    @Test("a file of a person's answers is read whole, and takes another answer")
+    func answers() throws {
+        let path = scratch.path("rows.csv.answers.jsonl")
+        try FileManager.default.copyItem(atPath: Self.released.appendingPathComponent("rows.csv.answers.jsonl").path, toPath: path)
+        let file = try LabelFile(extending: path)
+        let stored = [
+            KeptAnswer(prompt: "54+1", label: "s"), KeptAnswer(prompt: "99*1", label: nil), KeptAnswer(prompt: "147*1", label: "p"),
+        ]
+        #expect(try file.answers() == stored)
+        let added = KeptAnswer(prompt: "118+1", label: "s")
+        try file.append(added)
+        #expect(try file.answers() == stored + [added])
     }
 }
