@@ -106,14 +106,21 @@ final class Comparison {
     private static func contestants(_ entries: [LineUp.Entry], in arena: Arena, store: () throws -> RunStore?) async throws
         -> [any Contestant]
     {
-        var contestants: [(any Contestant)?] = try entries.map { entry in
-            try entry.solver()?.resolved().check(arena.family)
-            return try entry.recipe.map { try RecipeContestant(entry, of: $0, in: arena) }
-        }
+        var recipes: [Int: RecipeContestant] = [:]
         for (index, entry) in entries.enumerated() {
-            if let solver = entry.solver() { contestants[index] = try await SolverContestant(entry, of: solver, in: arena, store: store) }
+            if let solver = entry.solver() { try solver.resolved().check(arena.family) }
+            if let recipe = entry.recipe { recipes[index] = try RecipeContestant(entry, of: recipe, in: arena) }
         }
-        return contestants.compactMap(\.self)
+        var contestants: [any Contestant] = []
+        for (index, entry) in entries.enumerated() {
+            if let solver = entry.solver() {
+                let contestant = try await SolverContestant(entry, of: solver, in: arena, store: store)
+                contestants.append(contestant)
+            } else if let contestant = recipes[index] {
+                contestants.append(contestant)
+            }
+        }
+        return contestants
     }
 
     /// Runs the pilots, the largest first, and returns the contestants in their given order.
