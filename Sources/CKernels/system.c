@@ -1,3 +1,6 @@
+// For sched_getaffinity.
+#define _GNU_SOURCE
+
 #include "CKernels.h"
 
 #ifdef __GLIBC__
@@ -10,6 +13,16 @@ void ck_return_large_blocks(int bytes) { (void)bytes; }
 
 #include <sched.h>
 #include <time.h>
+#include <unistd.h>
+
+int ck_affinity_cores(void) {
+#ifdef __linux__
+    // One cpu_set_t holds 1,024 cores; Linux supports up to 8,192.
+    cpu_set_t mask[8];
+    if (sched_getaffinity(getpid(), sizeof mask, mask) == 0) return CPU_COUNT_S(sizeof mask, mask);
+#endif
+    return 0;
+}
 
 void ck_wait(long turn) {
     if (turn > 8000) {

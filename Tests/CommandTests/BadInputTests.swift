@@ -1,4 +1,5 @@
 import Foundation
+import Tensors
 import Testing
 
 extension CommandLineTests {
@@ -97,7 +98,7 @@ extension CommandLineTests {
             ("study nft --quick --model tinker+http://host:1/base", ["is remote"]),
             ("run --models nowhere", ["nowhere"]),
             ("run --cores 0", ["--cores", "from 1 up"]),
-            ("run --cores 100000", ["--cores is 100000", "from 1 up to \(ProcessInfo.processInfo.activeProcessorCount)"]),
+            ("run --cores 100000", ["--cores is 100000", "from 1 up to \(Cores.online.count)"]),
             ("bench --only 0.83M --cores 100000", ["--cores is 100000", "the cores of this machine"]),
             ("run --report nowhere/report.html", ["--report", "nowhere", "make it first"]),
             ("run --report /", ["--report", "is a folder, not a file"]),

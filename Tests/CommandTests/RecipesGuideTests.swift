@@ -37,10 +37,24 @@ extension CommandLineTests {
             try JSONDecoder().decode([Entry].self, from: Data(try await text(arguments + ["--json"]).utf8))
         }
 
-        @Test("alone it prints the guide; --all and list print every system with its verdict")
-        func forms() async throws {
-            let guide = try await Self.text([])
+        @Test("alone in a terminal it prints only the guide")
+        func terminal() async throws {
+            let inTerminal = "exec python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \"$@\""
+            let guide = try await Workplace.with { try await $0.run("recipes", through: inTerminal) }.output
             #expect(guide.contains("autodidact improve") && guide.contains("few-rows") && !guide.contains("sppo"))
+        }
+
+        @Test("alone in a pipe it begins with the table of all systems, and ends with the guide")
+        func pipe() async throws {
+            let text = try await Self.text([])
+            let table = text.split(separator: "\n", omittingEmptySubsequences: false).prefix { !$0.isEmpty }
+            let systems: [Line] = try await Self.list("--all")
+            #expect(table.map { String($0.prefix { $0 != " " }) } == ["system"] + systems.map(\.slug))
+            #expect(text.contains("autodidact improve") && text.contains("few-rows"))
+        }
+
+        @Test("--all and list print every system with its verdict")
+        func forms() async throws {
             let (all, list) = (try await Self.text(["--all"]), try await Self.text(["list"]))
             #expect(all == list && all.contains("no promise about your data"))
             let rows = all.split(separator: "\n")

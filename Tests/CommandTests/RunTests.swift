@@ -1,4 +1,5 @@
 import Foundation
+import Tensors
 import Testing
 
 extension CommandLineTests {
@@ -10,7 +11,7 @@ extension CommandLineTests {
         /// Keeps every generation, so that the final weights depend on all of them.
         static let ungated = TinyRun.arguments("--no-gate") + models
         static let uninterrupted = Task {
-            let two = ["--cores", "\(min(2, ProcessInfo.processInfo.activeProcessorCount))"]
+            let two = ["--cores", "\(min(2, Cores.all.count))"]
             return try await Workplace.with { place in
                 let base = try json(try await place.run("models", "show", "seedling", "--json").output) as? [String: Any]
                 let outcome = try await Program.run(ungated + two, in: place.folder)

@@ -53,6 +53,13 @@ static void check_machine(const char *set) {
     EXPECT(ck_dot_type(CK_INT8, 0) == (strcmp(set, "baseline") ? CK_DOT_INT8 : CK_DOT_NONE));
     EXPECT((ck_rounded_size(1, 1) > 0) == is_x86);
 
+    begin_case("ck_affinity_cores");
+#ifdef __linux__
+    EXPECT(ck_affinity_cores() >= 1);
+#else
+    EXPECT(ck_affinity_cores() == 0);
+#endif
+
     // These two have no result: the pause and the yield must be instructions that the processor has, and return.
     begin_case("ck_wait and ck_return_large_blocks");
     ck_wait(0);

@@ -11,7 +11,8 @@ struct RecipesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recipes", abstract: "Find the published systems that fit your data, with their verdicts.",
         discussion: """
-            Without options it prints a short guide. --have and --want lead to a few systems, and --all lists every one.
+            Without options it prints a short guide; into a pipe or a file, the table of all systems comes first. --have and --want lead \
+            to a few systems, and --all lists every one.
             """,
         subcommands: [Guide.self, List.self, Show.self],
         defaultSubcommand: Guide.self)
@@ -30,7 +31,10 @@ struct RecipesCommand: ParsableCommand {
         mutating func run() throws {
             let console = output.console
             guard have != nil || want != nil else {
-                return try all || console.isJSON ? List.show(all: all, on: console) : console.print(SystemGuide.overview)
+                if all || console.isJSON { return try List.show(all: all, on: console) }
+                if Terminal.output.isTerminal { return try console.print(SystemGuide.overview) }
+                // Scripts read the table, and expect its header in the first line.
+                return try List.show(all: all, on: console, ending: "\n" + SystemGuide.overview)
             }
             let advice: [SystemGuide.Advice]
             do { advice = try SystemGuide.advice(have: have, want: want) } catch { throw BadInput(error.description) }
@@ -47,7 +51,9 @@ struct RecipesCommand: ParsableCommand {
 
         mutating func run() throws { try Self.show(all: all, on: output.console) }
 
-        static func show(all: Bool, on console: Console) throws {
+        static let hint = "'autodidact recipes' helps to choose; 'autodidact recipes show NAME' has a system's command for your own rows."
+
+        static func show(all: Bool, on console: Console, ending: String = hint) throws {
             let systems = SystemCatalogue.known
             let rows = systems.map { system in
                 let card = system.recipe?.card
@@ -62,8 +68,7 @@ struct RecipesCommand: ParsableCommand {
                 text: table(
                     columns: ["system", "form", "verdict", "arXiv", "reward", "task", "summary"].map { TextColumn($0) }, rows: rows,
                     width: console.width, color: console.color)
-                    + "\n\n" + SystemGuide.legend(for: systems.map(\.standing))
-                    + "\n'autodidact recipes' helps to choose; 'autodidact recipes show NAME' has a system's command for your own rows.")
+                    + "\n\n" + SystemGuide.legend(for: systems.map(\.standing)) + "\n" + ending)
         }
     }
 

@@ -72,17 +72,23 @@ extension CommandPlaces {
 /// The options of the embedded engine; they never change a result.
 struct EngineOptions: ParsableArguments {
     @Option(
-        name: .customLong("cores"), help: "Cores to use; never changes a result. (default: all)",
-        transform: WholeNumber.reader(1...Cores.all.count))
+        name: .customLong("cores"), help: "Cores to use; never changes a result. (default: all that this process may use)",
+        transform: WholeNumber.reader(1...Cores.online.count))
     var count: Int?
 
-    var cores: Cores { count.map(Cores.init) ?? .all }
+    /// The cores to use; never more than the process may, since the threads would wait for each other and falsify measured speeds.
+    var cores: Cores { Cores(min(count ?? .max, Cores.all.count)) }
+
+    /// The note for a user who asks for more cores than the process may use.
+    var limitNote: String? {
+        guard let count, count > cores.count else { return nil }
+        return "--cores is \(count), but CPU affinity or quota allows this process only \(cores.count); it uses \(cores.count)"
+    }
 
     func validate() throws {
-        let all = Cores.all.count
-        guard let count, count < 1 || count > all else { return }
-        // More threads than cores wait for each other, and would make measured speeds wrong.
-        throw ValidationError("--cores is \(count); allowed: from 1 up to \(all), the cores of this machine")
+        let online = Cores.online.count
+        guard let count, count < 1 || count > online else { return }
+        throw ValidationError("--cores is \(count); allowed: from 1 up to \(online), the cores of this machine")
     }
 }
 

@@ -13,6 +13,7 @@ extension RunEnvironment {
             modelsFolder: models?.folder, cores: engine?.cores ?? .all, keyFile: remote?.keyFile, judgeKeyFile: own?.judgeKeyFile,
             notify: console.note)
         (frontEnd, agentEndpoint, annotator) = (console, AgentServer(), TerminalAnnotator())
+        if let note = engine?.limitNote { console.note(note) }
     }
 }
 

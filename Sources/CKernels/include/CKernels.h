@@ -247,6 +247,9 @@ void ck_adamw(long n, float *w, const float *g, float *m, float *v, float gradie
 
 // MARK: Memory
 
+// The number of cores in this process's CPU affinity mask; 0 if the system has no such mask.
+int ck_affinity_cores(void);
+
 // One turn of a spin wait for another core: a short pause at first, from a few thousand turns on a yield to the scheduler,
 // and after some milliseconds a short sleep.
 void ck_wait(long turn);

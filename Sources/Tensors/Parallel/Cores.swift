@@ -1,3 +1,4 @@
+import CKernels
 import Dispatch
 import Foundation
 import Synchronization
@@ -14,8 +15,17 @@ public struct Cores: Sendable, Hashable {
         self.count = max(1, count)
     }
 
-    /// All cores that this process may run on.
-    public static var all: Cores { Cores(ProcessInfo.processInfo.activeProcessorCount) }
+    /// All cores that this process may use: those of its CPU affinity, but no more than its cgroup's CPU quota.
+    ///
+    /// `taskset`, Slurm and containers set these limits. They are read once, on first use.
+    public static let all: Cores = {
+        let affinity = Int(ck_affinity_cores())
+        let allowed = affinity > 0 ? affinity : online.count
+        return Cores(min(allowed, CPUQuota.cores() ?? allowed))
+    }()
+
+    /// The machine's cores, whether or not this process may use them.
+    package static var online: Cores { Cores(sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
 
     /// Runs `body` once for each index, each on one core, and returns when all are done.
     ///
