@@ -97,7 +97,7 @@ struct GoldenServerTests {
     @Test("an export of the memory restores each entry for its audience and conversation", arguments: ["csv", "jsonl"])
     func memory(format: String) async throws {
         let file = try String(contentsOf: Self.fixtures.appendingPathComponent("memory." + format), encoding: .utf8)
-        try await SupportBot.with { bot in
+        try await SupportBot.with { bot async throws in
             #expect(try await bot.send(.post, "/v1/memory/import", file)["added"].plain == "3")
             #expect(try await bot.ask("=1+1", system: "Shop").text == "-2; \"or\"\nnot")
             #expect(try await bot.ask("Tell me about Basic.", "It is small.", "How much is it?").text == "007")

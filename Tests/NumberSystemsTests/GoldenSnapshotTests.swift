@@ -32,7 +32,7 @@ struct GoldenSnapshotTests {
         let samples = try await policy.sample([request], options: SamplingOptions(maximumTokens: policy.responseTokens))
         let batch = TrainingBatch([TrainingSequence(context: request.prompt, targets: samples[0][0].tokens)])
         _ = try await policy.accumulateGradients(batch, objective: SupervisedFineTuning())
-        _ = try await policy.optimizerStep(OptimizerParameters(learningRate: 0.01))
+        _ = await policy.optimizerStep(OptimizerParameters(learningRate: 0.01))
         let next = try await policy.snapshot()
         let fields = try JSONSerialization.jsonObject(with: Data(next.optimizer)) as? [String: Any]
         #expect(next.weightsHash != restored.weightsHash)
