@@ -14,14 +14,18 @@ let checks: [SwiftSetting] =
         .strictMemorySafety(),
     ] + (Context.environment["AUTODIDACT_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : [])
 
-/// For targets that compute little: without optimisation, and in one pass, they compile in a quarter of the time.
+/// For targets in which profiles show that the program spends its time; docs/DEPENDENCIES.md has the measurements.
 ///
-/// Since tools version 6.2, SwiftPM accepts these flags in a dependency.
-let quick: [SwiftSetting] =
-    checks + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
+/// Users, packages and tests get the same program, so it is built for `@testable import`. Line tables are enough for backtraces, and
+/// they and the omitted verifier of LLVM shorten the build. Since tools version 6.2, SwiftPM accepts such flags in a dependency.
+let optimised: [SwiftSetting] =
+    checks + [
+        .unsafeFlags(
+            ["-enable-testing", "-Xfrontend", "-gline-tables-only", "-Xfrontend", "-disable-llvm-verify"], .when(configuration: .release))
+    ]
 
-/// For targets whose speed matters to users but not to tests: `quick` in `Scripts/test`, else optimised.
-let light = Context.environment["AUTODIDACT_LIGHT_BUILD"] == "1" ? quick : checks
+/// For all other targets: without optimisation, and in one pass, they compile in a quarter of the time.
+let quick: [SwiftSetting] = optimised + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let bigInt = Target.Dependency.product(name: "BigInt", package: "BigInt")
@@ -43,9 +47,9 @@ let package = Package(
         .library(
             name: "Autodidact",
             targets: [
-                "Randomness", "Tensors", "LanguageModel", "Answers", "RowFiles", "Autodidact", "TaskLibrary", "Systems", "Recipes",
-                "Studies", "Backends", "Embeddings", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability", "Serving",
-                "Composition", "Improvement", "BaseModels", "Benchmarks", "Learning",
+                "Randomness", "Tensors", "LanguageModel", "Answers", "RowFiles", "InnerLoops", "Autodidact", "TaskLibrary", "Systems",
+                "Recipes", "Studies", "Backends", "Embeddings", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability",
+                "Serving", "Composition", "Improvement", "BaseModels", "Benchmarks", "Learning",
             ]),
         // Models and tasks by name, runs, `improve` and exports; no server, and so no SwiftNIO.
         .library(name: "AutodidactTraining", targets: ["AutodidactCore", "Composition", "Improvement"]),
@@ -73,51 +77,55 @@ let package = Package(
         .target(name: "CSystemZlib"),
         .target(name: "CSystemZstd"),
         .systemLibrary(name: "CSystemSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-        .target(name: "SQLiteAccess", dependencies: ["CSystemSQLite"], swiftSettings: checks),
-        .target(name: "Randomness", swiftSettings: checks),
-        .target(name: "Texts", swiftSettings: checks),
+        .target(name: "SQLiteAccess", dependencies: ["CSystemSQLite"], swiftSettings: optimised),
+        .target(name: "Randomness", swiftSettings: optimised),
+        .target(name: "Texts", swiftSettings: optimised),
         .target(
             name: "Tensors",
             // Apple platforms have Accelerate.
             dependencies: ["CKernels", .target(name: "COpenBLAS", condition: .when(platforms: [.linux])), "Randomness"],
-            swiftSettings: checks
+            swiftSettings: optimised
         ),
-        .target(name: "LanguageModel", dependencies: ["CSeedling", "Tensors", "Randomness", "Texts"], swiftSettings: checks),
-        .target(name: "Answers", dependencies: ["Texts", bigInt], swiftSettings: checks),
-        .target(name: "Autodidact", dependencies: ["CDigest", "Randomness", "Texts"], swiftSettings: checks),
-        .target(name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: checks),
-        .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: checks),
-        .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "TaskLibrary", "Texts"], swiftSettings: light),
+        .target(name: "LanguageModel", dependencies: ["CSeedling", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
+        .target(name: "Answers", dependencies: ["Texts", bigInt], swiftSettings: optimised),
+        .target(name: "InnerLoops", dependencies: ["CDigest", "Randomness", "Texts"], swiftSettings: optimised),
+        .target(name: "Autodidact", dependencies: ["InnerLoops", "Randomness", "Texts"], swiftSettings: quick),
+        .target(
+            name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: optimised),
+        .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: optimised),
+        .target(name: "Simulations", dependencies: ["Randomness"], swiftSettings: optimised),
+        .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "Simulations", "TaskLibrary", "Texts"], swiftSettings: quick),
         // The names under which programs import the systems.
-        .target(name: "Recipes", dependencies: ["Systems"], swiftSettings: light),
-        .target(name: "Studies", dependencies: ["Systems"], swiftSettings: light),
-        .target(name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: checks),
-        .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: checks),
+        .target(name: "Recipes", dependencies: ["Systems"], swiftSettings: quick),
+        .target(name: "Studies", dependencies: ["Systems"], swiftSettings: quick),
+        .target(
+            name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
+        .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: optimised),
         .target(
             name: "Remote",
             dependencies: [
                 "CSystemCurl", "Autodidact", "Backends", "LanguageModel", "Randomness", "Texts", subprocess,
             ],
-            swiftSettings: light
+            swiftSettings: quick
         ),
-        .target(name: "Sandbox", dependencies: ["Autodidact", "Texts", subprocess, systemPackage], swiftSettings: light),
-        .target(name: "Queries", dependencies: ["CSystemSQLite", "Autodidact", "Texts"], swiftSettings: light),
-        .target(name: "RunStore", dependencies: ["SQLiteAccess", "Autodidact", "Texts"], swiftSettings: light),
+        .target(name: "Sandbox", dependencies: ["Autodidact", "Texts", subprocess, systemPackage], swiftSettings: quick),
+        .target(name: "Queries", dependencies: ["CSystemSQLite", "Autodidact", "Texts"], swiftSettings: quick),
+        .target(name: "RunStore", dependencies: ["SQLiteAccess", "Autodidact", "Texts"], swiftSettings: quick),
         .target(
             name: "AutodidactCore",
             dependencies: ["Autodidact", "Backends", "LanguageModel", "Randomness", "Recipes", "RunStore", "TaskLibrary"],
-            swiftSettings: light
+            swiftSettings: quick
         ),
         .target(name: "Reports", dependencies: ["Autodidact", "Systems", "Texts"], swiftSettings: quick),
-        .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: light),
-        .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: light),
+        .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: quick),
+        .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: quick),
         .target(
             name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging],
             resources: [
                 "watch.html", "watch.css", "watch.js", "audience.js", "changes.js", "connection.js", "controls.js", "elements.js",
                 "entries.js", "learning.js", "memory.js", "plot.js", "questions.js", "requests.js", "scans.js", "transfer.js", "trial.js",
             ].map { .embedInCode("Watching/Resources/\($0)") },
-            swiftSettings: light
+            swiftSettings: quick
         ),
         .target(
             name: "Composition",
@@ -125,7 +133,7 @@ let package = Package(
                 "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
-            swiftSettings: light
+            swiftSettings: quick
         ),
         .target(
             name: "Improvement",
@@ -133,7 +141,7 @@ let package = Package(
                 "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
-            swiftSettings: light
+            swiftSettings: quick
         ),
         .target(
             name: "Benchmarks",
@@ -158,10 +166,11 @@ let package = Package(
             ],
             swiftSettings: quick
         ),
-        .target(name: "Networks", dependencies: ["Randomness", "Tensors"], swiftSettings: checks),
+        .target(name: "Networks", dependencies: ["Randomness", "Tensors"], swiftSettings: optimised),
         .target(
-            name: "NumberSystems", dependencies: ["Autodidact", "Networks", "Randomness", "RowFiles", "Systems", "Tensors", "Texts"],
-            swiftSettings: checks
+            name: "NumberSystems",
+            dependencies: ["Autodidact", "Networks", "Randomness", "RowFiles", "Simulations", "Systems", "Tensors", "Texts"],
+            swiftSettings: optimised
         ),
         .target(
             name: "NumberComposition",
@@ -183,19 +192,19 @@ let package = Package(
 
         .target(
             name: "TestSupport", dependencies: ["Autodidact", "Randomness", "WebServer", httpTypes], path: "Tests/TestSupport",
-            swiftSettings: checks
+            swiftSettings: optimised
         ),
         .target(name: "CSimulatedFiles", path: "Tests/CSimulatedFiles", linkerSettings: [.linkedLibrary("sqlite3")]),
         .target(
             name: "SimulatedWorld", dependencies: ["Autodidact", "CSimulatedFiles", "Randomness", "RunStore", "TestSupport"],
-            path: "Tests/SimulatedWorld", swiftSettings: checks
+            path: "Tests/SimulatedWorld", swiftSettings: optimised
         ),
         // What `Scripts/simulate` runs.
-        .executableTarget(name: "simulate", dependencies: ["SimulatedWorld"], path: "Tests/Simulate", swiftSettings: light),
+        .executableTarget(name: "simulate", dependencies: ["SimulatedWorld"], path: "Tests/Simulate", swiftSettings: quick),
         .testTarget(name: "SQLiteAccessTests", dependencies: ["SQLiteAccess"], swiftSettings: quick),
         .testTarget(name: "RandomnessTests", dependencies: ["Randomness"], swiftSettings: quick),
         .testTarget(name: "TextsTests", dependencies: ["Texts"], swiftSettings: quick),
-        .testTarget(name: "TensorsTests", dependencies: ["Tensors", "CKernels", "COpenBLAS", "Randomness"], swiftSettings: checks),
+        .testTarget(name: "TensorsTests", dependencies: ["Tensors", "CKernels", "COpenBLAS", "Randomness"], swiftSettings: optimised),
         .testTarget(
             name: "LanguageModelTests", dependencies: ["LanguageModel", "Tensors", "Randomness", "TestSupport", "Texts"],
             exclude: ["Tokenizer/Fixtures"],
@@ -219,7 +228,7 @@ let package = Package(
             name: "RecipesTests", dependencies: ["Systems", "TaskLibrary", "Autodidact", "Randomness", "TestSupport"], swiftSettings: quick
         ),
         .testTarget(
-            name: "StudiesTests", dependencies: ["Systems", "Autodidact", "Randomness", "TaskLibrary", "TestSupport"],
+            name: "StudiesTests", dependencies: ["Systems", "Autodidact", "Randomness", "Simulations", "TaskLibrary", "TestSupport"],
             swiftSettings: quick
         ),
         .testTarget(
@@ -291,7 +300,7 @@ let package = Package(
         .testTarget(
             name: "NumberSystemsTests",
             dependencies: [
-                "NumberSystems", "Autodidact", "Networks", "Randomness", "Systems", "Tensors",
+                "NumberSystems", "Autodidact", "Networks", "Randomness", "Simulations", "Systems", "Tensors",
             ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
@@ -308,8 +317,8 @@ let package = Package(
                 "Embeddings", "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
                 "Reports",
-                "RunStore", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,
-                logging,
+                "RunStore", "SQLiteAccess", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer",
+                httpTypes, logging,
             ],
             swiftSettings: quick
         ),

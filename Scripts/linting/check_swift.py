@@ -36,11 +36,11 @@ struct Given {
 }
 """
 
-MODIFIERS = r"(?:@\w+(?:\(.*\))? +|(?:public|private|fileprivate|final|indirect) +)*"
+MODIFIERS = r"(?:@\w+(?:\(.*\))? +|(?:public|package|private|fileprivate|final|indirect) +)*"
 IMPORT = re.compile(MODIFIERS + r"import ")
 TYPE = re.compile(MODIFIERS + r"(?:struct|class|enum|actor|protocol|extension|typealias) ")
-NOT_LOCAL = re.compile(r"(?:@\S+ +)*(?:public|private|protocol|extension) ")
-MEMBER = re.compile(r"@[A-Z]\w*\(|(?:public|private|static|mutating) |init\(")
+NOT_LOCAL = re.compile(r"(?:@\S+ +)*(?:public|package|private|protocol|extension) ")
+MEMBER = re.compile(r"@[A-Z]\w*\(|(?:public|package|private|static|mutating) |init\(")
 # Code in a block of another language, or of none, that is surely Swift.
 SURELY_SWIFT = re.compile(r" *(?:import [A-Z]\w+$|(?:public|extension) \w|let \w+ = |.*\btry await |\.package\()")
 # The first word of a part of Package.swift, and the code before and after it that makes it a whole.
@@ -168,7 +168,8 @@ def main(build: Path) -> bool:
     print(f"{count} examples", file=sys.stderr)
 
     given = "".join(f"import {module}\n" for module in IMPORTS) + GIVEN
-    flags = ["-parse-as-library", *module_flags(build)]
+    # Another package's name, so that examples see only public declarations.
+    flags = ["-parse-as-library", "-package-name", "examples", *module_flags(build)]
     results = [type_checks([given, *files], flags) for files in [shared, *([text] for text in apart)]]
     results.append(type_checks([f"import PackageDescription\n{manifests}"], manifest_flags()))
     return all(results)

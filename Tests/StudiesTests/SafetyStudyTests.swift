@@ -1,5 +1,6 @@
 import Autodidact
 import Randomness
+import Simulations
 import TestSupport
 import Testing
 

@@ -3,6 +3,7 @@ import Randomness
 import TestSupport
 import Testing
 
+@testable import Simulations
 @testable import Systems
 
 @Suite("Formulas that evolve")

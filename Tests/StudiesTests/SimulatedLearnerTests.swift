@@ -2,6 +2,7 @@ import Foundation
 import Randomness
 import Testing
 
+@testable import Simulations
 @testable import Systems
 
 @Suite("Learners of groups")

@@ -1,4 +1,5 @@
 import Randomness
+import Simulations
 import Systems
 import Texts
 

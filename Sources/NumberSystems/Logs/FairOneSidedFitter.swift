@@ -1,6 +1,7 @@
 import Autodidact
 import Foundation
 import Randomness
+import Simulations
 import Systems
 import Texts
 

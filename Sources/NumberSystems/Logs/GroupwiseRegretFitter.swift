@@ -1,5 +1,6 @@
 import Autodidact
 import Randomness
+import Simulations
 import Systems
 import Texts
 

@@ -1,6 +1,7 @@
 import Autodidact
 import Networks
 import Randomness
+import Simulations
 import Systems
 import Texts
 

@@ -1,5 +1,6 @@
 import Autodidact
 import Randomness
+import Simulations
 import Systems
 
 /// ReLoop2 (arXiv:2306.08808) on a click log: a click model that is refreshed in periods, and corrected at once by its hashed errors.

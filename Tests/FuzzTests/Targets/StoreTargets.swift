@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import SQLiteAccess
 
 @testable import RunStore
 

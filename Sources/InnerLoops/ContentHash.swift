@@ -5,7 +5,9 @@ public enum ContentHash {
     /// The digest, 32 bytes.
     public static func digest(of bytes: some Sequence<UInt8>) -> [UInt8] {
         var hash = SHA256()
-        hash.add(Array(bytes))
+        // Bytes that are already contiguous are not copied.
+        let isAdded = bytes.withContiguousStorageIfAvailable { unsafe hash.add($0) } != nil
+        if !isAdded { hash.add(Array(bytes)) }
         return hash.digest()
     }
 
@@ -39,6 +41,11 @@ private struct SHA256 {
     init() { unsafe cd_sha256_begin(&hash) }
 
     mutating func add(_ bytes: [UInt8]) { unsafe cd_sha256_add(&hash, bytes, bytes.count) }
+
+    mutating func add(_ bytes: UnsafeBufferPointer<UInt8>) {
+        guard let start = bytes.baseAddress else { return }
+        unsafe cd_sha256_add(&hash, start, bytes.count)
+    }
 
     /// Finalises the computation and returns the 32 bytes.
     mutating func digest() -> [UInt8] {

@@ -24,9 +24,6 @@ public struct JudgedResponse: Sendable, Hashable {
     /// The part that states the answer.
     public var answer: String { tagged ?? text }
 
-    /// The verdict on a response that ends inside its reasoning, regardless of the content.
-    public static let unfinished = Verdict.wrong("the response ends within its thoughts, before an answer")
-
     /// Parses a response; nil if it ends inside its reasoning.
     public init?(_ response: String) {
         var bytes = Array(response.utf8)
@@ -47,7 +44,7 @@ public struct JudgedResponse: Sendable, Hashable {
     }
 
     /// The mark with which a prompt ends if it opens a reasoning block, such as a template's `<think>`; otherwise nil.
-    static func openThoughts(atEndOf prompt: String) -> String? {
+    package static func openThoughts(atEndOf prompt: String) -> String? {
         let prompt = prompt.withoutOuterSpace
         guard let last = prompt.last, ">]▷".contains(last), let start = prompt.lastIndex(where: { "<[◁".contains($0) }) else { return nil }
         let mark = String(prompt[start...])
