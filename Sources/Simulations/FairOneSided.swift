@@ -62,9 +62,9 @@ package struct AuditorPanel: Sendable {
 package struct RuleWeights: Sendable {
     /// Which outcomes a learner reads, and how.
     package enum Outcomes: String {
-        /// Those of accepted people, as if they stood for all.
+        /// Only the outcomes of accepted people, unweighted.
         case accepted
-        /// Those of accepted people, each for all who had the same chance of acceptance.
+        /// The outcomes of accepted people, weighted by the inverse of their probability of acceptance.
         case weighted
         /// Everybody's.
         case all
