@@ -51,7 +51,7 @@ public struct FitResult: Sendable, Encodable {
         contestants = fit.contestants.enumerated().map { place, other in
             Contestant(
                 name: other.name, mean: Self.estimate(other.values, isShare: fit.measure.isShare),
-                difference: place == 0 ? nil : Self.estimate(zip(own, other.values).map { $0 - $1 }, isShare: false))
+                difference: place == 0 ? nil : Self.difference(zip(own, other.values).map { $0 - $1 }, ofShares: fit.measure.isShare))
         }
         conclusion =
             Self.conclusion(on: contestants, isHigherBetter: fit.measure.isHigherBetter)
@@ -103,6 +103,13 @@ public struct FitResult: Sendable, Encodable {
         let (mean, difference) = (contestant.mean, [contestant.difference].compactMap(\.self))
         guard measure.isShare else { return ([mean] + difference).map(plain) }
         return [(Figures.percent(mean.value), Figures.interval(mean))] + difference.map { (Figures.signed($0.value), Figures.interval($0)) }
+    }
+
+    /// The mean of paired differences; shares that differ equally on all cases may still differ otherwise on new ones.
+    private static func difference(_ values: [Double], ofShares: Bool) -> Estimate {
+        guard ofShares, values.allSatisfy({ $0 == values[0] && abs($0) <= 1 }) else { return estimate(values, isShare: false) }
+        let interval = Bootstrap.interval(ofMean: values, within: -1...1)
+        return Estimate(values[0], low: interval.low, high: interval.high)
     }
 
     private static func estimate(_ values: [Double], isShare: Bool) -> Estimate {

@@ -61,6 +61,22 @@ extension CommandLineTests {
             try String(contentsOf: place.folder.appendingPathComponent(path), encoding: .utf8)
         }
 
+        @Test("classifiers that agree on all rows get an interval of some width")
+        func agreement() async throws {
+            try await Workplace.with { place in
+                let rows = (0..<150).map { "\(10 * ($0 % 2)).\($0 % 7),-\(10 * ($0 % 2)).\($0 % 5),c\($0 % 2)" }
+                try SumsFile.write(in: place, named: "t.csv", ["x,y,label"] + rows)
+                let result = try await Self.run("fit uer --rows t.csv --target label --output model", in: place)
+                let differences = try #require(result["contestants"] as? [[String: Any]]).compactMap {
+                    $0["difference"] as? [String: Double]
+                }
+                let equal = try #require(differences.first { $0["value"] == 0 })
+                // The limit is that of Clopper and Pearson for no event in 14 trials.
+                #expect(result["count"] as? Int == 14)
+                #expect(abs(try #require(equal["high"]) - 0.2316) < 1e-4 && equal["low"] == equal["high"].map(-))
+            }
+        }
+
         @Test("a table becomes a denoiser, which the gate improves; a killed run ends with the same export")
         func wholePath() async throws {
             try await Self.withFiles { place in
