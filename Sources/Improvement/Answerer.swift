@@ -36,7 +36,8 @@ struct Answerer {
             let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
             (promptEnding, solving) = (isFlat && isPlain ? "\n" : "", nil)
         } else {
-            let task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.run.maximumTokens)
+            let task = try OpenedTask(of: manifest, movedTo: store.jobFile(of: manifest), programs: host)
+                .with(maximumTokens: settings.run.maximumTokens)
             guard task.family.card.maximumTurns == 1 else {
                 throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
             }

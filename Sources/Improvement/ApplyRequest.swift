@@ -189,24 +189,11 @@ struct AnswerSource {
     let record: ImprovementRecord?
 
     init(named name: String, in store: RunStore) throws {
-        let improvement =
-            name.contains("-improve-")
-            ? try ImprovementFolder(named: name, in: store).record() : name == "last" ? try Self.unfinished(in: store) : nil
-        if let improvement, improvement.result == nil {
-            throw BadInput("improvement \(improvement.id) is not finished; finish it with 'autodidact improve --resume \(improvement.id)'")
-        }
-        run = try store.result(named: improvement?.result?.runID ?? name)
+        // The last run of an unfinished improvement is not the result that its user means.
+        if case .improvement(let improvement, _) = try store.entry(named: name) { _ = try improvement.finishedResult() }
+        run = try store.result(named: name)
         try run.manifest.checkAnswers(for: "apply")
-        record = try improvement ?? ImprovementFolder.record(ofRun: run.manifest, in: store)
-    }
-
-    /// The newest improvement if it is unfinished and no other run has begun since.
-    ///
-    /// The last run would then be an unintended one.
-    private static func unfinished(in store: RunStore) throws -> ImprovementRecord? {
-        guard let record = try ImprovementFolder.all(in: store).last?.record(), record.result == nil else { return nil }
-        guard let run = try store.runs().first?.manifest else { return record }
-        return try run.createdAt <= record.createdAt || ImprovementFolder.record(ofRun: run, in: store)?.id == record.id ? record : nil
+        record = try ImprovementFolder.record(ofRun: run.manifest, in: store)
     }
 
     /// Whether the run made one user's message of each row, as releases before conversations did.

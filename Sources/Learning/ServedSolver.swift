@@ -19,7 +19,7 @@ extension ServeRequest {
         if let named = solverTask ?? learning.flatMap({ $0.task.name == nil ? nil : $0.task }) {
             task = try OpenedTask(named, programs: host).with(maximumTokens: named.maximumTokens ?? 0)
         } else if let manifest = source.run, learning == nil || resolved.usesTask {
-            task = try OpenedTask(of: manifest, movedTo: nil, programs: host)
+            task = try OpenedTask(of: manifest, movedTo: try openStore()?.jobFile(of: manifest), programs: host)
                 .with(maximumTokens: try ResolvedSettings(of: manifest).run.maximumTokens)
         } else {
             task = nil

@@ -115,6 +115,23 @@ public struct RunStore: Sendable {
         }
         return folder.appendingPathComponent("locks").appendingPathComponent("\(runID).run.lock")
     }
+
+    /// Whether a process holds the lock of this id, as `ledger` takes it.
+    package func isLocked(_ id: String) throws(StoreError) -> Bool {
+        let lock = try lockFile(of: id)
+        return try StoreError.wrapping { () throws(DiskError) in try RunLock.isHeld(lock) }
+    }
+
+    /// Performs work while no other process can take the lock of this id.
+    ///
+    /// - Parameter removes: Whether the lock's file is removed after the work has succeeded.
+    /// - Throws: `runInUse` if the lock is taken; the error of `work`.
+    package func holdingLock<Result>(of id: String, removingIt removes: Bool = false, _ work: () throws -> Result) throws -> Result {
+        let lock = try RunLock(run: id, file: lockFile(of: id))
+        let result = try withExtendedLifetime(lock, work)
+        if removes { try lock.removeFile() }
+        return result
+    }
 }
 
 extension RunStore {
@@ -235,8 +252,7 @@ extension RunStore {
 
     private func state(of run: StoredRun) throws(StoreError) -> RunState {
         if run.summary != nil { return .finished }
-        let lock = try lockFile(of: run.id)
-        return try StoreError.wrapping { () throws(DiskError) in try RunLock.isHeld(lock) ? .running : .interrupted }
+        return try isLocked(run.id) ? .running : .interrupted
     }
 }
 

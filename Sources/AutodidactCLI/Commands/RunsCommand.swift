@@ -8,43 +8,40 @@ import Texts
 
 struct RunsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "runs", abstract: "The runs in the store.",
+        commandName: "runs", abstract: "The runs and improvements in the store.",
         subcommands: [List.self, Show.self, Verify.self, Compare.self, Archive.self, Delete.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List all runs, the newest first.")
+        static let configuration = CommandConfiguration(abstract: "List all runs and improvements, the newest first.")
 
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            let console = output.console, runs = try store.openIfThere()?.runs() ?? []
+            let console = output.console
+            let opened = try store.openIfThere()
+            let runs = try opened?.runs() ?? []
+            let improvements = try opened?.improvements(notify: console.note) ?? []
             try console.show(
-                runs.map(RunEntry.init),
-                text: runs.isEmpty
+                runs.map { run in RunEntry(run, improvement: improvements.first { $0.hasStage(run.id) }?.id) },
+                text: runs.isEmpty && improvements.isEmpty
                     ? "no runs yet; 'autodidact run\(store.repeated)' makes one"
-                    : runTable(runs, width: console.width, color: console.color))
+                    : runTable(runs, improvements: improvements, width: console.width, color: console.color))
         }
     }
 
     struct Delete: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete one run with its episodes, weights and report.")
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a run with its episodes, weights and report, or an improvement with its stages and rows.")
 
-        @Argument(help: "A whole run id.") var name: String
+        @Argument(help: "The whole id of a run or an improvement.") var name: String
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            guard name != "last" else { throw BadInput("name the run to delete by its id; 'autodidact runs' lists them") }
-            let options = self.store, store = try options.openExisting()
-            let id = try store.runID(name)
-            guard name == id else {
-                throw BadInput(
-                    "'\(name.shown)' is not the whole id of a run; to delete the one that it names: "
-                        + "'autodidact runs delete \(id)\(options.repeated)'")
-            }
-            try store.deleteRun(id, report: URL(fileURLWithPath: store.reportFile(of: id)))
-            try output.console.show(["deleted": id], text: "deleted run \(id)")
+            let entry = try store.openExisting().delete(named: name, storeOption: store.repeated)
+            let deleted = [entry.improvement == name ? nil : "run \(name)", entry.improvement.map { "improvement \($0) with its rows" }]
+            try output.console.show(entry, text: "deleted " + deleted.compactMap(\.self).joined(separator: ", and "))
         }
     }
 }
@@ -52,36 +49,50 @@ struct RunsCommand: ParsableCommand {
 extension RunsCommand {
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show one run: its result or its progress, and the lineage of its incumbents.")
+            abstract: "Show a run or an improvement: its result or its progress, and a run's lineage.")
 
-        @Argument(help: "A run id, a prefix of one, or 'last'.") var name: String
+        @Argument(help: ArgumentHelp(StoreOptions.nameHelp)) var name: String
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            let (console, options, store) = (output.console, store, try store.openExisting())
-            let overview = try store.run(name)
-            let places = CommandPlaces(store: options, model: overview.manifest.model)
-            let records = try store.generations(of: overview.id), lineage = try store.lineage(of: overview.id)
+            let console = output.console
+            let opened = try store.openExisting()
+            switch try opened.entry(named: name) {
+            case .run(let run):
+                let improvement = try opened.improvement(withStage: run)
+                let shown = try shown(run, in: opened)
+                let origin = improvement.map { "\n\nThis run is a stage of improvement \($0.id)." } ?? ""
+                try console.show(WithImprovement(shown.json, improvement), text: shown.text + origin)
+            case .improvement(let improvement, let run):
+                let places = CommandPlaces(store: store, model: improvement.model)
+                try console.show(
+                    WithImprovement(try run.map { try shown($0, in: opened).json }, improvement),
+                    text: improvement.text(places: places, color: console.color))
+            }
+        }
+
+        /// A run's result, or its progress if it is not finished.
+        private func shown(_ overview: RunOverview, in opened: RunStore) throws -> (json: any Encodable, text: String) {
+            let console = output.console
+            let places = CommandPlaces(store: store, model: overview.manifest.model)
+            let records = try opened.generations(of: overview.id)
+            let lineage = try opened.lineage(of: overview.id)
             let rolledBackTo = overview.figures.rolledBackTo
             let origin =
                 lineageText(lineage, split: overview.manifest.resultSplit, width: console.width, color: console.color).map { "\n\n" + $0 }
                 ?? ""
             guard overview.state == .finished else {
-                return try console.show(
-                    WithLineage(RunEntry(overview), lineage, rolledBackTo: rolledBackTo),
-                    text: unfinishedText(overview, records: records, places: places, width: console.width, color: console.color) + origin)
+                let progress = unfinishedText(overview, records: records, places: places, width: console.width, color: console.color)
+                return (WithLineage(RunEntry(overview), lineage, rolledBackTo: rolledBackTo), progress + origin)
             }
-            let summary = try store.summary(of: overview.id)
-            try console.show(
-                WithLineage(
-                    RunResultJSON(
-                        summary: summary, records: records, manifest: overview.manifest, report: store.reportFile(of: overview.id)),
-                    lineage, rolledBackTo: rolledBackTo),
-                text: runSummaryText(
-                    summary: summary, records: records, manifest: overview.manifest, reportPath: nil, places: places,
-                    advice: Advice.nothingLearned(summary, records, overview.manifest), lineage: lineage, color: console.color)
-                    + origin)
+            let summary = try opened.summary(of: overview.id)
+            let result = RunResultJSON(
+                summary: summary, records: records, manifest: overview.manifest, report: opened.reportFile(of: overview.id))
+            let text = runSummaryText(
+                summary: summary, records: records, manifest: overview.manifest, reportPath: nil, places: places,
+                advice: Advice.nothingLearned(summary, records, overview.manifest), lineage: lineage, color: console.color)
+            return (WithLineage(result, lineage, rolledBackTo: rolledBackTo), text + origin)
         }
     }
 }
@@ -95,7 +106,7 @@ extension RunsCommand {
                 differ, in task, levels or number, are refused.
                 """)
 
-        @Argument(help: "A run id, a prefix of one, or 'last'.") var first: String
+        @Argument(help: ArgumentHelp(StoreOptions.nameHelp)) var first: String
         @Argument(help: "The run that it is compared with.") var second: String
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
@@ -115,40 +126,31 @@ extension RunsCommand {
 extension RunsCommand {
     struct Archive: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write a run with its episodes and weights into a store of its own.",
+            abstract: "Write a run with its episodes and weights, or a whole improvement, into a store of its own.",
             discussion: """
                 The archive is verified after it was written. Every command reads it with --store; unpack a tar file first, which holds \
-                the store in a folder of the run's name. The run stays where it is.
+                the store in a folder named by the id. An improvement's archive holds its rows. The original stays where it is.
                 """)
 
-        @Argument(help: "A run id, a prefix of one, or 'last'.") var name: String
+        @Argument(help: ArgumentHelp(StoreOptions.nameHelp)) var name: String
         @Argument(help: "A new folder, or a new file if the name ends in .tar.") var destination: String
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
             let store = try store.openExisting()
-            let run = try store.run(name), id = run.id, isGated = run.manifest.isGated
             let what = "the archive"
             let file =
                 try destination.hasSuffix(".tar")
                 ? OutputPath.newFile(destination, for: what) : OutputPath.newFolder(destination, for: what)
-            let verified = try store.archive(id, to: file)
+            let entry = try store.archive(named: name, to: file, notify: output.console.note)
+            let archived = entry.improvement.map { "improvement \($0)" } ?? "run \(entry.runID)"
             try output.console.show(
-                ArchivedRun(runID: id, gated: isGated, archive: file.path, episodes: verified.episodes, artifacts: verified.artifacts),
-                text: "archived run \(id)\(isGated ? "" : " (ungated)"): \(file.path) (\(counted(verified.episodes, "episode")), "
-                    + "\(counted(verified.artifacts, "artifact")), verified)")
+                entry,
+                text: "archived \(archived)\(entry.gated ? "" : " (ungated)"): \(file.path) (\(counted(entry.episodes, "episode")), "
+                    + "\(counted(entry.artifacts, "artifact")), verified)")
         }
     }
-}
-
-/// The contents of an archive.
-private struct ArchivedRun: Encodable {
-    let runID: String
-    let gated: Bool
-    let archive: String
-    let episodes: Int
-    let artifacts: Int
 }
 
 extension RunsCommand {
@@ -160,7 +162,7 @@ extension RunsCommand {
                 previous one. One line for each finding; exit code 1 if there is any.
                 """)
 
-        @Argument(help: "Run ids, prefixes of ids, or 'last'. (default: all)") var names: [String] = []
+        @Argument(help: "Ids of runs or improvements, prefixes of ids, or 'last'. (default: all)") var names: [String] = []
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -186,7 +188,7 @@ extension RunsCommand {
                 guard error.isDamage else { throw error }
                 return StoreVerification(unopened: store.folder.path, error: error)
             }
-            return try opened.verify(runs: names.isEmpty ? nil : try names.map { try opened.runID($0) })
+            return try opened.verify(runs: names.isEmpty ? nil : try names.flatMap(opened.runIDs(named:)))
         }
     }
 }

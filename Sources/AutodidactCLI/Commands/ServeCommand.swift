@@ -20,7 +20,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "A run id, a prefix of one, or 'last'; or a model, as --model names it. (default: last, unless a model is named)",
+            "The id of a run or an improvement, a prefix of one, or 'last'; or a model, as --model names it. "
+                + "(default: last, unless a model is named)",
             valueName: "run"))
     var runName: String?
 

@@ -13,6 +13,9 @@ struct StoreOptions: ParsableArguments {
 
     private static let name = "--store"
 
+    /// The help text of an argument that names a stored result.
+    static let nameHelp = "The id of a run or an improvement, a prefix of one, or 'last'."
+
     var folder: URL { URL(fileURLWithPath: path).standardizedFileURL }
 
     /// The option for commands that messages quote; empty if it was not given.

@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import Reports
 import RunStore
@@ -40,8 +41,11 @@ struct RunEntry: Encodable {
     let votedBy: String?
     /// Facts that weaken its result; absent if none is known.
     let caveats: [String]?
+    /// The improvement that it is a stage of; absent for other runs.
+    let improvement: String?
 
-    init(_ run: RunOverview) {
+    init(_ run: RunOverview, improvement: String? = nil) {
+        self.improvement = improvement
         (runID, state, recipe, task) = (run.id, run.state, run.manifest.recipe, run.manifest.task)
         (model, seed, generations, promotions) = (run.manifest.model, run.manifest.seed, run.generations, run.figures.promotions)
         (modelSource, parentRun, peers) = (run.manifest.modelSource, run.manifest.parentRun, run.manifest.peers)
@@ -80,14 +84,19 @@ struct RunEntry: Encodable {
     }
 }
 
-/// The list of runs.
-func runTable(_ runs: [RunOverview], width: Int?, color: TerminalColor) -> String {
+/// The list of runs; each improvement stands above its newest stage, or at the top if it has none.
+func runTable(_ runs: [RunOverview], improvements: [StoredImprovement] = [], width: Int?, color: TerminalColor) -> String {
     let columns = [
         TextColumn("run"), TextColumn("state"), TextColumn("generations", isRightAligned: true), TextColumn("mean@k", isRightAligned: true),
         TextColumn("time", isRightAligned: true), TextColumn("model"),
     ]
-    let rows = runs.map(RunEntry.init).map {
-        [$0.runID, $0.standing, "\($0.generations)", $0.course, Figures.seconds($0.seconds), $0.model]
+    var rows = improvements.filter(\.stages.isEmpty).map(\.row)
+    for run in runs {
+        let owner = improvements.first { $0.hasStage(run.id) }
+        if let owner, owner.stages.first?.id == run.id { rows.append(owner.row) }
+        let entry = RunEntry(run)
+        let standing = entry.standing + (owner == nil ? "" : ", a stage")
+        rows.append([entry.runID, standing, "\(entry.generations)", entry.course, Figures.seconds(entry.seconds), entry.model])
     }
     return table(columns: columns, rows: rows, width: width, color: color)
 }

@@ -29,7 +29,6 @@ struct Responder {
         let opened = try await host.secondPolicy(model, backend: backend)
         (policy, identity) = (opened.policy, model.exactName + opened.weightsHash)
     }
-
 }
 
 extension RunManifest {
@@ -38,14 +37,6 @@ extension RunManifest {
         if hasNotes { throw BadInput("\(option): run \(runID) wrote notes; name a model, or a run that trained weights") }
         guard try judging != nil else { return }
         throw BadInput("\(option): run \(runID) trained a judge, which writes no answers; name a model that answers with --responder")
-    }
-}
-
-extension RunStore {
-    /// The run of an id, a prefix of one, or `last`; nil if the name is none of these.
-    func run(ifNamed name: String) throws -> RunOverview? {
-        // A run's id has no slash.
-        try !name.contains("/") && (name == "last" || runs().contains { $0.id.hasPrefix(name) }) ? try run(name) : nil
     }
 }
 

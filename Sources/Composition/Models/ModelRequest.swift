@@ -82,13 +82,14 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     /// ```
     ///
     /// - Parameters:
-    ///   - run: The run's id, a prefix of the id, or `last`.
+    ///   - run: The id of a run or an improvement, a prefix of the id, or `last`.
     ///   - precision: Nil for the one at which the run was tested. At the fastest the model's weights are frozen.
     /// - Throws: `StoreError` for an unknown run, `BadInput` if a training service keeps its weights, or the errors of `open`.
     public static func open(
         run: String, in store: RunStore, precision: Precision? = nil, environment: RunEnvironment = RunEnvironment()
     ) async throws -> EmbeddedPolicy {
-        let run = try store.run(run), manifest = run.manifest
+        let run = try store.run(named: run)
+        let manifest = run.manifest
         if manifest.isTrainedElsewhere {
             throw BadInput("run \(run.id) was trained at a service, which keeps its weights; export the model, and open its folder")
         }

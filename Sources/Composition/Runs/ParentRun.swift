@@ -9,9 +9,10 @@ package struct ParentRun: Sendable {
     package let manifest: RunManifest
     let store: RunStore
 
-    /// The run of that id, prefix of an id, or `last`.
+    /// The run of that id, prefix of an id, or `last`; for an improvement, the run that it tested.
     package init(_ name: String, in store: RunStore) throws {
-        (manifest, self.store) = (try store.run(name).manifest, store)
+        manifest = try store.run(named: name).manifest
+        self.store = store
     }
 
     /// The name under which the parent's model is opened; a training service may have moved to the address in `requested`.

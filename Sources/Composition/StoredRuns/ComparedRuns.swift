@@ -50,7 +50,7 @@ public struct ComparedRuns: Sendable, Encodable {
     ///
     /// - Throws: `StoreError` for an unknown run; `BadInput` or `ComparisonError` if the runs were evaluated on different problems.
     public init(_ first: String, _ second: String, in store: RunStore) throws {
-        let runs = (try store.run(first), try store.run(second))
+        let runs = (try store.run(named: first), try store.run(named: second))
         let sides: (EvaluationResult, EvaluationResult)
         if let first = try Self.sealed(runs.0, in: store), let second = try Self.sealed(runs.1, in: store) {
             sides = (first, second)

@@ -9,18 +9,21 @@ extension RunStore {
     /// The default path of the HTML report of the run with this id.
     public func reportFile(of runID: String) -> String { report(of: runID).path }
 
-    /// Writes the HTML report of a run, and creates the folders above it.
+    /// Writes the HTML report of a run or a finished improvement, and creates the folders above it.
     ///
     /// ```swift
     /// print("the report is", try store.writeReport(of: "last"))
     /// ```
     ///
     /// - Parameters:
-    ///   - name: The run's id, a prefix of the id, or `last`.
-    ///   - path: The file; nil for `reportFile(of:)`.
+    ///   - name: Its id, a prefix of the id, or `last`.
+    ///   - path: The file; nil for `reportFile(of:)`, or `report.html` in an improvement's folder.
     ///   - places: The options that the commands quoted in the report need to find the store and the models.
     /// - Returns: The file's absolute path.
     public func writeReport(of name: String, to path: String? = nil, places: CommandPlaces = CommandPlaces()) throws -> String {
+        if case .improvement(let improvement, _) = try entry(named: name), let result = improvement.result {
+            return try write(result.html, to: URL(fileURLWithPath: path ?? result.report))
+        }
         var dossier = try RunDossier(of: name, in: self)
         dossier.places = places
         let sections = try dossier.manifest.modelPlugin()?.sections(of: try run(dossier.manifest.runID), in: self) ?? []
@@ -46,7 +49,8 @@ extension RunStore {
 extension RunDossier {
     /// The records of a stored run; `name` is its id, a prefix of the id, or `last`.
     public init(of name: String, in store: RunStore) throws {
-        let overview = try store.run(name), runID = overview.id
+        let overview = try store.run(named: name)
+        let runID = overview.id
         let planned = try JSONDecoder().decode(Planned.self, from: Data(overview.manifest.settings.utf8))
         let explained = RecipeCatalogue.known.first { $0.card.slug == overview.manifest.recipe }?.metrics ?? []
         self.init(

@@ -5,26 +5,13 @@ import Texts
 extension RunStore {
     /// The notes of a run's incumbent.
     ///
-    /// - Parameter run: The run's id, a prefix of the id, or `last`.
+    /// - Parameter run: The id of a run or an improvement, a prefix of the id, or `last`.
     /// - Throws: `StoreError`, or `BadInput` if the run trained weights.
     public func notebook(of run: String) throws -> Notebook {
-        let manifest = try self.run(run).manifest
+        let manifest = try self.run(named: run).manifest
         guard manifest.hasNotes else { throw BadInput("run \(manifest.runID) trained weights, and has no notes") }
         return try Notebook(try incumbent(of: manifest.runID))
     }
-
-    /// The run that found the notes of a run, whose evidence is the one that describes them; the run itself if it has weights.
-    ///
-    /// The last stage of an improvement usually changes nothing, and is measured on a few rows only.
-    package func origin(of run: RunOverview) throws -> RunOverview {
-        guard run.manifest.hasNotes, let parent = try runs().first(where: { $0.id == run.manifest.parentRun }),
-            parent.weightsHash == run.weightsHash
-        else { return run }
-        return try origin(of: parent)
-    }
-
-    /// The run of an id or a prefix of one; `last` stands for the origin of the newest run.
-    package func result(named name: String) throws -> RunOverview { name == "last" ? try origin(of: try run(name)) : try run(name) }
 }
 
 extension Notebook {

@@ -36,7 +36,7 @@ struct Exporter {
         notes = try request.notes.map { try StagedOutput(try OutputPath.newFile($0, for: "--notes")) }
         problems = try request.problems.map { try StagedOutput(try OutputPath.newFile($0, for: "--problems")) }
         tensorBoard = try request.tensorBoard.map { try TensorBoardFolder($0, clock: environment.world.clock) }
-        let run = try store.result(named: try Self.runName(for: request.run, in: store))
+        let run = try store.result(named: request.run)
         (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
         improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
     }
@@ -109,18 +109,6 @@ struct Exporter {
         return output
     }
 
-    /// The name of the run that holds an improvement's result, if the name is an improvement's; else the name itself.
-    private static func runName(for name: String, in store: RunStore) throws -> String {
-        guard name.contains("-improve-"), try ImprovementFolder.all(in: store).contains(where: { $0.id.hasPrefix(name) }) else {
-            return name
-        }
-        let record = try ImprovementFolder(named: name, in: store).record()
-        guard let result = record.result else {
-            throw BadInput("improvement \(record.id) is not finished; finish it with 'autodidact improve --resume \(record.id)'")
-        }
-        return result.runID
-    }
-
     private func writeEpisodes(to output: StagedOutput, tokenizer: String) throws -> ExportSummary.Episodes {
         guard let staged = output.companion, let provenance = output.companionDestination else {
             preconditionFailure("episodes are written with their provenance")
@@ -138,7 +126,7 @@ struct Exporter {
         let record = try WeightsRecord(of: run, in: store)
         let usage = try MeasuredUsage(
             of: try run.manifest.owning(companion), in: store, stageOf: improvement, base: weights.base, on: shelf, tokenizer: tokenizer)
-        let result = try ImprovementFolder.result(ofRun: run, in: store)?.cardSection
+        let result = improvement?.result.flatMap { $0.weightsHash == run.weightsHash ? $0.cardSection : nil }
         let judge = try JudgeCard(of: run, companion: companion, in: store)
         func describe(_ kind: RunCard.Kind, in folder: URL) throws {
             if let companion {
@@ -178,7 +166,7 @@ struct Exporter {
         }
         let (conversion, precision) = (try GGUFConversion(metadata), request.precision ?? .q8_0)
         let check = try await ProgramHost.with(in: environment) { host in
-            let problems = try await CheckProblems(of: run.manifest, maximumTokens: usage.summary.maximumTokens, host: host)
+            let problems = try await CheckProblems(of: run.manifest, in: store, maximumTokens: usage.summary.maximumTokens, host: host)
             // Before the adapter is merged, so that these are the very weights that the run measured.
             let reference = try await ReferenceAnswers(of: base.directory, adapter: learned, asked: conversation, on: problems, environment)
             try mergeAndSave()

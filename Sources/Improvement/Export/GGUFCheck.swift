@@ -58,12 +58,13 @@ struct CheckProblems {
     private static let most = 200
 
     /// The run's held-out problems; each departure from that is reported to the user.
-    init(of manifest: RunManifest, maximumTokens: Int, host: ProgramHost) async throws {
+    init(of manifest: RunManifest, in store: RunStore, maximumTokens: Int, host: ProgramHost) async throws {
         let notify = host.environment.notify
         var (levels, task) = ([Int](), OpenedTask?.none)
         do {
             let settings = try ResolvedSettings(of: manifest).run
-            task = try OpenedTask(of: manifest, movedTo: nil, programs: host).with(maximumTokens: settings.maximumTokens)
+            task = try OpenedTask(of: manifest, movedTo: store.jobFile(of: manifest), programs: host)
+                .with(maximumTokens: settings.maximumTokens)
             levels = settings.levels
         } catch let error where !(error is CancellationError) {
             notify("note: the GGUF file is compared on arithmetic problems, since the run's task cannot be opened: \(error)")

@@ -125,7 +125,7 @@ struct OpenedSource {
         }
 
         private func incumbent(of name: String, in store: RunStore) async throws -> OpenedSource {
-            let run = try name == "last" ? store.origin(of: lastRun(in: store)) : store.run(name)
+            let run = try name == "last" ? store.origin(of: lastRun(in: store)) : store.run(named: name)
             if request.uses8BitWeights && request.learning != nil {
                 throw BadInput("--weights 8bit: --learn trains and tests run \(run.id) with its exact weights; leave one of them out")
             }

@@ -7,7 +7,7 @@ extension ImprovementResult {
         /// The number of notes of each kind, in words.
         public let summary: String
         /// The file that holds all of them.
-        public let file: String
+        public package(set) var file: String
         /// The system message with the notes that every prompt gets.
         public let systemMessage: String
         /// The most examples in one prompt.

@@ -47,8 +47,8 @@ extension ImprovementResult {
         }
         let options = places.store + places.models
         let commands =
-            (play == nil ? ["apply \(runID) FILE --output OUT"] : []) + [
-                "export \(runID) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(runID)",
+            (play == nil ? ["apply \(id) FILE --output OUT"] : []) + [
+                "export \(id) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(id)",
             ]
         let uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"

@@ -13,15 +13,27 @@ extension RunStore {
     /// - Returns: The result of verifying the archive.
     /// - Throws: `archiveExists`, `archiveDiffers`, `unknownRun`, `runInUse`; damage; disk errors.
     public func archive(_ runID: String, to destination: URL) throws(StoreError) -> StoreVerification {
+        try archive([runID], with: nil, named: runID, to: destination)
+    }
+
+    /// The same for several runs, the newest first.
+    ///
+    /// - Parameters:
+    ///   - files: A folder of files two levels below the store's, such as an improvement's, which gets the same place in the archive.
+    ///   - name: The name of the store's folder in a tar file.
+    package func archive(_ runIDs: [String], with files: URL?, named name: String, to destination: URL) throws(StoreError)
+        -> StoreVerification
+    {
         if artifacts.disk.exists(destination) { throw .archiveExists(file: destination.path) }
         // No artifact may be deleted meanwhile.
-        let lock = try RunLock(run: runID, file: lockFile(of: runID))
-        defer { withExtendedLifetime(lock) {} }
+        let locks = try runIDs.map { runID throws(StoreError) in try RunLock(run: runID, file: lockFile(of: runID)) }
+        defer { withExtendedLifetime(locks) {} }
         let parent = destination.deletingLastPathComponent()
         let work = parent.appendingPathComponent(".\(destination.lastPathComponent).\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: work) }
-        let folder = work.appendingPathComponent(runID)
-        let result = try copy(runID, to: folder)
+        let folder = work.appendingPathComponent(name)
+        let result = try copy(runIDs, to: folder)
+        if let files { try StoreError.wrapping { () throws(DiskError) in try copyFiles(in: files, toStore: folder) } }
         var whole = folder
         if destination.pathExtension == "tar" {
             whole = work.appendingPathComponent(destination.lastPathComponent)
@@ -39,15 +51,33 @@ extension RunStore {
         return result
     }
 
-    /// Copies a run into a new store, which is closed again, and verifies it.
-    private func copy(_ runID: String, to folder: URL) throws(StoreError) -> StoreVerification {
+    private func copyFiles(in source: URL, toStore store: URL) throws(DiskError) {
+        let disk = artifacts.disk
+        let target = store.appendingPathComponent(source.pathComponents.suffix(2).joined(separator: "/"))
+        try disk.createDirectory(target)
+        for name in try disk.contents(of: source) {
+            try disk.writeAtomically(try disk.read(source.appendingPathComponent(name)), to: target.appendingPathComponent(name))
+        }
+    }
+
+    /// Copies runs into a new store, which is closed again, and verifies it.
+    private func copy(_ runIDs: [String], to folder: URL) throws(StoreError) -> StoreVerification {
         let copy = try RunStore(opening: folder, disk: artifacts.disk)
+        var copied = Set<String>()
+        for runID in runIDs { copied.formUnion(try add(runID, to: copy, exceptArtifacts: copied)) }
+        let result = try copy.verify()
+        if let finding = result.findings.first { throw .archiveDiffers(file: folder.path, reason: finding.problem) }
+        return result
+    }
+
+    /// Copies a run into another store, and returns the hashes of the artifacts that it added.
+    private func add(_ runID: String, to copy: RunStore, exceptArtifacts copied: Set<String>) throws(StoreError) -> [String] {
         try database.read("archive run \(runID)") { db in
             let run = try stored(runID, in: db)
-            try copy.database.write("archive run \(runID)") { output in
+            return try copy.database.write("archive run \(runID)") { output in
                 let states = [run.base, run.incumbent] + (try StoredGeneration.all(of: run, in: db, coding: coding)).compactMap(\.state)
                 let companions = try CompanionTable(db: db, run: run.key).states()
-                let hashes = Set((states + companions).flatMap { [$0.weights, $0.optimizer] }).sorted()
+                let hashes = Set((states + companions).flatMap { [$0.weights, $0.optimizer] }).subtracting(copied).sorted()
                 let work = LongWork("copying run \(runID)", of: hashes.count)
                 defer { work.end() }
                 for hash in hashes {
@@ -61,14 +91,12 @@ extension RunStore {
                     try Task.checkCancellation()
                     try copyRows(of: table, where: "run = ?", run.key, from: db, to: output)
                 }
+                return hashes
             }
         }
-        let result = try copy.verify()
-        if let finding = result.findings.first { throw .archiveDiffers(file: folder.path, reason: finding.problem) }
-        return result
     }
 
-    /// Copies rows column by column, keys included: the store that they come to is empty.
+    /// Copies rows column by column, keys included: the store that they come to has only rows of this one.
     private func copyRows(
         of table: String, where condition: String, _ value: any DatabaseValueConvertible, from db: Database, to output: Database
     ) throws {

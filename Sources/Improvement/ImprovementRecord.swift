@@ -1,8 +1,8 @@
 import Autodidact
 import Composition
 import Foundation
-package import Reports
-package import RunStore
+import Reports
+import RunStore
 import TaskLibrary
 import Texts
 
@@ -68,88 +68,22 @@ struct ImprovementRecord: Sendable, Codable {
     }
 }
 
-/// The folder of one improvement in a store: its record, its job file, a checkpoint of the stage under way, and its report.
-package struct ImprovementFolder: Sendable {
-    let url: URL
+/// The files that only the improvement itself reads and writes.
+extension ImprovementFolder {
     private var disk: SystemDisk { SystemDisk() }
 
-    var id: String { url.lastPathComponent }
-    var jobFile: URL { url.appendingPathComponent("task.job") }
     var preferencesFile: URL { url.appendingPathComponent("preferences.jsonl") }
-    var notesFile: URL { url.appendingPathComponent("notes.md") }
     /// The notes that the user gave as the start.
     var firstNotesFile: URL { url.appendingPathComponent("first-notes.md") }
     var answersFile: URL { url.appendingPathComponent("answers.jsonl") }
     var spendingFile: URL { url.appendingPathComponent("spending.log") }
-    private var recordFile: URL { url.appendingPathComponent("record.json") }
 
-    private init(_ url: URL) { self.url = url }
-
-    private static func root(of store: RunStore) -> URL { store.folder.appendingPathComponent("improvements") }
-
-    /// A new folder; names after the first that is taken carry a number.
-    init(creating name: String, in store: RunStore) throws {
-        let root = Self.root(of: store)
-        try SystemDisk().createDirectory(root)
-        var attempt = 1
-        while true {
-            let url = root.appendingPathComponent(attempt == 1 ? name : "\(name)-\(attempt)")
-            do {
-                try FileManager.default.createDirectory(at: url, withIntermediateDirectories: false)
-                self.url = url
-                return
-            } catch CocoaError.fileWriteFileExists {
-                attempt += 1
-            }
-        }
-    }
-
-    /// The improvement with this id, or with an id that begins so; `last` is the newest.
-    init(named name: String, in store: RunStore) throws {
-        let all = try Self.all(in: store)
-        let found =
-            name == "last"
-            ? all.suffix(1) : all.contains { $0.id == name } ? all.filter { $0.id == name } : all.filter { $0.id.hasPrefix(name) }
-        guard found.count == 1, let folder = found.first else {
-            let known = all.isEmpty ? "the store has none" : "there are " + all.suffix(8).map(\.id).joined(separator: ", ")
-            throw BadInput("\(found.isEmpty ? "no" : "more than one") improvement is named '\(name.shown)'; \(known)")
-        }
-        self = folder
-    }
-
-    /// All improvements of a store, the oldest first.
-    static func all(in store: RunStore) throws -> [ImprovementFolder] {
-        let (root, disk) = (root(of: store), SystemDisk())
-        guard disk.exists(root) else { return [] }
-        return try disk.contents(of: root).map { Self(root.appendingPathComponent($0)) }.filter { disk.exists($0.recordFile) }
-    }
-
-    /// The record of the improvement that a run is a stage of; nil for other runs.
+    /// The record of the improvement on whose job file a run trained; nil for other runs.
     static func record(ofRun manifest: RunManifest, in store: RunStore) throws -> ImprovementRecord? {
-        // The job file's folder has the improvement's name, wherever the store has been moved to.
-        guard let path = manifest.taskFile?.path else { return nil }
-        let folder = Self(root(of: store).appendingPathComponent(URL(fileURLWithPath: path).deletingLastPathComponent().lastPathComponent))
-        return folder.disk.exists(folder.recordFile) ? try folder.record() : nil
+        try Self(withJobOf: manifest, in: store)?.record()
     }
 
-    /// The result of the improvement whose final weights a run has; nil for other runs.
-    package static func result(ofRun run: RunOverview, in store: RunStore) throws -> ImprovementResult? {
-        try record(ofRun: run.manifest, in: store)?.result.flatMap { $0.weightsHash == run.weightsHash ? $0 : nil }
-    }
-
-    func record() throws -> ImprovementRecord {
-        struct Version: Decodable { let format: Int }
-        let data = try disk.read(recordFile)
-        do {
-            let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard [1, 4].contains(format) else {
-                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 4; use a newer release")
-            }
-            return try JSONDecoder().decode(ImprovementRecord.self, from: data)
-        } catch is DecodingError {
-            throw BadInput("\(recordFile.path) is damaged; restore it from a backup, or start 'autodidact improve' anew")
-        }
-    }
+    func record() throws -> ImprovementRecord { try record(as: ImprovementRecord.self) }
 
     func save(_ record: ImprovementRecord) throws {
         var record = record
@@ -161,9 +95,8 @@ package struct ImprovementFolder: Sendable {
 
     /// Writes the report, and returns the result with the report's path.
     func publish(_ result: ImprovementResult) throws -> ImprovementResult {
-        var result = result
-        result.report = url.appendingPathComponent("report.html").path
-        try disk.writeAtomically(Data(result.html.utf8), to: URL(fileURLWithPath: result.report))
+        let result = located(result)
+        try disk.writeAtomically(Data(result.html.utf8), to: reportFile)
         return result
     }
 

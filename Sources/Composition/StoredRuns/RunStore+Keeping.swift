@@ -1,0 +1,118 @@
+// Archiving and deleting, for runs and for improvements as a whole.
+
+import Autodidact
+package import Foundation
+import Reports
+package import RunStore
+import Texts
+
+/// The contents of an archive, as `runs archive --json` prints them.
+package struct ArchivedEntry: Sendable, Encodable {
+    /// The run that was named, or that stands for the improvement.
+    package let runID: String
+    /// The improvement, if it was archived with all its stages.
+    package let improvement: String?
+    package let gated: Bool
+    package let archive: String
+    package let episodes: Int
+    package let artifacts: Int
+}
+
+/// What `runs delete` has removed, as it prints it with `--json`.
+package struct DeletedEntry: Sendable, Encodable {
+    /// The id that was named.
+    package let deleted: String
+    /// The improvement whose folder is gone: the named one, or the one whose last remaining run was named.
+    package let improvement: String?
+}
+
+extension RunStore {
+    /// Writes a run, or an improvement with its stages and rows, as a store of its own.
+    ///
+    /// In a tar file the store's folder has the id that was named, and for `last` that of the newest run.
+    package func archive(named name: String, to destination: URL, notify: (String) -> Void) throws -> ArchivedEntry {
+        let run: RunOverview
+        let verified: StoreVerification
+        var whole: String?
+        switch try entry(named: name) {
+        case .run(let named):
+            run = named
+            verified = try archive(run.id, to: destination)
+            if let improvement = try improvement(withStage: run) {
+                notify("note: this is one stage, without the rows that apply needs; for all of it, archive \(improvement.id)")
+            }
+        case .improvement(let improvement, let standing):
+            guard let standing else {
+                throw BadInput("improvement \(improvement.id) has no stage in the store; there is nothing to archive")
+            }
+            run = standing
+            whole = improvement.id
+            verified = try holdingLock(of: improvement.id) {
+                try archive(
+                    improvement.stages.map(\.id), with: improvement.folder.url, named: name == "last" ? run.id : improvement.id,
+                    to: destination)
+            }
+        }
+        return ArchivedEntry(
+            runID: run.id, improvement: whole, gated: run.manifest.isGated, archive: destination.path, episodes: verified.episodes,
+            artifacts: verified.artifacts)
+    }
+
+    /// Deletes a run, or an improvement with its stages and its copy of the rows.
+    ///
+    /// A finished improvement also goes with the last run that used its rows. After an interruption, the same call deletes the rest.
+    ///
+    /// - Parameters:
+    ///   - name: A whole id.
+    ///   - storeOption: The option that names the store in suggested commands.
+    package func delete(named name: String, storeOption: String) throws -> DeletedEntry {
+        guard name != "last" else { throw BadInput("name the run to delete by its id; 'autodidact runs' lists them") }
+        let folder = try ImprovementFolder(ifNamed: name, in: self)
+        let id = try folder?.id ?? runID(name)
+        guard name == id else {
+            throw BadInput(
+                "'\(name.shown)' is not the whole id of \(folder == nil ? "a run" : "an improvement"); to delete the one that it names: "
+                    + "'autodidact runs delete \(id)\(storeOption)'")
+        }
+        if let folder {
+            try delete(folder, storeOption: storeOption)
+            return DeletedEntry(deleted: id, improvement: id)
+        }
+        let owner = try improvementFolder(ofRun: id)
+        try deleteRun(id, report: report(of: id))
+        guard let owner, owner.runs(among: try runs(), in: self).isEmpty, try StoredImprovement(owner, among: [], in: self).result != nil
+        else { return DeletedEntry(deleted: id, improvement: nil) }
+        try delete(owner, storeOption: storeOption)
+        return DeletedEntry(deleted: id, improvement: owner.id)
+    }
+
+    /// The improvement whose job file a run used; nil for other runs, and for one too damaged to say, which must remain deletable.
+    private func improvementFolder(ofRun id: String) throws -> ImprovementFolder? {
+        do {
+            return ImprovementFolder(withJobOf: try run(id).manifest, in: self)
+        } catch let error where error.isDamage {
+            return nil
+        }
+    }
+
+    private func delete(_ folder: ImprovementFolder, storeOption: String) throws {
+        try holdingLock(of: folder.id, removingIt: true) {
+            let using = folder.runs(among: try runs(), in: self)
+            // Without runs the record is not needed, so a damaged one can be deleted after its stages.
+            let stages = try using.isEmpty ? [] : StoredImprovement(folder, among: using, in: self).stages.map(\.id)
+            if let other = using.first(where: { !stages.contains($0.id) }) {
+                throw BadInput(
+                    "run \(other.id) is no stage of improvement \(folder.id), but holds its rows; delete it first: "
+                        + "'autodidact runs delete \(other.id)\(storeOption)'")
+            }
+            for stage in stages { try deleteRun(stage, report: report(of: stage)) }
+            try purgeDeletedRuns()
+            // The record goes last, since the improvement is found by it.
+            let disk = SystemDisk()
+            for file in try disk.contents(of: folder.url) where file != folder.recordFile.lastPathComponent {
+                try disk.remove(folder.url.appendingPathComponent(file))
+            }
+            try disk.remove(folder.url)
+        }
+    }
+}

@@ -1,0 +1,76 @@
+// The names of stored results: the id of a run or an improvement, a prefix of one, or `last`. All commands resolve them here.
+
+package import Autodidact
+import Foundation
+import Reports
+package import RunStore
+
+/// What a name stands for in a store.
+package enum StoredEntry: Sendable {
+    /// A run; it may be a stage of an improvement, if it was named by its own id.
+    case run(RunOverview)
+    /// An improvement as a whole, with the run that stands for it: the newest for `last`, else that of its result. An unfinished
+    /// improvement has its newest stage, and nil before the first.
+    case improvement(StoredImprovement, run: RunOverview?)
+}
+
+extension RunStore {
+    /// The run or the improvement of a name; `last` is an improvement if nothing else has begun since.
+    package func entry(named name: String) throws -> StoredEntry {
+        if let folder = try ImprovementFolder(ifNamed: name, in: self) {
+            let improvement = try StoredImprovement(folder, among: try runs(), in: self)
+            let tested = improvement.stages.first { $0.id == improvement.result?.runID }
+            return .improvement(improvement, run: tested ?? improvement.stages.first)
+        }
+        guard name == "last" else { return .run(try run(name)) }
+        let runs = try runs()
+        if let folder = try ImprovementFolder.all(in: self).last {
+            let newest = try StoredImprovement(folder, among: runs, in: self)
+            let isLatest = runs.first.map { $0.manifest.createdAt <= newest.createdAt } ?? true
+            if newest.result == nil && isLatest { return .improvement(newest, run: newest.stages.first) }
+        }
+        let run = try run(name)
+        return try improvement(withStage: run).map { .improvement($0, run: run) } ?? .run(run)
+    }
+
+    /// The run of a name; for an improvement's id, the run that its final test measured.
+    ///
+    /// - Throws: `StoreError`, or `BadInput` for an improvement that is not finished.
+    package func run(named name: String) throws -> RunOverview {
+        guard let folder = try ImprovementFolder(ifNamed: name, in: self) else { return try run(name) }
+        return try run(try StoredImprovement(folder, among: [], in: self).finishedResult().runID)
+    }
+
+    /// The same; nil if the name is neither a run's nor an improvement's, and so may be a model's.
+    func run(ifNamed name: String) throws -> RunOverview? {
+        // An id has no slash.
+        if name.contains("/") { return nil }
+        let isStored =
+            try name == "last" || runs().contains { $0.id.hasPrefix(name) } || ImprovementFolder(ifNamed: name, in: self) != nil
+        return isStored ? try run(named: name) : nil
+    }
+
+    /// The id of a run, even a damaged one; for an improvement's id, those of all runs on its job file.
+    package func runIDs(named name: String) throws -> [String] {
+        try ImprovementFolder(ifNamed: name, in: self)?.runs(among: runs(), in: self).map(\.id) ?? [runID(name)]
+    }
+
+    /// The run that answers for a name: as `run(named:)`, but `last` stands for the origin of the newest run.
+    package func result(named name: String) throws -> RunOverview {
+        let run = try run(named: name)
+        return name == "last" ? try origin(of: run) : run
+    }
+
+    /// The run that found the notes of a run, whose evidence is the one that describes them; the run itself if it has weights.
+    ///
+    /// The last stage of an improvement usually changes nothing, and is measured on a few rows only.
+    package func origin(of run: RunOverview) throws -> RunOverview {
+        guard run.manifest.hasNotes, let parent = try runs().first(where: { $0.id == run.manifest.parentRun }),
+            parent.weightsHash == run.weightsHash
+        else { return run }
+        return try origin(of: parent)
+    }
+
+    /// The path of a stage's job file in this store, which may be an archive or have been moved; nil for other runs.
+    package func jobFile(of manifest: RunManifest) -> String? { ImprovementFolder(withJobOf: manifest, in: self)?.jobFile.path }
+}

@@ -1,0 +1,85 @@
+import Autodidact
+package import Reports
+package import RunStore
+
+/// An improvement as the commands that use its result see it: its stages, its state and its result.
+package struct StoredImprovement: Sendable {
+    package let folder: ImprovementFolder
+    /// Seconds since 1970.
+    package let createdAt: Double
+    /// The model, as the user named it.
+    package let model: String
+    /// The seconds that it has spent.
+    package let seconds: Double
+    package let state: RunState
+    /// The runs of its stages that the store has, the newest first; interrupted attempts are among them.
+    package let stages: [RunOverview]
+    /// The result of the final test; nil until it is finished.
+    package let result: ImprovementResult?
+
+    package var id: String { folder.id }
+
+    /// Reads an improvement; `runs` are all runs of the store.
+    init(_ folder: ImprovementFolder, among runs: [RunOverview], in store: RunStore) throws {
+        let record = try folder.record(as: Record.self)
+        let recorded = Set(record.stages.map(\.summary.runID))
+        self.folder = folder
+        createdAt = record.createdAt
+        model = record.request.model ?? record.exactModel
+        seconds = record.seconds
+        state = try record.result != nil ? .finished : store.isLocked(folder.id) ? .running : .interrupted
+        stages = folder.runs(among: runs, in: store).filter { recorded.contains($0.id) || $0.state != .finished }
+        result = record.result.map(folder.located)
+    }
+
+    /// The result.
+    ///
+    /// - Throws: `BadInput` if the improvement is not finished.
+    package func finishedResult() throws(BadInput) -> ImprovementResult {
+        guard let result else { throw BadInput("improvement \(id) is not finished; finish it with 'autodidact improve --resume \(id)'") }
+        return result
+    }
+
+    /// Whether the run is one of its stages.
+    package func hasStage(_ runID: String) -> Bool { stages.contains { $0.id == runID } }
+
+    /// The fields of `record.json` that are read here.
+    private struct Record: Decodable {
+        struct Stage: Decodable {
+            let summary: ImprovementResult.Stage
+        }
+
+        struct Request: Decodable {
+            let model: String?
+        }
+
+        let createdAt: Double
+        let request: Request
+        let exactModel: String
+        let stages: [Stage]
+        let seconds: Double
+        let result: ImprovementResult?
+    }
+}
+
+extension RunStore {
+    /// All improvements, the newest first; `notify` gets the error of each one that cannot be read, which is left out.
+    package func improvements(notify: (String) -> Void) throws -> [StoredImprovement] {
+        let runs = try runs()
+        return try ImprovementFolder.all(in: self).reversed().compactMap { folder in
+            do {
+                return try StoredImprovement(folder, among: runs, in: self)
+            } catch let error as BadInput {
+                notify("warning: improvement \(folder.id) is not listed: \(error)")
+                return nil
+            }
+        }
+    }
+
+    /// The improvement that a run is a stage of; nil for other runs.
+    package func improvement(withStage run: RunOverview) throws -> StoredImprovement? {
+        guard let folder = ImprovementFolder(withJobOf: run.manifest, in: self) else { return nil }
+        let improvement = try StoredImprovement(folder, among: try runs(), in: self)
+        return improvement.hasStage(run.id) ? improvement : nil
+    }
+}

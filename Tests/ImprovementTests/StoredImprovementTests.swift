@@ -1,0 +1,72 @@
+import Autodidact
+import Foundation
+import Reports
+import RunStore
+import Testing
+
+@testable import Composition
+@testable import Improvement
+
+@Suite("An improvement in a store")
+struct StoredImprovementTests {
+    private let scratch: Scratch
+    private let store: RunStore
+    private let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()))
+    private let folder: ImprovementFolder
+
+    /// A store with an improvement that was killed in its first stage.
+    init() throws {
+        scratch = try Scratch()
+        store = try scratch.store()
+        let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-2")
+        let record = try Data(contentsOf: fixtures.appendingPathComponent("killed.json"))
+        folder = try ImprovementFolder(creating: try JSONDecoder().decode(ImprovementRecord.self, from: record).id, in: store)
+        try record.write(to: folder.recordFile)
+        try FileManager.default.copyItem(at: fixtures.appendingPathComponent("task.job"), to: folder.jobFile)
+    }
+
+    @Test("an unfinished one is listed and is the last entry, gives no model, and is deleted only if no process holds it")
+    func unfinished() throws {
+        #expect(try store.improvements { Issue.record("\($0)") }.map(\.state) == [.interrupted])
+        guard case .improvement(let last, nil) = try store.entry(named: "last") else { throw BadInput("last is not the improvement") }
+        #expect(last.id == folder.id)
+        let refusal = #expect(throws: BadInput.self) { try store.run(named: folder.id) }
+        #expect(refusal?.description.contains("improve --resume") == true)
+        try store.holdingLock(of: folder.id) {
+            let held = try store.improvements { _ in }
+            #expect(held.map(\.state) == [.running])
+            #expect(throws: StoreError.self) { try store.delete(named: folder.id, storeOption: "") }
+        }
+        #expect(try store.delete(named: folder.id, storeOption: "").improvement == folder.id)
+        #expect(!FileManager.default.fileExists(atPath: folder.url.path))
+    }
+
+    @Test("a damaged one is reported in the list, and can be deleted")
+    func damaged() throws {
+        try Data("{".utf8).write(to: folder.recordFile)
+        var notes: [String] = []
+        #expect(try store.improvements { notes.append($0) }.isEmpty)
+        #expect(notes.count == 1 && notes[0].contains("is damaged"))
+        _ = try store.delete(named: folder.id, storeOption: "")
+        #expect(try ImprovementFolder.all(in: store).isEmpty)
+    }
+
+    @Test("a finished one stands for its tested run; a repeated stage is not deleted with it, and takes it along as its last run")
+    func finished() async throws {
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
+        #expect(try store.run(ifNamed: String(folder.id.dropLast()))?.id == result.runID)
+        #expect(try ParentRun(folder.id, in: store).manifest.runID == result.runID)
+
+        let stage = try #require(try folder.record().stages.first)
+        let repeated = try await stage.request.run(in: store, environment: environment).manifest
+        guard case .run(let last) = try store.entry(named: "last") else { throw BadInput("last is not the repeated stage") }
+        #expect(last.id == repeated.runID)
+        let refusal = #expect(throws: BadInput.self) { try store.delete(named: folder.id, storeOption: "") }
+        #expect(refusal?.description.contains("runs delete \(repeated.runID)") == true)
+        #expect(try store.runs().count == 2)
+
+        #expect(try store.delete(named: result.runID, storeOption: "").improvement == nil)
+        #expect(try store.delete(named: repeated.runID, storeOption: "").improvement == folder.id)
+        #expect(try ImprovementFolder.all(in: store).isEmpty)
+    }
+}
