@@ -150,22 +150,10 @@ struct RunExecution: Sendable {
         try await restore(standing.incumbent)
         enter(round: number)
         if let allowance = loop.timeBudget?.allowance { allowance.meter.ceiling = allowance.search }
-        let workshop = try Workshop(
-            policy: loop.policy, generation: number, seed: SeedTree(root: loop.settings.seed)("generation", number),
-            run: SeedTree(root: loop.settings.seed), family: loop.family, levels: loop.settings.levels, start: standing.incumbent,
-            base: standing.base,
-            budget: loop.recipe.budget(ofGeneration: number, stepsPerEpisode: 1),
-            evaluationProblems: heldOut + sealed + skills.flatMap(\.problems), preferences: loop.preferences,
-            protecting: loop.protected, usage: loop.recipe.usage(of: loop.family),
-            history: { [ledger = loop.ledger, line = standing.line] number in
-                // Generations that were rolled back by hand or failed a safety check supply no training data.
-                line.reusableGenerations.contains(number) ? try await ledger.episodes(of: number) : []
-            }, previous: { [ledger = loop.ledger] in try await ledger.previousIncumbent() }, earlierLength: standing.metrics.meanLength,
-            training: loop.settings.training, timeBudget: loop.timeBudget, meter: meter, events: loop.events
-        )
-        let companions = CompanionShelf(standing.companions) { [ledger = loop.ledger] in try await ledger.snapshot(of: $0) }
-        await workshop.equip(companions: companions, teacher: loop.teacher)
-        try await workshop.equip(peers: loop.peers, material: loop.material)
+        let workshop = try await GenerationContext(of: loop, after: standing).workshop(
+            for: loop.recipe, on: loop.family, levels: loop.settings.levels, policy: loop.policy, start: standing.incumbent,
+            base: standing.base, seed: loop.settings.seed, evaluationProblems: heldOut + sealed + skills.flatMap(\.problems), meter: meter,
+            events: loop.events)
         try await workshop.recordPreferenceOrder(isTrained: false)
         try await workshop.follow(loop.recipe)
         try await workshop.recordPreferenceOrder(isTrained: true)

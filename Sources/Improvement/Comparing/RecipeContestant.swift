@@ -1,7 +1,6 @@
 import Autodidact
 import Composition
 import Foundation
-import Randomness
 import Reports
 import Systems
 import TaskLibrary
@@ -127,12 +126,9 @@ struct RecipeContestant: Contestant {
         private(set) var steps = 0
         private let contestant: RecipeContestant
         private let policy: any TrainablePolicy
-        private let teacher: (any Policy)?
         private let reserved: [Problem]
         private let restarts: RestartDetector
-        private var history: [[Episode]] = []
-        private var previous: PolicySnapshot?
-        private var companions: [String: CompanionState] = [:]
+        private var context = GenerationContext()
 
         /// The least share of the policy's steps that a generation which begins at the base must take to replace it.
         private static let leastRestart = 0.75
@@ -141,33 +137,30 @@ struct RecipeContestant: Contestant {
             (self.contestant, reserved) = (contestant, rows)
             restarts = RestartDetector(base: contestant.model.base)
             policy = meter.metering(learner: contestant.model.trained.policy, restarts: restarts)
-            teacher = contestant.teacher.map { meter.metering($0) }
+            context.teacher = contestant.teacher.map { meter.metering($0) }
+            context.preferences = contestant.composed.preferences?.content.preferences ?? []
             try await policy.restore(contestant.model.base)
         }
 
         /// Runs one generation, and returns the reason if the meter ended it early.
         mutating func follow(_ recipe: any Recipe) async throws -> TokenMeter.Stop? {
-            let (arena, number, start) = (contestant.arena, history.count + 1, try await policy.snapshot())
-            let seed = SeedTree(root: arena.request.seed)
-            let workshop = try Workshop(
-                policy: policy, generation: number, seed: seed("generation", number), run: seed, family: contestant.composed.family,
-                levels: arena.request.levels, start: start, base: contestant.model.base,
-                budget: recipe.budget(ofGeneration: number, stepsPerEpisode: 1), evaluationProblems: reserved,
-                preferences: contestant.composed.preferences?.content.preferences ?? [],
-                usage: recipe.usage(of: contestant.composed.family),
-                history: { [history] in history[$0 - 1] }, previous: { [previous] in previous }, meter: PhaseMeter(clock: arena.clock))
-            await workshop.equip(companions: CompanionShelf(Array(companions.values)), teacher: teacher)
+            let arena = contestant.arena
+            let start = try await policy.snapshot()
+            let workshop = try await context.workshop(
+                for: recipe, on: contestant.composed.family, levels: arena.request.levels, policy: policy, start: start,
+                base: contestant.model.base, seed: arena.request.seed, evaluationProblems: reserved, meter: PhaseMeter(clock: arena.clock))
             restarts.reset()
             var stop: TokenMeter.Stop?
             do { try await workshop.follow(recipe) } catch let error as TokenMeter.Stop { stop = error }
             // Recipes without a pool never read earlier episodes.
-            history.append(recipe.pool == .thisRound ? [] : await workshop.episodes)
-            for state in await workshop.keptCompanions { companions[state.companion.role] = state }
+            let episodes: [Episode] = recipe.pool == .thisRound ? [] : await workshop.episodes
+            context.add(episodes, companions: await workshop.keptCompanions)
             let taken = await workshop.spent.optimizerSteps
             if restarts.hasRestarted && Double(taken) < Self.leastRestart * Double(steps) {
                 try await policy.restore(start)
             } else if taken > 0 {
-                (previous, steps) = (start, restarts.hasRestarted ? taken : steps + taken)
+                context.previous = start
+                steps = restarts.hasRestarted ? taken : steps + taken
             }
             return stop
         }

@@ -30,13 +30,8 @@ public final class StudyBench: Sendable {
 
     private struct State {
         var tokens = StudyTokens()
-        var generations: [[Episode]] = []
-        /// The snapshot from which the policy's latest training started.
-        var previous: PolicySnapshot?
-        /// The mean length of the last generation's episodes, in tokens, if it had any.
-        var earlierLength: Double?
+        var context = GenerationContext()
         var measured: [String: Problem] = [:]
-        var companions: [String: CompanionState] = [:]
     }
 
     init(
@@ -104,7 +99,7 @@ public final class StudyBench: Sendable {
     }
 
     /// The state of the companion that was last kept in a role; nil if there is none.
-    func companion(_ role: String) -> PolicySnapshot? { state.withLock { $0.companions[role]?.snapshot } }
+    func companion(_ role: String) -> PolicySnapshot? { state.withLock { $0.context.companions[role]?.snapshot } }
 
     /// The same training with a teacher, peers or material.
     nonisolated(nonsending) func train(
@@ -113,18 +108,15 @@ public final class StudyBench: Sendable {
     ) async throws {
         for round in 1...generations {
             try Task.checkCancellation()
-            let (history, previous, measured, earlierLength) = state.withLock {
-                ($0.generations, $0.previous, $0.measured.values.sorted { $0.id < $1.id }, $0.earlierLength)
-            }
-            let (number, start) = (history.count + 1, try await policy.snapshot())
-            let workshop = try Workshop(
-                policy: policy, generation: number, seed: SeedTree(root: seed)("generation", number), run: SeedTree(root: seed),
-                family: family, levels: levels, start: start, base: base, budget: recipe.budget(ofGeneration: number, stepsPerEpisode: 1),
-                evaluationProblems: measured, usage: recipe.usage(of: family), history: { history[$0 - 1] }, previous: { previous },
-                earlierLength: earlierLength, meter: meter,
-                events: { [events] in events(.loop($0)) })
-            await workshop.equip(companions: CompanionShelf(state.withLock { Array($0.companions.values) }), teacher: equipment.teacher)
-            try await workshop.equip(peers: equipment.peers, material: equipment.material)
+            var context = state.withLock { $0.context }
+            context.teacher = equipment.teacher
+            context.peers = equipment.peers
+            context.material = equipment.material
+            let measured = state.withLock { $0.measured.values.sorted { $0.id < $1.id } }
+            let start = try await policy.snapshot()
+            let workshop = try await context.workshop(
+                for: recipe, on: family, levels: levels, policy: policy, start: start, base: base, seed: seed, evaluationProblems: measured,
+                meter: meter, events: { [events] in events(.loop($0)) })
             try await workshop.follow(recipe)
             let kept = await workshop.keptCompanions
             let (episodes, metrics) = (await workshop.episodes, await workshop.metrics)
@@ -132,13 +124,12 @@ public final class StudyBench: Sendable {
                 sampled: await workshop.tokensSampled, scored: Int(metrics["tokens_scored"] ?? 0), trained: await workshop.tokensTrained)
             let hasLearned = await workshop.spent.optimizerSteps > 0
             state.withLock {
-                $0.generations.append(episodes)
-                for state in kept { $0.companions[state.companion.role] = state }
-                if hasLearned { $0.previous = start }
-                $0.earlierLength = metrics.meanLength
+                $0.context.add(episodes, companions: kept)
+                if hasLearned { $0.context.previous = start }
+                $0.context.earlierLength = metrics.meanLength
             }
             events(.generation(round, of: generations))
-            try await afterEach(StudyGeneration(number: number, episodes: episodes, metrics: metrics))
+            try await afterEach(StudyGeneration(number: workshop.generation, episodes: episodes, metrics: metrics))
         }
     }
 }
