@@ -72,7 +72,7 @@ public struct ImprovementLoop: Sendable {
         let course = try RunExecution(loop: self, meter: meter)
         precondition(timeBudget == nil || settings.evaluation.stopsEarly, "a time budget needs evaluation.stopsEarly")
         var recorded = manifest.recordingGateRules()
-        if policy is NotedPolicy { recorded.versions[RunManifest.notesKey] = "\(Notebook.format)" }
+        if policy.learnsNotes { recorded.versions[RunManifest.notesKey] = "\(Notebook.format)" }
         let standing = settings.evaluation.stopsEarly ? try await course.onlyGeneration(recorded) : try await course.begin(recorded)
         return try await finish(course, from: standing)
     }
@@ -120,7 +120,7 @@ public struct ImprovementLoop: Sendable {
         try checkProtected()
         try checkPreferences()
         if recipe.asksTeacher && teacher == nil { throw NoTeacher() }
-        if recipe is any NoteRecipe && !(policy is NotedPolicy) { throw NotesError.noNotebook(model: policy.name) }
+        if recipe is any NoteRecipe && !policy.learnsNotes { throw NotesError.noNotebook(model: policy.name) }
     }
 
     /// Rejects preferences that the recipe would ignore, and a recipe that needs preferences but got none.

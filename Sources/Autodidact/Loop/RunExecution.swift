@@ -61,7 +61,7 @@ struct RunExecution: Sendable {
         let count = standing.baseline.outcomes.count
         var standing = standing
         // The weights behind an API may have changed since the incumbent was measured, and the candidate must not get the credit.
-        if !isUnchanged, (loop.policy as? NotedPolicy)?.isAtEndpoint == true {
+        if !isUnchanged, loop.policy.mayDrift {
             try await restore(standing.incumbent)
             standing.evaluation = try await evaluateHeldOut(standing.incumbent, first: count)
             try await restore(candidate)
@@ -71,7 +71,7 @@ struct RunExecution: Sendable {
     }
 
     /// Keeps the paid answers of a generation, or at 0 of the sealed test, apart from those of others.
-    private func enter(round: Int) { (loop.policy as? NotedPolicy)?.enter(round: SeedTree(root: loop.settings.seed)("round", round)) }
+    private func enter(round: Int) { loop.policy.asNoted?.enter(round: SeedTree(root: loop.settings.seed)("round", round)) }
 
     /// The one generation of a run whose gate stops early.
     ///
@@ -113,7 +113,7 @@ struct RunExecution: Sendable {
         if let allowance { allowance.meter.ceiling = allowance.gate }
         var (count, most, analysis) = (min(SequentialTest.firstProblems, heldOut.count), heldOut.count, 1)
         // Without a finalist there is nothing to decide, and responses may cost money.
-        if loop.policy is NotedPolicy && base.weightsHash == candidate.weightsHash { count = min(count, 4) }
+        if loop.policy.learnsNotes && base.weightsHash == candidate.weightsHash { count = min(count, 4) }
         var last: (before: EvaluationResult, after: EvaluationResult)?
         while true {
             let problems = Array(heldOut.prefix(count)), before: EvaluationResult, after: EvaluationResult

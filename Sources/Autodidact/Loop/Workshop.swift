@@ -144,7 +144,7 @@ public actor Workshop {
         maximumTurns = usage.maximumTurns
         self.evaluationProblems = evaluationProblems
         // A policy with notes has no training sequences to check.
-        let guarded = policy is NotedPolicy ? [] : evaluationProblems
+        let guarded = policy.learnsNotes ? [] : evaluationProblems
         heldOut = HeldOutGuard(prompts: try guarded.map { (try policy.prompt(asking: $0.question), $0.prompt) })
         stream = family.problems(.train, levels: levels, key: seed("problems"))
         givenProblems = family.problems(.train, levels: levels, key: (run ?? seed)("given"))

@@ -30,7 +30,7 @@ extension Workshop {
     /// The policy with its notebook.
     public nonisolated var noted: NotedPolicy {
         get throws(NotesError) {
-            guard let noted = learner as? NotedPolicy else { throw .noNotebook(model: learner.name) }
+            guard let noted = learner.asNoted else { throw .noNotebook(model: learner.name) }
             return noted
         }
     }

@@ -126,6 +126,17 @@ public final class NotedPolicy: TrainablePolicy, ConstrainedPolicy {
     public func optimizerStep(_ parameters: OptimizerParameters) throws -> OptimizerReport { throw NotesError.notTrainable(model: name) }
 }
 
+extension TrainablePolicy {
+    /// Whether the policy learns notes in place of weights.
+    var learnsNotes: Bool { asNoted != nil }
+
+    /// Whether the model is behind an API, so that equal snapshots may answer differently over time.
+    var mayDrift: Bool { asNoted?.isAtEndpoint == true }
+
+    /// The policy with its notebook; nil if it has none.
+    var asNoted: NotedPolicy? { self as? NotedPolicy }
+}
+
 extension Notebook {
     /// The notebook in a snapshot of a `NotedPolicy`.
     public init(_ snapshot: PolicySnapshot) throws(NotebookError) {
