@@ -43,7 +43,7 @@ struct LessonFiles {
     static func contents(of lessons: [ConversationLesson]) throws -> (preferences: Data, task: Data) {
         let rows = try lessons.map { lesson in
             let asked = lesson.conversation, answer = JSONNode.string(lesson.answer).text
-            let messages = String(decoding: try encoder.encode(asked.turns.map(ExportedMessage.init)), as: UTF8.self)
+            let messages = String(decoding: try encoder.encode(asked.turns.map(ChatMessage.init)), as: UTF8.self)
             // Tools are written as a text, which keeps the order of their members.
             let members = [
                 ("prompt", messages), ("tools", asked.tools.map { JSONNode.string($0).text }),

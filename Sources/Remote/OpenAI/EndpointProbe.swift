@@ -1,3 +1,4 @@
+import Autodidact
 import Texts
 
 /// Measures an endpoint's features with a few short completions: servers silently ignore unknown fields, or reject them.

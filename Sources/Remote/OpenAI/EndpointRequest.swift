@@ -1,55 +1,6 @@
 import Autodidact
 import Foundation
 
-/// A message of a conversation.
-struct ChatMessage: Codable, Sendable, Hashable {
-    enum Role: String, Codable, Sendable {
-        case system, user, assistant, tool
-    }
-
-    /// A call of a tool, in a request or in an answer.
-    struct Call: Codable, Sendable, Hashable {
-        struct Function: Codable, Sendable, Hashable {
-            let name: String
-            /// A JSON object, as text.
-            let arguments: String?
-        }
-
-        let id: String?
-        let type: String?
-        let function: Function
-    }
-
-    let role: Role
-    let content: String
-    var name: String?
-    var calls: [Call]?
-    var callID: String?
-
-    private enum CodingKeys: String, CodingKey {
-        case role, content, name
-        case calls = "tool_calls", callID = "tool_call_id"
-    }
-
-    /// The messages of a conversation; calls and results without ids, which endpoints insist on, get some.
-    static func all(of turns: [ConversationTurn]) -> [ChatMessage] {
-        var (count, unanswered) = (0, [String]())
-        return turns.map { turn in
-            var message = ChatMessage(role: Role(rawValue: turn.speaker.rawValue) ?? .user, content: turn.text, name: turn.name)
-            if turn.speaker == .tool { message.callID = turn.callID ?? (unanswered.isEmpty ? nil : unanswered.removeFirst()) }
-            guard !turn.calls.isEmpty else { return message }
-            message.calls = turn.calls.map { call in
-                count += 1
-                // Mistral takes only ids of nine letters and digits.
-                let id = call.id.isEmpty ? "call\(10_000 + count)" : call.id
-                return Call(id: id, type: "function", function: Call.Function(name: call.name, arguments: call.arguments))
-            }
-            unanswered = (message.calls ?? []).compactMap(\.id)
-            return message
-        }
-    }
-}
-
 /// A field of a request, by its name on the wire.
 enum RequestField: String, Sendable, Hashable, CaseIterable, CodingKey {
     case model, messages, prompt

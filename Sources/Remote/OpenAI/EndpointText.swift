@@ -60,7 +60,7 @@ struct EndpointText: RemoteText {
     }
 
     /// The turns that tokens hold; `speaker` is the role of the text before the first marker.
-    private func messages(of tokens: [TokenID], from speaker: ChatMessage.Role? = .user) throws(OpenAIError) -> [ChatMessage] {
+    private func messages(of tokens: [TokenID], from speaker: ConversationTurn.Speaker? = .user) throws(OpenAIError) -> [ChatMessage] {
         var messages: [ChatMessage] = []
         var (role, said) = (speaker, [TokenID]())
         func close() {

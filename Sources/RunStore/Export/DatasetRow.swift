@@ -6,7 +6,7 @@ struct DatasetRow: Encodable {
     /// A text, or the messages that hold it.
     enum Content: Encodable {
         case text(String)
-        case messages([ExportedMessage])
+        case messages([ChatMessage])
 
         func encode(to encoder: any Encoder) throws {
             switch self {
@@ -21,7 +21,7 @@ struct DatasetRow: Encodable {
     var label: Bool?
     var chosen: Content?
     var rejected: Content?
-    var messages: [ExportedMessage]?
+    var messages: [ChatMessage]?
     /// TRL hands them to the template.
     var templateArguments: [String: Bool]?
     /// The definitions as the text of a JSON list, which keeps the order of their members.

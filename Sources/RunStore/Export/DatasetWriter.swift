@@ -161,7 +161,7 @@ struct PreferencePairing {
         var wrong: [Answer] = []
     }
 
-    private var places: [[ExportedMessage]: Int] = [:]
+    private var places: [[ChatMessage]: Int] = [:]
     private var answers: [Answers] = []
 
     /// Adds a judged answer.

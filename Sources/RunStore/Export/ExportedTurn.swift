@@ -1,42 +1,9 @@
 public import Autodidact
 
-/// One message of a conversation, as TRL and chat templates name its parts.
-package struct ExportedMessage: Encodable, Hashable {
-    enum Role: String, Encodable {
-        case system, user, assistant, tool
-    }
-
-    /// A call as OpenAI's interface writes it.
-    struct Call: Encodable, Hashable {
-        let id: String?
-        let type = "function"
-        let function: [String: String]
-    }
-
-    let role: Role
-    let content: String
-    var name: String?
-    var calls: [Call]?
-    var callID: String?
-
-    private enum CodingKeys: String, CodingKey {
-        case role, content, name
-        case calls = "tool_calls", callID = "tool_call_id"
-    }
-}
-
-extension ExportedMessage {
-    package init(_ turn: ConversationTurn) {
-        self.init(role: Role(rawValue: turn.speaker.rawValue) ?? .user, content: turn.text, name: turn.name, callID: turn.callID)
-        guard !turn.calls.isEmpty else { return }
-        calls = turn.calls.map { Call(id: $0.id.isEmpty ? nil : $0.id, function: ["name": $0.name, "arguments": $0.arguments]) }
-    }
-}
-
 /// A turn of the policy for a data set: its context, its text and its verdict.
 struct ExportedTurn {
     /// The earlier messages, from the problem's prompt on.
-    let context: [ExportedMessage]
+    let context: [ChatMessage]
     /// The same as plain text.
     let plainContext: String
     let text: String
@@ -55,11 +22,11 @@ struct ExportedTurn {
     var tools: String? { conversation?.tools }
 
     /// The turn as a message, with its calls apart from its words.
-    var message: ExportedMessage {
+    var message: ChatMessage {
         let (words, calls) = tools == nil ? (text, []) : ToolCall.split(text)
         var turn = ConversationTurn(.assistant, words)
         turn.calls = calls
-        return ExportedMessage(turn)
+        return ChatMessage(turn)
     }
 }
 
@@ -71,8 +38,8 @@ extension Episode {
         var exported: [ExportedTurn] = []
         let (system, question) = reader.opening(for: problem.prompt)
         var context =
-            problem.conversation.map { reader.messages(of: $0).map(ExportedMessage.init) }
-            ?? (system.map { [ExportedMessage(role: .system, content: $0)] } ?? []) + [ExportedMessage(role: .user, content: question)]
+            problem.conversation.map { reader.messages(of: $0).map(ChatMessage.init) }
+            ?? (system.map { [ChatMessage(role: .system, content: $0)] } ?? []) + [ChatMessage(role: .user, content: question)]
         // The transcript of a longer conversation names its speakers, which plain text does not.
         var opening = problem.conversation == nil ? question : context.map(\.content).joined()
         var conversation = problem.conversation
@@ -84,14 +51,14 @@ extension Episode {
                 // An agent or an environment may begin with another text than the problem's prompt.
                 let shown = turn.text.flatMap { $0 == problem.prompt ? nil : AskedConversation([ConversationTurn(.user, $0)]) }
                 if let asked = turn.call?.conversation ?? shown {
-                    (context, conversation, tail) = (reader.messages(of: asked).map(ExportedMessage.init), asked.unlessPlain, [])
+                    (context, conversation, tail) = (reader.messages(of: asked).map(ChatMessage.init), asked.unlessPlain, [])
                     opening = context.map(\.content).joined()
                 }
                 continue
             case .environment:
                 context +=
-                    try turn.call?.conversation.turns.map(ExportedMessage.init) ?? [
-                        ExportedMessage(role: .user, content: try turn.text ?? reader.observed(turn.tokens))
+                    try turn.call?.conversation.turns.map(ChatMessage.init) ?? [
+                        ChatMessage(role: .user, content: try turn.text ?? reader.observed(turn.tokens))
                     ]
             case .policy:
                 let text = index == last ? response : turn.text ?? reader.said(turn.tokens)

@@ -1,0 +1,59 @@
+/// A message of a conversation in the format of OpenAI's API, which TRL and chat templates share.
+package struct ChatMessage: Codable, Sendable, Hashable {
+    /// A call of a tool, in a request or in an answer.
+    package struct Call: Codable, Sendable, Hashable {
+        package struct Function: Codable, Sendable, Hashable {
+            package let name: String
+            /// A JSON object, as text.
+            package let arguments: String?
+        }
+
+        package var id: String?
+        package let type: String?
+        package let function: Function
+    }
+
+    package let role: ConversationTurn.Speaker
+    package let content: String
+    package var name: String?
+    package var calls: [Call]?
+    package var callID: String?
+
+    package init(role: ConversationTurn.Speaker, content: String) {
+        self.role = role
+        self.content = content
+    }
+
+    package init(_ turn: ConversationTurn) {
+        self.init(role: turn.speaker, content: turn.text)
+        name = turn.name
+        callID = turn.callID
+        guard !turn.calls.isEmpty else { return }
+        calls = turn.calls.map { call in
+            Call(id: call.id.isEmpty ? nil : call.id, type: "function", function: Call.Function(name: call.name, arguments: call.arguments))
+        }
+    }
+
+    /// The messages of a conversation; calls and results without ids, which endpoints insist on, get some.
+    package static func all(of turns: [ConversationTurn]) -> [ChatMessage] {
+        var count = 0
+        var unanswered: [String] = []
+        return turns.map { turn in
+            var message = ChatMessage(turn)
+            message.callID = turn.speaker == .tool ? turn.callID ?? (unanswered.isEmpty ? nil : unanswered.removeFirst()) : nil
+            for index in turn.calls.indices {
+                count += 1
+                // Mistral takes only ids of nine letters and digits.
+                if turn.calls[index].id.isEmpty { message.calls?[index].id = "call\(10_000 + count)" }
+            }
+            if let calls = message.calls { unanswered = calls.compactMap(\.id) }
+            return message
+        }
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case role, content, name
+        case calls = "tool_calls"
+        case callID = "tool_call_id"
+    }
+}
