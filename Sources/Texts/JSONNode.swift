@@ -72,3 +72,21 @@ extension JSONNode: JSONTree {
         return String(decoding: bytes, as: UTF8.self)
     }
 }
+
+extension JSONNode: Decodable {
+    /// Decodes any value; unlike `read`, it rounds numbers to a Double, and gives null for a value that the decoder cannot represent.
+    package init(from decoder: any Decoder) throws {
+        let container = try decoder.singleValueContainer()
+        if let text = try? container.decode(String.self) {
+            self = .string(text)
+        } else if let value = try? container.decode(Double.self) {
+            self = JSONNode(number: String(value)) ?? .null
+        } else if let members = try? container.decode([String: JSONNode].self) {
+            self = .object(members)
+        } else if let elements = try? container.decode([JSONNode].self) {
+            self = .array(elements)
+        } else {
+            self = (try? container.decode(Bool.self)).map(JSONNode.bool) ?? .null
+        }
+    }
+}

@@ -1,4 +1,5 @@
 import Foundation
+import Texts
 
 /// The body of an error response, in any of the usual forms.
 ///
@@ -29,7 +30,7 @@ struct ErrorBody: Decodable, Sendable {
     }
 
     init(from decoder: any Decoder) throws {
-        let said = try ErrorJSON(from: decoder)
+        let said = try JSONNode(from: decoder)
         guard let text = said.words else {
             let reason = "it has no detail, error or message field"
             throw DecodingError.dataCorrupted(.init(codingPath: decoder.codingPath, debugDescription: reason))
@@ -37,14 +38,14 @@ struct ErrorBody: Decodable, Sendable {
         self.text = text
         var (named, statuses) = ([String: [String]](), [Int]())
         said.forEach { name, value in
-            if Self.fieldNames.contains(name), case .text(let field) = value { fields.append(field) }
-            if name == "loc", case .list(let place) = value, case .text(let field)? = place.last { fields.append(field) }
-            if name == "retryDelay", case .text(let delay) = value { wait = wait ?? RetryAfter.span(delay).map { .seconds($0) } }
+            if Self.fieldNames.contains(name), case .string(let field) = value { fields.append(field) }
+            if name == "loc", case .array(let place) = value, case .string(let field)? = place.last { fields.append(field) }
+            if name == "retryDelay", case .string(let delay) = value { wait = wait ?? RetryAfter.span(delay).map { .seconds($0) } }
             guard Self.codeNames.contains(name) || name == "statusCode" else { return }
             // 40301 is a kind of 403.
-            let number = value.number.map { $0 >= 40_000 ? $0 / 100 : $0 }
+            let number = value.wholeNumber.map { $0 >= 40_000 ? $0 / 100 : $0 }
             if let number, 400...599 ~= number { statuses.append(number) }
-            if case .text(let code) = value, Int(code) == nil { named[name, default: []].append(code) }
+            if case .string(let code) = value, Int(code) == nil { named[name, default: []].append(code) }
         }
         codes = Self.codeNames.flatMap { named[$0] ?? [] }
         status = statuses.first
@@ -104,65 +105,41 @@ extension ErrorBody {
     var isOutputLimitReached: Bool { says("could not finish the message", "model output limit was reached") }
 }
 
-/// Any JSON value, searched for error messages and codes.
-private indirect enum ErrorJSON: Decodable {
-    case text(String)
-    case amount(Double)
-    case list([ErrorJSON])
-    case object([String: ErrorJSON])
-    case nothing
-
-    init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        if let text = try? container.decode(String.self) {
-            self = .text(text)
-        } else if let amount = try? container.decode(Double.self) {
-            self = .amount(amount)
-        } else if let object = try? container.decode([String: ErrorJSON].self) {
-            self = .object(object)
-        } else if let list = try? container.decode([ErrorJSON].self) {
-            self = .list(list)
-        } else {
-            self = .nothing
-        }
-    }
-
+// The search for error messages and codes.
+extension JSONNode {
     /// A whole number, even if it is written as a text.
-    var number: Int? {
+    fileprivate var wholeNumber: Int? {
         switch self {
-        case .amount(let amount): Int(exactly: amount)
-        case .text(let text): Int(text)
+        case .number(let digits): Double(digits).flatMap { Int(exactly: $0) }
+        case .string(let text): Int(text)
         default: nil
         }
     }
 
     /// The human-readable message; nil if there is none.
-    var words: String? {
+    fileprivate var words: String? {
         switch self {
-        case .text(let text):
+        case .string(let text):
             // An upstream server's error may be forwarded as a string of JSON.
-            let passedOn = text.hasPrefix("{") ? (try? JSONDecoder().decode(ErrorJSON.self, from: Data(text.utf8)))?.words : nil
+            let passedOn = text.hasPrefix("{") ? (try? JSONDecoder().decode(JSONNode.self, from: Data(text.utf8)))?.words : nil
             return passedOn ?? (text.allSatisfy(\.isWhitespace) ? nil : text)
-        case .list(let entries): return Self.joined(entries.map(\.words), by: "; ")
+        case .array(let entries): return Self.joined(entries.map(\.words), by: "; ")
         case .object(let members):
             if let message = members["msg"]?.words {
-                guard case .list(let place)? = members["loc"], !place.isEmpty else { return message }
+                guard case .array(let place)? = members["loc"], !place.isEmpty else { return message }
                 return place.compactMap(\.step).joined(separator: ".") + ": " + message
             }
-            var provider: ErrorJSON?
+            var provider: JSONNode?
             if case .object(let metadata)? = members["metadata"] { provider = metadata["raw"] }
             let parts = [members["error"], members["errors"], members["detail"], members["message"], provider]
             return Self.joined(parts.map { $0?.words }, by: ": ")
-        case .amount, .nothing: return nil
+        case .number, .bool, .null: return nil
         }
     }
 
     private var step: String? {
-        switch self {
-        case .text(let name): name
-        case .amount(let index): Int(exactly: index).map(String.init)
-        default: nil
-        }
+        if case .string(let name) = self { return name }
+        return wholeNumber.map { String($0) }
     }
 
     private static func joined(_ parts: [String?], by mark: String) -> String? {
@@ -171,9 +148,9 @@ private indirect enum ErrorJSON: Decodable {
     }
 
     /// Visits each member of each nested object, in the order of their names.
-    func forEach(_ show: (_ name: String, _ value: ErrorJSON) -> Void) {
+    fileprivate func forEach(_ show: (_ name: String, _ value: JSONNode) -> Void) {
         switch self {
-        case .list(let entries): for entry in entries { entry.forEach(show) }
+        case .array(let entries): for entry in entries { entry.forEach(show) }
         case .object(let members):
             for (name, value) in members.sorted(by: { $0.key < $1.key }) {
                 show(name, value)
