@@ -20,14 +20,14 @@ final class SharedWork: Sendable {
         var probes: [String: String] = [:]
     }
 
-    let evaluations: EvaluationCache
+    let evaluations: StudyEvaluations
     let clock: any WorldClock
     private let versions: [String: String]
     private let folder: CellFolder?
     private let known = Mutex(Known())
 
     /// - Parameter folder: Keeps the work on disk; nil to keep it in memory only.
-    init(versions: [String: String] = [:], clock: any WorldClock, folder: CellFolder? = nil, evaluations: EvaluationCache = .init()) {
+    init(versions: [String: String] = [:], clock: any WorldClock, folder: CellFolder? = nil, evaluations: StudyEvaluations = .init()) {
         (self.versions, self.clock, self.folder, self.evaluations) = (versions, clock, folder, evaluations)
     }
 

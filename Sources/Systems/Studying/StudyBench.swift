@@ -26,7 +26,7 @@ public final class StudyBench: Sendable {
     /// The bench whose prelude led to this one, and which counts this one's tokens.
     private let parent: StudyBench?
 
-    private var cache: EvaluationCache { shared.evaluations }
+    private var cache: StudyEvaluations { shared.evaluations }
 
     private struct State {
         var tokens = StudyTokens()
@@ -160,7 +160,7 @@ extension StudyBench {
         on family: any TaskFamily, levels: [Int] = [], split: Split = .heldOut, usage: StudyUsage? = nil, _ settings: EvaluationSettings
     ) async throws -> EvaluationResult {
         let hash = try await policy.snapshot().weightsHash
-        let key = EvaluationCache.Key(
+        let key = StudyEvaluations.Key(
             draw: draw, task: family.card.slug, levels: levels, split: split, usage: usage?.name, settings: settings, weightsHash: hash)
         let evaluator = Evaluator(
             family: family, levels: levels, usage: usage?.usage, settings: settings, draw: draw, meter: meter,
@@ -283,7 +283,7 @@ public struct StudyUsage: Sendable {
 }
 
 /// Evaluations of equal weights under equal conditions, made once: all arms begin with the same base.
-final class EvaluationCache: Sendable {
+final class StudyEvaluations: Sendable {
     struct Key: Hashable, Sendable {
         let draw: Int
         let task: String

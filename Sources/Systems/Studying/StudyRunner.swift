@@ -11,7 +11,7 @@ public struct StudyRunner: Sendable {
     private let clock: any WorldClock
     private let cores: Int
     private let events: @Sendable (StudyEvent) -> Void
-    private let cache = EvaluationCache()
+    private let cache = StudyEvaluations()
 
     /// A runner on a policy whose present state is the base of every arm.
     ///
