@@ -1,12 +1,30 @@
 package import Autodidact
 import Foundation
+import Texts
 
-/// Settings that describe a run. Settings that cannot be read give the defaults here; resuming a run reads them strictly.
+/// The error of a run whose recorded system message cannot be decoded.
+struct UnreadableInstruction: Error, CustomStringConvertible {
+    let runID: String
+
+    var description: String { "cannot read 'instruction' in the recorded settings of run \(runID.shown); restore the store from a backup" }
+}
+
+/// Settings that describe a run.
 extension RunManifest {
     /// The system message of the run's conversations; empty if it has none.
     package var recordedInstruction: String {
-        struct Group: Decodable { let instruction: String? }
-        return (try? JSONDecoder().decode(Group.self, from: Data(settings.utf8)))?.instruction ?? ""
+        get throws {
+            struct Group: Decodable { let instruction: String? }
+            let group = try? JSONDecoder().decode(Group.self, from: Data(settings.utf8))
+            guard let group else { throw UnreadableInstruction(runID: runID) }
+            return group.instruction ?? ""
+        }
+    }
+
+    /// A card's paragraph on the system message, which `describe` gets as a JSON string; a caveat if it is unreadable, nil if it is empty.
+    func instructionParagraph(_ describe: (String) -> String) -> String? {
+        guard let text = try? recordedInstruction else { return "**Caveat:** the run's system message cannot be read from its settings." }
+        return text.isEmpty ? nil : describe(JSONNode.string(text).text)
     }
 
     /// The split that the run's summary is measured on: held-out if it reads no sealed problems.

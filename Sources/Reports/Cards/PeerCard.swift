@@ -36,9 +36,7 @@ package struct PeerCard {
             "**Not measured:** the gate tests the run's own model alone, so no figure of the run is of these weights. They may be worse "
                 + "than their base; `autodidact eval` compares the two on held-out problems.",
             peer.isProvisional ? "The gate did not promote the run's own model in that generation." : nil,
-            manifest.recordedInstruction.isEmpty
-                ? nil
-                : "It was trained with this system message, here as a JSON string: \(JSONNode.string(manifest.recordedInstruction).text)",
+            manifest.instructionParagraph { "It was trained with this system message, here as a JSON string: \($0)" },
             "Its weights have the SHA-256 \(Markdown.code(peer.weightsHash)) in the run's store. The limits, data and licences of all "
                 + "players' base models may apply; Autodidact does not know them.",
         ]

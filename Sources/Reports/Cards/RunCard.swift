@@ -81,17 +81,17 @@ public struct RunCard {
 
     /// The instruction that the weights were trained and measured with; nil if there was none.
     private var instruction: String? {
-        let text = dossier.manifest.recordedInstruction
-        guard !text.isEmpty else { return nil }
-        return """
+        dossier.manifest.instructionParagraph { quoted in
+            """
             ## Instruction
 
             Training and evaluation used this system message, written here as a JSON string. Pass it yourself unless \
             `chat_template.jinja` in this folder supplies it. If the model has no system role, put it before the user's text, followed by \
             a blank line.
 
-                \(JSONNode.string(text).text)
+                \(quoted)
             """
+        }
     }
 
     private var limits: String {
