@@ -53,25 +53,16 @@ public struct PredictRequest: Sendable, Hashable, Codable {
             return name
         }
         let separator = ending == "tsv" ? "\t" : table.separator == ";" ? ";" : "," as Character
-        var text = ending == "jsonl" ? "" : RowOutput.record((table.header + names).map(RowOutput.guarded), separator: separator)
+        let format: RowOutput = ending == "jsonl" ? .jsonLines : .csv(columns: table.header, separator: separator, guardsInput: true)
+        let decimalMark = ending != "jsonl" && table.hasDecimalCommas ? "," : "."
+        var text = format.header(adding: names)
         for (row, source) in table.source.enumerated() {
-            if ending == "jsonl" {
-                let added = zip(names, predicted).map { name, column in
-                    (
-                        name: name,
-                        json: column.isNumeric
-                            ? (column.cells[row].isEmpty ? "null" : column.cells[row]) : JSONNode.string(column.cells[row]).text
-                    )
-                }
-                text += "{" + (source.fields + added).map { "\(JSONNode.string($0.name).text): \($0.json)" }.joined(separator: ", ") + "}\n"
-            } else {
-                let fields = Dictionary(source.fields.map { ($0.name, $0.json) }) { first, _ in first }
-                let added = predicted.map {
-                    $0.isNumeric && table.hasDecimalCommas ? $0.cells[row].replacing(".", with: ",") : $0.cells[row]
-                }
-                let cells = table.header.map { fields[$0].map(RowOutput.cell(json:)) ?? "" } + added
-                text += RowOutput.record(cells.map(RowOutput.guarded), separator: separator)
+            let added = zip(names, predicted).map { name, column -> RowOutput.AddedCell in
+                let cell = column.cells[row]
+                guard column.isNumeric else { return (name, cell, false) }
+                return (name, cell.isEmpty ? nil : cell.replacing(".", with: decimalMark), true)
             }
+            text += format.line(source, adding: added)
         }
         try SystemDisk().writeAtomically(Data(text.utf8), to: url)
         return Summary(rows: table.count, output: url.path, columns: names)

@@ -1,40 +1,47 @@
 import Texts
 
-/// The format in which rows are written again, each with a response and a confidence.
+/// The format in which rows are written again, each with added cells.
 package enum RowOutput: Sendable, Hashable {
     /// One object a line, ending in LF.
     case jsonLines
     /// RFC 4180, with lines ending in CR LF. Only the fields that `columns` names are written.
     ///
-    /// A response that a spreadsheet would take as a formula gets a leading apostrophe. With `guardsInput` the row's own cells and the
-    /// column names do too.
+    /// An added cell that a spreadsheet would take as a formula gets a leading apostrophe. With `guardsInput` the row's own cells and
+    /// the column names do too.
     case csv(columns: [String], separator: Character, guardsInput: Bool)
 
+    /// A cell after a row's own; a text of nil is null or an empty cell, and JSON does not quote a number.
+    package typealias AddedCell = (name: String, text: String?, isNumber: Bool)
+
+    /// The header of rows with a response and a confidence.
+    package func header(responseName: String, confidenceName: String) -> String { header(adding: [responseName, confidenceName]) }
+
     /// The line of column names; empty for JSON lines.
-    package func header(responseName: String, confidenceName: String) -> String {
+    package func header(adding names: [String]) -> String {
         guard case .csv(let columns, let separator, let guardsInput) = self else { return "" }
-        return Self.record((columns + [responseName, confidenceName]).map { guardsInput ? Self.guarded($0) : $0 }, separator: separator)
+        return Self.record((columns + names).map { guardsInput ? Self.guarded($0) : $0 }, separator: separator)
     }
 
-    /// A row's line.
-    ///
-    /// The confidence has four decimals; nil, or a value that is not finite, is null or an empty cell.
-    ///
-    /// The two names must differ from those of the row's fields.
+    /// A row's line with a response and a confidence of four decimals; a confidence that is not finite counts as nil.
     package func line(_ row: StreamedRow, response: (name: String, text: String?), confidence: (name: String, value: Double?)) -> String {
         let number = confidence.value.flatMap(Self.fourDecimals)
+        return line(row, adding: [(response.name, response.text, false), (confidence.name, number, true)])
+    }
+
+    /// A row's line; the names of the added cells must differ from those of its fields.
+    package func line(_ row: StreamedRow, adding added: [AddedCell]) -> String {
         switch self {
         case .jsonLines:
             // A table may have several columns without a name, but an object cannot have one name twice.
             let hasSeveralUnnamed = row.fields.count { $0.name.isEmpty } > 1
             var fields = row.fields.enumerated().map { ($1.name.isEmpty && hasSeveralUnnamed ? "column\($0 + 1)" : $1.name, $1.json) }
-            fields += [(response.name, response.text?.jsonLiteral ?? "null"), (confidence.name, number ?? "null")]
+            for cell in added { fields.append((cell.name, (cell.isNumber ? cell.text : cell.text?.jsonLiteral) ?? "null")) }
             return "{" + fields.map { "\($0.jsonLiteral): \($1)" }.joined(separator: ", ") + "}\n"
         case .csv(let columns, let separator, let guardsInput):
             var values = Dictionary(grouping: row.fields, by: \.name).mapValues { $0[...] }
             let cells = columns.map { values[$0]?.popFirst().map { Self.cell(json: $0.json) } ?? "" }
             let own = guardsInput ? cells.map(Self.guarded) : cells
-            return Self.record(own + [Self.guarded(response.text ?? ""), number ?? ""], separator: separator)
+            return Self.record(own + added.map { Self.guarded($0.text ?? "") }, separator: separator)
         }
     }
 

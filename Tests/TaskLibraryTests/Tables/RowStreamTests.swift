@@ -97,6 +97,17 @@ struct RowStreamTests {
         }
     }
 
+    @Test("unnamed columns keep their own values before any number of added cells")
+    func unnamedColumnsWithAddedCells() {
+        let row = StreamedRow(number: 1, members: [:], fields: [("", "1"), ("", "2")])
+        let added: [RowOutput.AddedCell] = [("a", "=x", false), ("b", "-0.5", true), ("c", nil, true)]
+        let csv = RowOutput.csv(columns: ["", ""], separator: ",", guardsInput: true)
+        #expect(csv.header(adding: ["a", "b", "c"]) == ",,a,b,c\r\n")
+        #expect(csv.line(row, adding: added) == "1,2,'=x,-0.5,\r\n")
+        let json = #"{"column1": 1, "column2": 2, "a": "=x", "b": -0.5, "c": null}"# + "\n"
+        #expect(RowOutput.jsonLines.line(row, adding: added) == json)
+    }
+
     @Test(
         "a response is never a formula",
         arguments: [
