@@ -5,9 +5,7 @@ public enum ContentHash {
     /// The digest, 32 bytes.
     public static func digest(of bytes: some Sequence<UInt8>) -> [UInt8] {
         var hash = SHA256()
-        // Bytes that are already contiguous are not copied.
-        let isAdded = bytes.withContiguousStorageIfAvailable { unsafe hash.add($0) } != nil
-        if !isAdded { hash.add(Array(bytes)) }
+        hash.add(bytes)
         return hash.digest()
     }
 
@@ -40,11 +38,13 @@ private struct SHA256 {
 
     init() { unsafe cd_sha256_begin(&hash) }
 
-    mutating func add(_ bytes: [UInt8]) { unsafe cd_sha256_add(&hash, bytes, bytes.count) }
-
-    mutating func add(_ bytes: UnsafeBufferPointer<UInt8>) {
-        guard let start = bytes.baseAddress else { return }
-        unsafe cd_sha256_add(&hash, start, bytes.count)
+    /// Adds bytes, without a copy if they are contiguous.
+    mutating func add(_ bytes: some Sequence<UInt8>) {
+        let isAdded: Bool? = bytes.withContiguousStorageIfAvailable { buffer in
+            if let start = buffer.baseAddress { unsafe cd_sha256_add(&hash, start, buffer.count) }
+            return true
+        }
+        if isAdded == nil { add(Array(bytes)) }
     }
 
     /// Finalises the computation and returns the 32 bytes.
