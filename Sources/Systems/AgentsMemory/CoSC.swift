@@ -105,8 +105,8 @@ public struct CoSC: Recipe {
     private func seeds(in workshop: Workshop) async throws -> [TrainingExample] {
         guard settings.seedProblems > 0 else { return [] }
         if TaskNeed.answers.isMet(by: workshop.family, levels: workshop.levels) {
-            var problems = try await workshop.solvedProblems(settings.seedProblems), seen = Set<Problem.ID>()
-            return try await workshop.givenAnswers(to: problems.next(settings.seedProblems).filter { seen.insert($0.id).inserted })
+            var problems = try await workshop.solvedProblems(settings.seedProblems)
+            return try await workshop.givenAnswers(to: problems.next(settings.seedProblems).distinct)
         }
         guard workshop.startsFromBase || settings.problems == 0 else { return [] }
         if !(settings.callCue + settings.checkCue).isEmpty {

@@ -62,8 +62,7 @@ public struct DROC: NoteRecipe {
     }
 
     public func improve(in workshop: Workshop) async throws {
-        var seen = Set<Problem.ID>()
-        let problems = try await workshop.problems(settings.problems).filter { seen.insert($0.id).inserted }
+        let problems = try await workshop.problems(settings.problems).distinct
         var (notebook, counts) = (try workshop.noted.notebook, (distilled: 0, tried: 0, kept: 0))
         do {
             for first in stride(from: 0, to: problems.count, by: Self.batch) where counts.distilled < settings.corrections {

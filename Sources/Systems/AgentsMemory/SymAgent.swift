@@ -87,8 +87,7 @@ public struct SymAgent: Recipe {
     }
 
     public func improve(in workshop: Workshop) async throws {
-        var seen = Set<Problem.ID>()
-        let problems = try await workshop.problems(settings.problems).filter { seen.insert($0.id).inserted }
+        let problems = try await workshop.problems(settings.problems).distinct
         let options = workshop.sampling(temperature: settings.temperature, maximumTokens: settings.maximumTokens)
         let explored = try await workshop.rollouts(on: problems, samplesPerProblem: 1, options: options).flatMap(\.self)  // μ
         let refined = settings.refines ? try await refinements(of: explored, options: options, in: workshop) : [:]  // μ′

@@ -80,8 +80,8 @@ public struct PromptNotes: NoteRecipe {
     }
 
     public func improve(in workshop: Workshop) async throws {
-        var (seen, start) = (Set<Problem.ID>(), try workshop.noted.notebook)
-        let problems = try await workshop.problems(budget.problems).filter { seen.insert($0.id).inserted }
+        var start = try workshop.noted.notebook
+        let problems = try await workshop.problems(budget.problems).distinct
         start.limit(to: settings.tokens)
         var race = NoteRace(on: Array(problems.prefix(settings.problems)), leader: start, limit: settings.stopAfter, in: workshop)
         do {

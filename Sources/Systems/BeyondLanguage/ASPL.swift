@@ -178,9 +178,9 @@ private struct WeightedLabel: Hashable {
     let weight: Float?
 
     func example(for policy: any Policy) throws -> TrainingExample {
-        var sequence = TrainingSequence(context: try policy.prompt(asking: question), targets: try policy.turn(saying: label, to: question))
-        sequence.weight = weight ?? 1
-        return TrainingExample(question: question, sequence: sequence)
+        var example = try TrainingExample(answering: question, with: label, for: policy)
+        example.sequence.weight = weight ?? 1
+        return example
     }
 }
 

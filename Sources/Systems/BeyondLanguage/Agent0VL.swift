@@ -216,8 +216,7 @@ extension Agent0VL: Studied {
                 try await workshop.audit(.labels, zip(group, rewards).filter { $1 > 0 }.prefix(1).map { ($0.0.response, $0.0.question) })
                 reward_PG.append(rewards)
             }
-            let mixed = groups_P.indices.filter { Set(reward_PG[$0]).count > 1 }
-            return TrainingExample.compared(mixed.map { groups_P[$0] }, by: mixed.map { reward_PG[$0] })
+            return TrainingExample.varied(groups_P, by: reward_PG)
         }
     }
 

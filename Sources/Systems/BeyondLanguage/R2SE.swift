@@ -56,8 +56,7 @@ public struct R2SE: Recipe, TrainsAdapter {
     }
 
     public func improve(in workshop: Workshop) async throws {
-        var seen: Set<Problem.ID> = []
-        let problems = try await workshop.problems(settings.problems).filter { seen.insert($0.id).inserted }
+        let problems = try await workshop.problems(settings.problems).distinct
         let options = workshop.sampling(temperature: settings.temperature, maximumTokens: settings.maximumTokens)
         let hard = hardCases(
             among: try await workshop.rollouts(on: problems, samplesPerProblem: settings.probesPerProblem, options: options))

@@ -58,9 +58,8 @@ struct ViPER: SelfTaughtRecipe {
             let reward_PG = zip(batch, groups_P).map { exercise, group in
                 group.map { Picture.agreement(of: $0.response, with: exercise.reference) }
             }
-            let mixed = groups_P.indices.filter { Set(reward_PG[$0]).count > 1 }
-            if mixed.isEmpty { continue }
-            let examples = TrainingExample.compared(mixed.map { groups_P[$0] }, by: mixed.map { reward_PG[$0] })
+            let examples = TrainingExample.varied(groups_P, by: reward_PG)
+            if examples.isEmpty { continue }
             try await workshop.step(on: examples, objective: GroupRelative(), optimizer: optimizer)
         }
     }

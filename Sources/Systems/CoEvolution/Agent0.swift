@@ -290,9 +290,8 @@ extension Agent0: Studied {
             let scale = plain.scale
             let track = plain.with {
                 $0.atEnd = { _, measurements in
-                    let (checked, wrong) = (SelfMadeSignal.labels.checkedMetric, SelfMadeSignal.labels.wrongMetric)
+                    measurements.addShare(ofRight: .labels, as: "right labels")
                     func sum(_ name: String) -> Double { measurements.series[name]?.values.reduce(0, +) ?? 0 }
-                    measurements["right labels"] = (sum(checked) - sum(wrong)) / max(1, sum(checked))
                     // Without a valid problem there is no vote.
                     for name in ["proposals/valid", "proposals/uncertainty", "proposals/in_band"] { measurements[name] = sum(name) }
                 }

@@ -104,13 +104,8 @@ public struct C2Evo: Recipe {
         let writer = try await ProblemWriter(settings.writing, in: workshop) { given, copy in
             try lessons(of: given, in: workshop, for: copy)
         }
-        let earlier = try await workshop.earlierWrittenProblems().suffix(settings.problems).map { written in
-            let question = written.question
-            // The id of the given ancestor leads to its row, whose database its descendants share.
-            return Problem(
-                id: written.seed, task: question.task, prompt: question.prompt, conversation: question.conversation, reference: "",
-                level: question.level, split: question.split)
-        }.drawn(settings.problems / 2, key: workshop.seed("parents"))
+        let earlier = try await workshop.earlierWrittenProblems().suffix(settings.problems).map { $0.asSeed(in: $0.question.split) }
+            .drawn(settings.problems / 2, key: workshop.seed("parents"))
         let parents = earlier + (try await workshop.problems(settings.problems - earlier.count))
         let drafts = try await writer.drafts(of: parents.map(request), key: workshop.seed("writing"))
         return try await writer.answered(
@@ -144,13 +139,12 @@ public struct C2Evo: Recipe {
             guard workshop.hasTime(afterSteps: step) else { return }
             let batch = problems.drawn(settings.problemsPerStep, key: workshop.seed("batch", step))
             let (groups_P, reward_PG) = try await judgedAttempts(at: batch, as: "practice", in: workshop)
-            let mixed = groups_P.indices.filter { Set(reward_PG[$0].compactMap(\.self)).count > 1 }
-            if mixed.isEmpty { continue }
+            let examples = TrainingExample.varied(groups_P, by: reward_PG)
+            if examples.isEmpty { continue }
             // With one update on fresh samples the ratio of GRPO is 1, and its loss is the plain policy gradient.
             try await workshop.step(
-                on: TrainingExample.compared(mixed.map { groups_P[$0] }, by: mixed.map { reward_PG[$0] }),
-                objective: PolicyGradient(normalization: .sequenceMean), optimizer: OptimizerParameters(learningRate: settings.learningRate)
-            )
+                on: examples, objective: PolicyGradient(normalization: .sequenceMean),
+                optimizer: OptimizerParameters(learningRate: settings.learningRate))
         }
     }
 

@@ -97,9 +97,8 @@ private struct FirstStepTask: WrappingTask, Verifier {
 
     /// The operations among problems of `ChoiceFamily`, each once.
     static func problems(among choices: [Problem]) -> [Problem] {
-        var seen = Set<Problem.ID>()
         return choices.compactMap { ArithmeticFamily().problem(asking: "arithmetic " + $0.reference.prefix { $0 != ";" }) }
-            .filter { seen.insert($0.id).inserted }
+            .distinct
             .map {
                 Problem(task: $0.task, canonical: $0.reference, prompt: "arithmetic \($0.reference)+2\n", reference: $0.reference, level: 1)
             }

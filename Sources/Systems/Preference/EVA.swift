@@ -150,13 +150,7 @@ public struct EVA: Recipe {
                     options: workshop.sampling(temperature: settings.temperature))
             }
         let reward_PG = try await WrittenAnswers(in: workshop).rewards(of: groups_P, for: problems)
-        return problems.indices.map { index in
-            let question = problems[index].question
-            let seed = Problem(
-                id: problems[index].seed, task: question.task, prompt: question.prompt, conversation: question.conversation, reference: "",
-                level: question.level, split: .train)
-            return Practised(seed: seed, attempts: groups_P[index], rewards: reward_PG[index])
-        }
+        return problems.indices.map { Practised(seed: problems[$0].asSeed(in: .train), attempts: groups_P[$0], rewards: reward_PG[$0]) }
     }
 }
 

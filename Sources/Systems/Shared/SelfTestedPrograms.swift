@@ -121,9 +121,8 @@ struct SelfTestedPrograms: Sendable {
         }
         var problem = task
         problem.label = label
-        let sequence = TrainingSequence(
-            context: try workshop.policy.prompt(asking: question), targets: try workshop.policy.turn(saying: solution, to: question))
-        return TestedResponse(problem: problem, example: TrainingExample(question: question, sequence: sequence), outcome: outcome)
+        let example = try TrainingExample(answering: question, with: solution, for: workshop.policy)
+        return TestedResponse(problem: problem, example: example, outcome: outcome)
     }
 
     private func outcome(of solution: String, on problem: Problem) async -> TestedResponse.Outcome {

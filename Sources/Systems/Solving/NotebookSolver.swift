@@ -65,8 +65,8 @@ extension NotebookSolver {
         if start == nil || settings.cases != Settings().cases { notebook.retrieved = settings.cases }
         if start == nil || settings.likeness != Settings().likeness { notebook.leastLikeness = settings.likeness }
         if start == nil {
-            var (stream, seen) = (task(in: context).problems(.train, levels: context.levels, key: libraryKey), Set<Problem.ID>())
-            let problems = stream.next(settings.problems).filter { seen.insert($0.id).inserted }
+            var stream = task(in: context).problems(.train, levels: context.levels, key: libraryKey)
+            let problems = stream.next(settings.problems).distinct
             notebook = try await filled(notebook, from: problems, of: task(in: context), settings, in: context)
             let count = notebook.notes.count
             context.notify("note: the library has \(count) solved tasks, from \(counted(problems.count, "training problem"))")

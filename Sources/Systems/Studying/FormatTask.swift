@@ -51,8 +51,7 @@ struct FormatTask: TaskFamily {
             let needed = problem(user.need)
             return needed.split == .train ? problem(user.correction(among: Format.allCases)) : needed
         }
-        var seen = Set<Problem.ID>()
-        let distinct = asked.filter { seen.insert($0.id).inserted }
+        let distinct = asked.distinct
         (card, self.needs) = (Self.card("formats"), needs)
         all = distinct.filter { $0.split == .train }.prefix(count) + distinct.filter { $0.split != .train }
     }

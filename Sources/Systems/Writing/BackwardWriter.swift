@@ -16,8 +16,8 @@ struct BackwardWriter: Sendable {
     /// A writer that has learned the given problems from their answers, unless it is a teacher or takes no lessons.
     init(_ settings: WritingSettings, from given: ProblemStream, in workshop: Workshop) async throws {
         let family = workshop.family
-        var (parts, seen) = (given, Set<Problem.ID>())
-        variation = QueryVariation(of: parts.next(Self.mostParts).filter { seen.insert($0.id).inserted }, in: family)
+        var parts = given
+        variation = QueryVariation(of: parts.next(Self.mostParts).distinct, in: family)
         writer = try await ProblemWriter(settings, in: workshop) { _, writer in
             var solved = given
             return try solved.next(settings.lessons).map { problem in

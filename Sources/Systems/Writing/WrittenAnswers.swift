@@ -145,9 +145,13 @@ extension ProblemWriter {
 extension WrittenProblem {
     /// The problem with its solution in a policy's own tokens; nil without a label.
     func lesson(for policy: any Policy) throws -> TrainingExample? {
-        try label.map { label in
-            let (context, targets) = (try policy.prompt(asking: question), try policy.turn(saying: label.solution, to: question))
-            return TrainingExample(question: question, sequence: TrainingSequence(context: context, targets: targets))
-        }
+        try label.map { try TrainingExample(answering: question, with: $0.solution, for: policy) }
+    }
+
+    /// The problem as the seed of a rewrite; it has the id of its given ancestor, whose row's database all descendants share.
+    func asSeed(in split: Split) -> Problem {
+        Problem(
+            id: seed, task: question.task, prompt: question.prompt, conversation: question.conversation, reference: "",
+            level: question.level, split: split)
     }
 }
