@@ -30,9 +30,10 @@ struct NumberPlugin: ModelPlugin {
     }
 
     func sections(of run: RunOverview, in store: RunStore) throws -> [Markup] {
-        let kept = try store.episodeGenerations(of: run.id), data = Data(try store.weights(of: run.id))
-        let model = try NumberModelFile.model(in: data, named: "the weights of run \(run.id)", among: NumberCatalogue.models)
+        let kept = try store.episodeGenerations(of: run.id)
         guard let first = kept.first, let last = kept.last else { return [] }
+        let data = Data(try store.weights(of: run.id))
+        let model = try NumberModelFile.model(in: data, named: "the weights of run \(run.id)", among: NumberCatalogue.models)
         let early = try store.episodes(of: run.id, generation: first, limit: Self.shownEpisodes)
         let count = try store.generations(of: run.id).first { $0.number == last }?.episodes ?? 0
         let late = try store.episodes(of: run.id, generation: last, offset: max(0, count - Self.shownEpisodes), limit: Self.shownEpisodes)
@@ -60,9 +61,10 @@ struct NumberPlugin: ModelPlugin {
 
     /// A problem for each row, on the line of that row; its prompt is a JSON object of the row's number and the model's inputs.
     private static func taskRows(of table: NumberTable, inputs: ColumnScales) throws(NumberError) -> [UInt8] {
-        _ = try inputs.standardized(table)
+        let rows = try table.numbers(inputs.names)
+        _ = try inputs.standardized(rows, of: table)
         var (text, line) = ("", 1)
-        for (row, values) in try table.numbers(inputs.names).enumerated() {
+        for (row, values) in rows.enumerated() {
             let members = Dictionary(zip(inputs.names, values.map { JSONNode.number("\($0)") })) { first, _ in first }
             let prompt = JSONNode.object(members.merging(["#": .number("\(row + 1)")]) { own, _ in own }).text
             let gap = max(0, table.line(of: row) - line)

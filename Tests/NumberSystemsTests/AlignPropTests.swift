@@ -26,7 +26,7 @@ import Testing
         let learner = Learner(base.network), moved = base.copy()
         learner.accumulate { tape in
             var generator = key.generator
-            return tape.sum(AlignProp.samples(of: base, given: given, depth: depth, using: &generator, on: tape))
+            return tape.sum(base.samples(given: given, depth: depth, using: &generator, on: tape))
         }
         func sum(moving index: Int, by step: Float) -> Float {
             moved.network.values = base.network.values

@@ -53,26 +53,13 @@ struct AlignProp: Fitter {
                 case .last: 1
                 }
             let loss = learner.step(rate: settings.learningRate, maximumNorm: 1) { tape in
-                let samples = Self.samples(of: denoiser, given: inputs, depth: depth, using: &generator, on: tape)
+                let samples = denoiser.samples(given: inputs, depth: depth, using: &generator, on: tape)
                 let gap = tape.shift(reward(samples, given: inputs, on: tape), by: -target)
                 return tape.mean(tape.add(tape.relu(gap), tape.relu(tape.negate(gap))))
             }
             guard loss.isFinite else { throw NumberError("training diverged in update \(update + 1); lower learningRate") }
         }
         return denoiser
-    }
-
-    /// The samples that `Denoiser.sample` draws, with the last `depth` steps recorded on the tape.
-    static func samples(of denoiser: Denoiser, given: [[Float]], depth: Int, using generator: inout KeyedGenerator, on tape: Tape) -> Tensor
-    {
-        let (shape, unrecorded) = ([given.count, denoiser.outputs.count], Tape(recording: false))
-        var states = Tensor(generator.normals(shape[0] * shape[1]), shape: shape)
-        for level in (1...denoiser.steps).reversed() {
-            let (tape, deviation) = (level <= depth ? tape : unrecorded, denoiser.transition(from: level).deviation)
-            let noise = Tensor(generator.normals(states.count).map { deviation * $0 }, shape: shape)
-            states = tape.add(denoiser.mean(after: level == depth ? states.detached : states, at: level, given: given, on: tape), noise)
-        }
-        return states
     }
 }
 

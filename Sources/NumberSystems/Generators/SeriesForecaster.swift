@@ -84,18 +84,7 @@ struct SeriesForecaster: NumberModel {
     ///
     /// - Throws: An error for the first value beyond `ColumnScales.reach`.
     static func standardized(_ rows: [[Float]], of table: NumberTable, by columns: ColumnScales) throws(NumberError) -> [[Float]] {
-        guard rows.allSatisfy({ $0.count == columns.count }) else {
-            throw NumberError("\(table.name) has several of the model's columns under one name; give each a name of its own")
-        }
-        let series = rows.map(columns.standardized)
-        for (row, values) in series.enumerated() {
-            guard let far = values.firstIndex(where: { abs($0) > ColumnScales.reach }) else { continue }
-            let range = "\(columns.centers[far]) ± \(columns.scales[far])"
-            throw table.fault(
-                row: row, column: columns.names[far],
-                "\(rows[row][far]) is far outside the training rows, \(range); correct it, or forecast the changes from row to row")
-        }
-        return series
+        try columns.standardized(rows, of: table, remedy: "correct it, or forecast the changes from row to row")
     }
 
     /// Samples as `Denoiser.sample` does, but without noise in the last step, which the next clip would take for signal.

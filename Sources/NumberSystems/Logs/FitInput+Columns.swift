@@ -26,7 +26,7 @@ extension FitInput {
     /// Scales of columns from some rows, and all rows in their standard units.
     func standardizedColumns(_ names: [String], by rows: [Int]) throws(NumberError) -> (scales: ColumnScales, rows: [[Double]]) {
         let numbers = try table.numbers(names), scales = ColumnScales(names: names, rows: rows.map { numbers[$0] })
-        return (scales, try scales.standardized(table).map { $0.map(Double.init) })
+        return (scales, try scales.standardized(numbers, of: table).map { $0.map(Double.init) })
     }
 }
 

@@ -96,14 +96,21 @@ public struct Denoiser: NumberModel {
 
     /// A sample for each row of inputs.
     public func sample(given: [[Float]], using generator: inout KeyedGenerator) -> [[Float]] {
-        if given.isEmpty { return [] }
-        let (shape, tape) = ([given.count, outputs.count], Tape(recording: false))
+        given.isEmpty ? [] : samples(given: given, depth: 0, using: &generator, on: Tape(recording: false)).rowValues
+    }
+
+    /// Samples [rows, outputs] for at least one row of inputs, with the last `depth` steps recorded on the tape.
+    func samples(given: [[Float]], depth: Int, using generator: inout KeyedGenerator, on recording: Tape) -> Tensor {
+        let shape = [given.count, outputs.count]
+        let unrecorded = Tape(recording: false)
         var states = Tensor(generator.normals(shape[0] * shape[1]), shape: shape)
         for level in (1...steps).reversed() {
-            let noise = tape.scale(Tensor(generator.normals(states.count), shape: shape), by: transition(from: level).deviation)
-            states = tape.add(mean(after: states, at: level, given: given, on: tape), noise)
+            let tape = level <= depth ? recording : unrecorded
+            let deviation = transition(from: level).deviation
+            let noise = Tensor(generator.normals(states.count).map { deviation * $0 }, shape: shape)
+            states = tape.add(mean(after: level == depth ? states.detached : states, at: level, given: given, on: tape), noise)
         }
-        return states.rowValues
+        return states
     }
 
     /// The denoising loss of its own network on clean rows, each at a random level.

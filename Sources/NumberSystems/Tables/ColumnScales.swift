@@ -48,7 +48,13 @@ public struct ColumnScales: Sendable, Hashable, Codable {
     ///
     /// - Throws: Also an error for the first value beyond `reach`.
     public func standardized(_ table: NumberTable) throws(NumberError) -> [[Float]] {
-        let rows = try table.numbers(names)
+        try standardized(table.numbers(names), of: table)
+    }
+
+    /// The same for numbers that were already read from the table's first rows; `remedy` ends the error for a value beyond `reach`.
+    package func standardized(
+        _ rows: [[Float]], of table: NumberTable, remedy: String = "check its unit, or leave the row out"
+    ) throws(NumberError) -> [[Float]] {
         guard rows.allSatisfy({ $0.count == count }) else {
             throw NumberError("\(table.name) has lists in the columns \(names.joined(separator: ", ").shown); give one number for each")
         }
@@ -57,8 +63,7 @@ public struct ColumnScales: Sendable, Hashable, Codable {
             guard let far = values.firstIndex(where: { abs($0) > Self.reach }) else { continue }
             throw table.fault(
                 row: row, column: names[far],
-                "\(rows[row][far]) is far outside the model's range, \(centers[far]) ± \(scales[far]); check its unit, or leave the row out"
-            )
+                "\(rows[row][far]) is far outside the model's range, \(centers[far]) ± \(scales[far]); \(remedy)")
         }
         return standard
     }
