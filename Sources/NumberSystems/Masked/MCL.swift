@@ -23,7 +23,7 @@ struct MCL {
     /// The places of the second pass.
     enum Corrections: String {
         case none
-        /// Those of the correction notebook.
+        /// The places of the correction notebook.
         case notebook
         /// Equally many random ones: the control.
         case randomPlaces

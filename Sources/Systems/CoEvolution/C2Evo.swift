@@ -148,7 +148,7 @@ public struct C2Evo: Recipe {
         }
     }
 
-    /// The policy's responses, each with reward 1 if it agrees with the label, 0 if not, and nil if it is unscorable.
+    /// The policy's responses, each with its reward by the label; nil if it is unscorable.
     private func judgedAttempts(
         at problems: [WrittenProblem], as role: String, in workshop: Workshop
     ) async throws -> (groups: [[Attempt]], rewards: [[Double?]]) {

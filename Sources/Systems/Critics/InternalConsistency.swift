@@ -90,7 +90,7 @@ public struct InternalConsistency: SelfTaughtRecipe, ImitationRecipe {
 /// The attempts at a question that give its most frequent answer, one at least.
 private struct Majority {
     let attempts: [Attempt]
-    /// Those of all attempts.
+    /// The votes of all attempts.
     let votes: Votes
 
     /// The majority among attempts; nil if none states an answer.

@@ -30,7 +30,7 @@ public struct RewardRanker: Recipe {
 
     /// The choice of wrong responses that the ranker trains on.
     public enum Negatives: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Those that it scored highest.
+        /// The responses that it scored highest.
         case hard
         /// Any.
         case random

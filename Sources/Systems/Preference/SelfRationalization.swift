@@ -29,9 +29,9 @@ public struct SelfRationalization: PreferenceRecipe {
 
     /// The rule by which judgements are chosen.
     public enum Selection: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Those that agree with the truth.
+        /// Judgements that agree with the truth.
         case truth
-        /// Those that agree with the most frequent judgement.
+        /// Judgements that agree with the most frequent judgement.
         case majority
         /// The one that the model itself scores highest, over the one that it scores lowest.
         case metaJudge = "meta-judge"

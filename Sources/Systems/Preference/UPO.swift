@@ -35,9 +35,9 @@ public struct UPO: PreferenceRecipe {
 
     /// The rule that selects the reward model's pairs for training.
     public enum Choice: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Those that the estimators are certain of.
+        /// The pairs that the estimators are certain of.
         case certain
-        /// Those of the greatest difference in reward.
+        /// The pairs of the greatest difference in reward.
         case margin
         /// Any.
         case random

@@ -37,9 +37,9 @@ public struct FourHabits: RestartingRecipe {
 
     /// The traces that prime.
     public enum Traces: String, Sendable, Hashable, Codable, CaseIterable {
-        /// Those with habits that end right.
+        /// Traces with habits that end right.
         case right
-        /// Those with habits that end wrong.
+        /// Traces with habits that end wrong.
         case wrong
         /// Right answers after as many dots as the habits would take.
         case filler
