@@ -51,7 +51,6 @@ public struct GRPO: ReinforcementRecipe {
     public var reference: ReferencePoint? { settings.klCoefficient == 0 ? nil : .generationStart }
 
     public func examples(from groups_P: [[Episode]], step: Int, in workshop: Workshop) -> [TrainingExample] {
-        let mixed_P = groups_P.filter { Set($0.compactMap(\.verdict.reward)).count > 1 }
-        return TrainingExample.compared(mixed_P, by: mixed_P.map { $0.map(\.verdict.reward) })  // Â_i = (r_i − mean r) / std r
+        TrainingExample.varied(groups_P)  // Â_i = (r_i − mean r) / std r
     }
 }

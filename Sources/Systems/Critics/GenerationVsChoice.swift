@@ -97,7 +97,7 @@ private struct FirstStepTask: WrappingTask, Verifier {
 
     /// The operations among problems of `ChoiceFamily`, each once.
     static func problems(among choices: [Problem]) -> [Problem] {
-        return choices.compactMap { ArithmeticFamily().problem(asking: "arithmetic " + $0.reference.prefix { $0 != ";" }) }
+        choices.compactMap { ArithmeticFamily().problem(asking: "arithmetic " + $0.reference.prefix { $0 != ";" }) }
             .distinct
             .map {
                 Problem(task: $0.task, canonical: $0.reference, prompt: "arithmetic \($0.reference)+2\n", reference: $0.reference, level: 1)

@@ -115,7 +115,7 @@ public struct AMFT: Recipe {
         for step in 0..<settings.steps {
             guard workshop.hasTime(afterSteps: step) else { break }
             let groups_P = try await workshop.practise(settings)                                  // y ~ π
-            let (explored, shown) = (Self.compared(groups_P), try await demonstrations())
+            let (explored, shown) = (TrainingExample.varied(groups_P), try await demonstrations())
             let isDue = settings.metaRate > 0 && step % settings.metaInterval == 0
             let gradient = isDue ? try await metaGradient(explored: explored, shown: shown, in: workshop) : nil   // g_μ
             controller.update(metaGradient: gradient, entropy: Self.entropy(of: groups_P), by: settings)
@@ -143,7 +143,7 @@ public struct AMFT: Recipe {
         let learned = Set((explored + shown).map(\.question.id))
         let problems = try await workshop.problems(settings.validationProblems).filter { !learned.contains($0.id) }
         let options = workshop.sampling(temperature: settings.temperature, maximumTokens: settings.maximumTokens)
-        let validation = Self.compared(
+        let validation = TrainingExample.varied(
             try await workshop.rollouts(on: problems, samplesPerProblem: settings.samplesPerProblem, options: options))
         if validation.isEmpty { return nil }
         // Its gradient is that of GRPO on fresh episodes, and no clipping distorts the change.
@@ -161,12 +161,6 @@ public struct AMFT: Recipe {
         guard case let size = abs(byRewards) + abs(byImitation), size > 0, size.isFinite else { return nil }
         await workshop.record("balance/meta_gradient", (byImitation - byRewards) / size)
         return (byImitation - byRewards) / size
-    }
-
-    /// The episodes of the groups that have variance, with their advantages.
-    static func compared(_ groups_P: [[Episode]]) -> [TrainingExample] {
-        let mixed_P = groups_P.filter { Set($0.compactMap(\.verdict.reward)).count > 1 }
-        return TrainingExample.compared(mixed_P, by: mixed_P.map { $0.map(\.verdict.reward) })
     }
 
     /// The mean negative logprob of the sampled tokens, in nats; nil without any.

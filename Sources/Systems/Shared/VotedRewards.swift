@@ -24,4 +24,9 @@ extension TrainingExample {
         let varied = zip(groups_P, reward_PG).filter { Set($1.compactMap(\.self)).count > 1 }
         return compared(varied.map(\.0), by: varied.map(\.1))
     }
+
+    /// The same for episodes, by the rewards of their verdicts.
+    static func varied(_ groups_P: [[Episode]]) -> [TrainingExample] {
+        varied(groups_P.map { $0.map(\.attempt) }, by: groups_P.map { $0.map(\.verdict.reward) })
+    }
 }
