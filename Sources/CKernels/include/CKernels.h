@@ -97,6 +97,9 @@ void ck_dot_gemm_back(int form, long M, long N, long K, const void *rounded, con
 
 // MARK: This machine
 
+// The number of cores in this process's CPU affinity mask; 0 if the system has no such mask.
+int ck_affinity_cores(void);
+
 // 1 if ck_gemm has a vector kernel for this machine; 0 if a BLAS library is the better choice.
 int ck_gemm_is_fast(void);
 
@@ -246,9 +249,6 @@ void ck_adamw(long n, float *w, const float *g, float *m, float *v, float gradie
               float beta2, float epsilon, float decay, float bias_correction1, float bias_correction2);
 
 // MARK: Memory
-
-// The number of cores in this process's CPU affinity mask; 0 if the system has no such mask.
-int ck_affinity_cores(void);
 
 // One turn of a spin wait for another core: a short pause at first, from a few thousand turns on a yield to the scheduler,
 // and after some milliseconds a short sleep.

@@ -156,7 +156,7 @@ public struct FourHabits: RestartingRecipe {
         if asksTeacher { _ = try await workshop.teacherAnswers(to: [], samplesPerProblem: 1, options: options) }
         let author = (asksTeacher ? await workshop.teacher : nil) ?? workshop.policy
         let groups_P = try await workshop.episodes(
-            as: "priming", by: asksTeacher ? InstructedPolicy(wrapped: author) : author, on: problems,
+            as: "priming", by: asksTeacher ? HabitPromptedPolicy(wrapped: author) : author, on: problems,
             samplesPerProblem: settings.primingSamples, options: options)
         return groups_P.map { group in
             group.filter { $0.verdict.reward != nil && $0.isComplete }.compactMap { episode in
@@ -169,7 +169,7 @@ public struct FourHabits: RestartingRecipe {
 }
 
 /// A teacher whose questions end with the request for the four habits.
-private struct InstructedPolicy: ForwardingPolicy {
+private struct HabitPromptedPolicy: ForwardingPolicy {
     let wrapped: any Policy
 
     func prompt(for text: String) throws -> [TokenID] { try wrapped.prompt(for: text + FourHabits.instruction) }
