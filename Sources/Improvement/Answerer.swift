@@ -8,7 +8,7 @@ import Systems
 import TaskLibrary
 import Texts
 
-/// A run's incumbent, ready to answer prompts as its evaluation did.
+/// A model, ready to answer prompts as its evaluation did.
 struct Answerer {
     private let policy: any Policy
     private let decoding: Decoding
@@ -18,7 +18,7 @@ struct Answerer {
     private let isFlat: Bool
     private let calibration: Calibration?
     /// The solver with its task; nil for the most probable response.
-    private let solving: (solver: OpenedSolver, family: any TaskFamily)?
+    private let solving: (solver: OpenedSolver, family: (any TaskFamily)?)?
 
     /// The held-out problems on which a run without a recorded calibration is calibrated.
     private static let calibrationProblems = 200
@@ -26,17 +26,15 @@ struct Answerer {
     /// A text that differs if the solver's answers may; nil without a solver.
     var solverIdentity: String? { solving?.solver.identity }
 
-    init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, store: RunStore, host: ProgramHost) async throws {
-        let (manifest, notify) = (source.run.manifest, host.environment.notify), settings = try ResolvedSettings(of: manifest)
+    init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, host: ProgramHost) async throws {
+        let notify = host.environment.notify
         self.policy = policy
         isFlat = source.isFlat
         let space: ResponseSpace, isAtEndpoint = (policy as? NotedPolicy)?.isAtEndpoint == true
-        if let record = source.record, record.result?.weightsHash == source.run.weightsHash, solver == nil {
-            (space, maximumTokens, calibration) = (record.header.responseSpace, record.maximumTokens + 1, record.calibration)
-            let isPlain = try record.header.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
-            (promptEnding, solving) = (isFlat && isPlain ? "\n" : "", nil)
-        } else {
-            let task = try OpenedTask(of: manifest, movedTo: store.jobFile(of: manifest), programs: host)
+        if case .stored(let run, let store)? = source.model.result, source.card?.isTested != true || solver != nil {
+            let manifest = run.manifest
+            let settings = try ResolvedSettings(of: manifest)
+            let task = try OpenedTask(of: manifest, in: store, programs: host)
                 .with(maximumTokens: settings.run.maximumTokens)
             guard task.family.card.maximumTurns == 1 else {
                 throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
@@ -63,12 +61,25 @@ struct Answerer {
             } else {
                 calibration = Calibration(of: try await answers.episodes(on: heldOut))
             }
+        } else {
+            let card = source.card
+            space = card?.job.responseSpace ?? .open
+            maximumTokens = (card?.maximumTokens ?? min(JSONLTask.defaultMaximumTokens, policy.contextLength / 2)) + 1
+            // A solver's confidence is not the one that was calibrated.
+            calibration = solver == nil ? card?.calibration : nil
+            let isPlain = try space != .ranking && policy.prompt(for: "1").last == policy.encode("1").last
+            promptEnding = isFlat && isPlain ? "\n" : ""
+            let opened = try await solver?.opened(by: policy, on: nil, host: host, store: host.environment.openStore)
+            solving = opened.map { ($0, nil) }
+            if opened != nil { try await host.prepare() }
         }
         // A model that learned preferences writes freely.
         decoding = Decoding(space == .ranking ? .open : space)
         if calibration == nil {
-            let reason =
-                isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : "this run's task has no right answers to calibrate it on"
+            let lack =
+                source.model.run == nil
+                ? "no improvement has calibrated these answers" : "this run's task has no right answers to calibrate it on"
+            let reason = isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : lack
             notify("note: confidence stays empty, because \(reason)")
         }
     }
@@ -90,7 +101,10 @@ struct Answerer {
         let (options, key) = (SamplingOptions.greedy(maximumTokens: maximumTokens), SeedTree(root: 0))
         let answers: [(text: String, confidence: Double?)?]
         if let (solver, family) = solving {
-            var means = solver.plan.means(policy, options: options, key: key) { family.answer(in: $0, to: $1) }
+            var means = solver.plan.means(policy, options: options, key: key) { response, question in
+                guard let family else { return JudgedResponse.said(in: response) }
+                return family.answer(in: response, to: question)
+            }
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
                 solution.completion.missing != nil

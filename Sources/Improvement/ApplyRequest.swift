@@ -4,6 +4,7 @@ public import Composition
 import Foundation
 import LanguageModel
 import Randomness
+import Remote
 import Reports
 public import RunStore
 import Systems
@@ -18,7 +19,7 @@ import Texts
 /// print(summary.rows, "rows are in", summary.output)
 /// ```
 public struct ApplyRequest: Sendable, Hashable, Codable {
-    /// A run or an improvement: its id, a prefix of the id, or `last`.
+    /// A run or an improvement (its id, a prefix of the id, or `last`), the folder of an export, or any other model.
     public var run: String
     /// The path of the rows.
     public var file: String
@@ -58,7 +59,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// The outcome of `apply`.
     public struct Summary: Sendable, Hashable, Codable {
-        /// The run whose weights answered.
+        /// The run whose weights answered; the model's name if no run is known to have made it.
         public let runID: String
         /// The file that was written.
         public let output: String
@@ -82,36 +83,37 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     ///
     /// - Throws: `BadInput` or `TaskFileError` before any row is answered; later `CancellationError`, or the errors of disk and model.
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
+        try await run(environment: environment.with(store))
+    }
+
+    /// The same for a model that needs no store, such as an export.
+    public func run(environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         _ = try solver?.resolved()
-        let source = try AnswerSource(named: run, in: store)
-        if try source.run.manifest.modelPlugin() != nil {
-            throw BadInput("run \(source.run.id) trained a model of numbers; export it with --model DIR, and give apply that folder")
-        }
-        let resolved = try attempts.solver(besides: solver, for: source.run.manifest, notify: environment.notify)?.resolved()
-        if let harness = source.run.manifest.taskFile?.harness {
-            throw BadInput(
-                "run \(source.run.id) learned episodes with \(harness.option), and apply gives single responses; start "
-                    + "'autodidact serve \(source.run.id)' and let your agent call it")
-        }
-        for caveat in source.run.caveats { environment.notify("note: " + caveat) }
+        let source = try await AnswerSource(named: run, environment: environment)
+        let manifest = source.model.run?.manifest
+        let resolved = try attempts.solver(besides: solver, for: manifest, notify: environment.notify)?.resolved()
+        for caveat in source.model.run?.caveats ?? [] { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
-        return try await ProgramHost.with(source.run.manifest.confinement == Confinement.none ? .none : .sandbox, in: environment) { host in
-            let policy = try await policy(of: source.run, in: store, host: host), computed = PrecisionInForce(of: policy)
-            if let note = computed?.note(answeringFor: source.run.manifest) { environment.notify("note: " + note) }
-            let answerer = try await Answerer(source, policy: policy, solver: resolved, store: store, host: host)
+        return try await ProgramHost.with(manifest?.isUnconfined == true ? .none : .sandbox, in: environment) { host in
+            let measured = try await open(source.model, host: host)
+            let policy = measured.policy
+            let computed = PrecisionInForce(of: policy)
+            if let manifest, let note = computed?.note(answeringFor: manifest) { environment.notify("note: " + note) }
+            let answerer = try await Answerer(source, policy: policy, solver: resolved, host: host)
             let format: RowOutput =
                 separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
             let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
             if (response, confidence) != ("response", "confidence") {
                 environment.notify("note: \(file) has such a column already, so the new ones are '\(response)' and '\(confidence)'")
             }
-            var key = [survey.contentHash, source.run.weightsHash, promptField ?? ""].joined(separator: " ")
+            var key = [survey.contentHash, measured.weightsHash.isEmpty ? source.model.exactName : measured.weightsHash, promptField ?? ""]
+                .joined(separator: " ")
             // Exact answers add nothing, so that the partial output of an earlier release is resumed.
             if let computed, computed != .exact { key += " \(computed)" }
             if let identity = answerer.solverIdentity { key += " \(identity)" }
             if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
-            try host.paidAnswers?.open(at: try AnswerFile.url(of: [source.run.manifest.model], on: key + destination.path))
+            try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
             var partial = try PartialOutput(
                 destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
             let (resumed, work) = (
@@ -132,41 +134,38 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             try partial.complete()
             try host.paidAnswers?.remove()
             return Summary(
-                runID: source.run.id, output: output, rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
+                runID: source.card?.runID ?? source.model.exactName, output: output, rows: partial.state.rows, resumed: resumed,
+                unanswered: partial.state.unanswered,
                 precision: computed?.precision, arithmetic: computed?.arithmetic, solver: resolved?.card.slug)
         }
     }
 
-    /// Opens the incumbent of a run: as the run did, unless the request asks for other weights or another precision.
-    private func policy(of run: RunOverview, in store: RunStore, host: ProgramHost) async throws -> any Policy {
-        let (manifest, environment) = (run.manifest, host.environment), settings = try ResolvedSettings(of: manifest)
-        let precision = precision ?? Precision(testedIn: manifest)
-        if notes != nil && !manifest.hasNotes { throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights") }
-        if manifest.hasNotes {
-            if uses8BitWeights || precision != .exact { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
-            let given = try notes.map(Notebook.init(file:)), tested = try store.notebook(of: run.id), notebook = given ?? tested
-            if notebook != tested { environment.notify("note: these notes differ from those that were tested") }
-            host.keepPaidAnswers()
-            return try await TrainedPolicy(
-                noting: manifest.exactModel, notebook: notebook, settings: settings.run, backend: settings.backend, host: host
-            ).policy
+    /// Opens the model: a run as it was tested, unless the request asks for other notes, other weights or another precision.
+    private func open(_ model: ResolvedModel, host: ProgramHost) async throws -> MeasuredPolicy {
+        if let run = model.run, notes != nil, !run.manifest.hasNotes {
+            throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights")
         }
-        if manifest.isTrainedElsewhere {
-            try precision.checkIsExact(forRemote: manifest.model)
-            if uses8BitWeights { throw BadInput("--weights is for local models, and '\(manifest.model)' is remote; leave it out") }
+        var options = ResolvedModel.Options()
+        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
+        options.precision = precision
+        options.notebook = try notes.map(Notebook.init(file:))
+        if case .stored(let run, let store)? = model.result, run.manifest.hasNotes {
+            if uses8BitWeights || precision == .fastest { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
+            if let given = options.notebook {
+                if try given != store.notebook(of: run.id) {
+                    host.environment.notify("note: these notes differ from those that were tested")
+                }
+                if given.notes(of: .system).isEmpty { options.notebook?.keep(Note(.system, try run.manifest.recordedInstruction)) }
+            }
         }
-        guard uses8BitWeights || precision != Precision(settings.run.precision) else {
-            let trained = try await TrainedPolicy(
-                manifest.exactModel, settings: settings.run, backend: settings.backend, environment: environment, host: host)
-            try await trained.restoreIncumbent(of: manifest.runID, in: store)
-            return trained.policy
+        if model.base.url != nil {
+            try precision?.checkIsExact(forRemote: model.base.name)
+            if uses8BitWeights { throw BadInput("--weights is for local models, and '\(model.base.name)' is remote; leave it out") }
         }
-        let weights = try StoredWeights(
-            of: run, in: store, on: try await environment.shelf(with: [manifest.exactModel]),
-            weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision)
-        return EmbeddedPolicy(
-            weights.opened.directory, name: weights.opened.name, conversation: try weights.opened.conversation(of: settings.run),
-            adapter: weights.adapter, cores: environment.cores)
+        if model.base.place == .endpoint { host.keepPaidAnswers() }
+        try host.environment.checkKeys(for: [model.base])
+        let backend = try model.run.map { try ResolvedSettings(of: $0.manifest).backend } ?? BackendSettings()
+        return try await MeasuredPolicy(model, options, settings: backend, host: host)
     }
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
@@ -183,31 +182,50 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     }
 }
 
-/// The run that `apply` names, with the improvement that it belongs to, if any.
+/// The model that `apply` names, with the job that it has learned.
 struct AnswerSource {
-    let run: RunOverview
-    let record: ImprovementRecord?
+    let model: ResolvedModel
+    /// Nil if it has learned no file.
+    let card: JobCard?
 
-    init(named name: String, in store: RunStore) throws {
-        // The last run of an unfinished improvement is not the result that its user means.
-        if case .improvement(let improvement, _) = try store.entry(named: name) { _ = try improvement.finishedResult() }
-        run = try store.result(named: name)
+    /// Resolves a name, and refuses a model that gives no single responses.
+    init(named name: String, environment: RunEnvironment) async throws {
+        do {
+            model = try await environment.resolve(name, prefersRuns: true)
+        } catch let error as BadInput where name.first?.isNumber == true && !name.contains("/") {
+            // The name looks like an id, and the store's error suggests the nearest.
+            _ = try environment.openStore()?.run(named: name)
+            throw error
+        }
+        card = try model.result?.card()
+        guard let run = model.run else {
+            if card?.isPlayed == true {
+                throw BadInput("'\(name.shown)' learned episodes, and apply gives single responses; serve it, and let your agent call it")
+            }
+            if try model.judgeCard() != nil { throw BadInput("'\(name.shown)' is a judge, which writes no answers; name it with --critic") }
+            return
+        }
         try run.manifest.checkAnswers(for: "apply")
-        record = try ImprovementFolder.record(ofRun: run.manifest, in: store)
+        if try run.manifest.modelPlugin() != nil {
+            throw BadInput("run \(run.id) trained a model of numbers; export it with --model DIR, and give apply that folder")
+        }
+        if let harness = run.manifest.taskFile?.harness {
+            throw BadInput(
+                "run \(run.id) learned episodes with \(harness.option), and apply gives single responses; start "
+                    + "'autodidact serve \(run.id)' and let your agent call it")
+        }
     }
 
-    /// Whether the run made one user's message of each row, as releases before conversations did.
-    var isFlat: Bool { run.manifest.rows == nil || record?.header.keepsConversations == false }
+    /// Whether the model got each row as one user's message, as in releases before conversations.
+    var isFlat: Bool { card?.job.columns.isFlat ?? model.run.map { $0.manifest.rows == nil } ?? false }
 
-    /// The columns and the kind of the rows that the run learned from.
+    /// The columns and the kind of the rows that the model learned from.
     var header: (columns: JobColumns, kind: JobKind) {
-        let file = run.manifest.taskFile
-        var columns = record?.header.columns ?? JobColumns(prompt: file?.promptField.map { [$0] } ?? [])
+        if let card { return (card.job.columns, card.job.kind) }
+        var columns = JobColumns()
         columns.isFlat = isFlat
-        if let record { return (columns, record.header.kind) }
         columns.isTaskFile = true
-        // An option such as `:marked` does not change the prompts.
-        let verifier = file.map { String($0.verifier.prefix { $0 != ":" }) }
-        return (columns, JobKind.allCases.first { $0.verifier == verifier } ?? .shortAnswers)
+        // A model that has learned nothing here is shown the choices of rows that have some.
+        return (columns, model.run == nil ? .choices : .shortAnswers)
     }
 }

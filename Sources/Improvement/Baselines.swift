@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Randomness
 import Reports
 import TaskLibrary

@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import Reports
 import TaskLibrary
@@ -9,6 +10,8 @@ struct ErrorAnalysis {
     let job: JobTask
     let files: JobFiles
     let measured: FinalTest.Measurement
+    /// The name of the model that the improvement began with.
+    let startName: String
 
     private static let mostListed = 20
     private var kind: JobKind { job.job.header.kind }
@@ -21,7 +24,7 @@ struct ErrorAnalysis {
         let pairs = zip(measured.before, measured.after).filter { $0.verdict.reward != nil && $1.verdict.reward != nil }
         var result = ImprovementResult(
             after: .init(isChanged ? "improved model" : "unchanged model", right: right),
-            before: .init("base model", right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect)))
+            before: .init(startName, right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect)))
         for (name, respond) in baselines.responders {
             var verdicts: [Bool] = []
             for problem in judged.map(\.problem) {
@@ -38,7 +41,8 @@ struct ErrorAnalysis {
         }
         result.suspects = suspects() + baselines.suspects
         result.outcomes = judged.compactMap { episode in
-            job.row(of: episode.problem).map { .init(line: $0.line, isRight: episode.verdict.isCorrect) }
+            // The line of a rehearsed row is one of another file.
+            job.row(of: episode.problem).flatMap { $0.file == nil ? .init(line: $0.line, isRight: episode.verdict.isCorrect) : nil }
         }
         result.calibrationError = measured.calibration.flatMap { calibration in
             Certainty(probabilities: judged.map { calibration.confidence(ofLogprob: $0.logprob) }, truths: right).calibrationError()
@@ -46,12 +50,32 @@ struct ErrorAnalysis {
         return result
     }
 
+    /// The scores of a continued improvement on its old and new rows, and on old and new labels; groups without a row are left out.
+    func groups(oldLabels: [String], as name: String) -> [ImprovementResult.Group] {
+        var tests: [(name: String, holds: (Job.Row) -> Bool)] = [("old rows", { $0.isOld == true }), ("new rows", { $0.isOld != true })]
+        let old = Set(oldLabels)
+        if !old.isEmpty && job.job.header.labels.count > old.count {
+            tests.append(("old labels", { old.contains($0.shownAnswer) }))
+            tests.append(("new labels", { !old.contains($0.shownAnswer) }))
+        }
+        return tests.compactMap { group, holds in
+            func isMember(_ episode: Episode) -> Bool { episode.verdict.reward != nil && job.row(of: episode.problem).map(holds) == true }
+            let right = measured.after.filter(isMember).map(\.verdict.isCorrect)
+            let pairs = zip(measured.before, measured.after).filter { isMember($0) && isMember($1) }
+            if right.isEmpty { return nil }
+            return ImprovementResult.Group(
+                name: group, after: .init("\(group): \(name)", right: right),
+                before: .init("\(group): \(startName)", right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect))
+            )
+        }
+    }
+
     private var measure: String {
         if job.job.header.harness != nil { return "one episode for each, decoded greedily" }
         return switch job.responseSpace {
         case .ranking: "right if the model finds the chosen response more likely, per token, than the rejected one"
         case .labels where !measured.isAtEndpoint: "greedy answers, held to the set of labels"
-        case .labels, .open: "greedy answers, judged by verifier \(kind.verifier)"
+        case .labels, .open: "greedy answers, judged by verifier \(job.job.header.verifierName)"
         }
     }
 

@@ -51,8 +51,8 @@ struct FinalTest {
     let family: any TaskFamily
     let policy: any TrainablePolicy
     let clock: any WorldClock
-    /// The base without the notes that training began with; nil if it began with none.
-    var plainBase: (any Policy)?
+    /// The start of the improvement, if it answers with another instruction or other labels than the improved model.
+    var start: GreedyAnswers?
 
     /// The episodes of a test.
     struct Measurement {
@@ -98,10 +98,10 @@ struct FinalTest {
             on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
 
         var before = after
-        if base.weightsHash != weights.weightsHash || plainBase != nil {
+        if base.weightsHash != weights.weightsHash || start != nil {
             try await policy.restore(base)
             before = try await episodes(
-                on: after.map(\.problem), by: plainBase, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
+                on: after.map(\.problem), by: start, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
         }
         try family.verifier.confirm()
         return Measurement(
@@ -117,7 +117,7 @@ struct FinalTest {
 
     /// Answers problems in their order, in blocks that are expected to end before the deadline.
     private func episodes(
-        on problems: [Problem], by other: (any Policy)? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch,
+        on problems: [Problem], by other: GreedyAnswers? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch,
         atLeast fewest: Int
     ) async throws -> [Episode] {
         let (began, work) = (watch.seconds, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
@@ -125,7 +125,7 @@ struct FinalTest {
         var episodes: [Episode] = []
         var block = fewest > 0 || began < deadline ? Self.fewestRows : 0
         while block > 0 && episodes.count < problems.count {
-            episodes += try await GreedyAnswers(family: family, policy: other ?? policy).episodes(
+            episodes += try await (other ?? GreedyAnswers(family: family, policy: policy)).episodes(
                 on: Array(problems[episodes.count...].prefix(block)))
             work.reach(episodes.count)
             let affordable = (deadline - watch.seconds) * Double(episodes.count) / max(watch.seconds - began, 1e-9)

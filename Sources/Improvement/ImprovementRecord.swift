@@ -23,7 +23,9 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
-    /// 4 if the improvement has notes, which earlier releases must refuse; formats 2 and 3 changed only the job file.
+    /// 4 if the improvement has notes, and 5 if it continues a result or has its own verifier, since earlier releases must refuse those.
+    ///
+    /// Formats 2 and 3 changed only the job file.
     var format = 1
     let id: String
     /// Seconds since 1970.
@@ -63,7 +65,7 @@ struct ImprovementRecord: Sendable, Codable {
 
     /// The run whose incumbent is the improvement's notes; nil if no stage of notes has run.
     var runWithNotes: String? {
-        let noted = stages.map(\.summary).filter { $0.hasFinalist != nil }
+        let noted = stages.map(\.summary).filter(\.writesNotes)
         return (noted.last(where: \.isPromoted) ?? noted.first)?.runID
     }
 }
@@ -88,6 +90,7 @@ extension ImprovementFolder {
     func save(_ record: ImprovementRecord) throws {
         var record = record
         if record.request.means != .weights { record.format = 4 }
+        if record.request.from != nil || record.header.verifier != nil { record.format = 5 }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         try disk.writeAtomically(try encoder.encode(record), to: recordFile)

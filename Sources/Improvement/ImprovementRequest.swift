@@ -34,6 +34,14 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var seconds: Double
     /// The model, named as for a run; nil chooses one by the time and the cores.
     public var model: String?
+    /// The result to continue, in place of `model`: a run, an improvement, `last`, or the folder of an exported model.
+    ///
+    /// Its rows keep their splits and are rehearsed, its labels stay, and the final test compares with it.
+    public var from: String?
+    /// The verifier, as `TaskRequest` names it; nil for that of the kind of job.
+    public var verifier: String?
+    /// The path of a rubric, for a model that judges.
+    public var rubric: String?
     /// The path of a file whose rows take the place of the sealed split.
     public var test: String?
     /// The path of the SQLite file that queries run on; it is only read.
@@ -94,7 +102,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public func run(
         in store: RunStore, environment: RunEnvironment = RunEnvironment(), began: (String) -> Void = { _ in }
     ) async throws -> ImprovementResult {
-        try await run(environment: environment, began: began, store: { store })
+        try await run(environment: environment.with(store), began: began, store: { store })
     }
 
     /// Continues an improvement that was stopped or killed, with the time that it had left; of a finished one it returns the result.
@@ -126,15 +134,22 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
             (record.testCeiling, record.ending) = (nil, record.testCeiling == nil ? nil : record.ending)
         }
         if let result = record.result { return try folder.publish(result) }
-        return try await ProgramHost.with(record.request.isUnconfined ? .none : .sandbox, in: environment) { host in
+        return try await ProgramHost.with(record.request.isUnconfined ? .none : .sandbox, in: environment.with(store)) { host in
             try await finish(try OpenImprovement(resuming: folder, record: record, in: store, host: host), isResumed: true)
         }
     }
 
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
+        try await resolvingStart(in: environment).perform(environment: environment, began: began, store: store)
+    }
+
+    private func perform(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws
+        -> ImprovementResult
+    {
         try validate()
         _ = try environment.tensorBoard()
+        try await environment.fetchJudge(of: verifier)
         if teacher == nil { _ = try await RunTeacher(nil, environment: environment) }
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
             switch means {

@@ -25,7 +25,7 @@ final class Improver {
     private var record: ImprovementRecord { open.record }
     private var environment: RunEnvironment { open.environment }
     /// The stages that trained; notes may have come before them.
-    private var stages: [ImprovementRecord.Stage] { record.stages.filter { $0.summary.hasFinalist == nil } }
+    private var stages: [ImprovementRecord.Stage] { record.stages.filter { !$0.summary.writesNotes } }
 
     /// Prepares a new improvement.
     ///
@@ -35,7 +35,7 @@ final class Improver {
         var (request, watch) = (request, Stopwatch(clock: clock))
         var prepared = try await PreparedJob(request, host: host)
         environment.notify(prepared.job.summary())
-        if request.means != .weights { try prepared.checkTakesNotesBeforeTraining(host: host) }
+        if request.means != .weights { try prepared.checkTakesNotesBeforeTraining() }
 
         let spent = watch.seconds, asking = try await JobAsking(request, for: prepared, environment: environment)
         // The encoder may have been downloaded.
@@ -48,10 +48,10 @@ final class Improver {
 
         let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens)
         for note in prepared.notes { environment.notify("note: " + note) }
-        let job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
-        let opened = try OpenedTask(job, programs: host)
+        let opened = try prepared.task(host: host).with(maximumTokens: limit)
+        opened.setDeadline(inSeconds: request.seconds - spent, of: host.environment.world.clock)
         try await host.prepare(judging: opened, backend: model.backend)
-        try await job.trySolutions(files: prepared.files)
+        try await opened.job.trySolutions(files: prepared.files)
         let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
@@ -72,6 +72,7 @@ final class Improver {
         let (record, host, clock) = (open.record, open.host, open.environment.world.clock)
         self.open = open
         model = try await Self.model(of: record, instruction: record.notedInstruction ?? record.instruction, host: host)
+        open.task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: host.environment.world.clock)
         try await host.prepare(backend: model.backend)
         try open.checkHarness()
         let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
@@ -94,7 +95,7 @@ final class Improver {
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
         let baselines = open.baselines()
-        planner.earlier = record.stages.map(\.summary).filter { $0.hasFinalist != nil }
+        planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
         var ending: String?
         while ending == nil {
@@ -122,52 +123,60 @@ final class Improver {
         let settings = model.settings(instruction: record.notedInstruction ?? record.instruction).merging(plan.settings) { $1 }
         var request = open.request(
             of: try RecipeCatalogue.recipe(named: plan.recipe), settings: settings, overrides: model.overrides, counts: counts,
-            after: stages.last?.summary.runID)
+            after: stages.last?.summary.runID ?? open.start?.run?.id)
         if plan.recipe == DPO.card.slug { request.preferences = open.folder.preferencesFile.path }
         return request
     }
 
     private func run(_ pending: ImprovementRecord.Pending) async throws {
         let (plan, clock, earlier) = (pending.plan, environment.world.clock, pending.progress?.seconds ?? 0)
-        let (began, folder, figures) = (open.watch.seconds - earlier, open.folder, try open.figures())
+        let began = open.watch.seconds - earlier
+        let folder = open.folder
         environment.notify(
             "Stage \(record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
-        var equipped = environment
-        equipped.labelEncoder = encoder
-        let setup = try await RunSetup(
-            try request(for: plan), environment: equipped, programs: open.host, policy: model.trained, task: open.task
-        ) { open.store }
-        let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
-        let budget = TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
-            [record, watch = open.watch] checkpoint in
-            var record = record
-            record.pending?.progress = checkpoint.progress
-            record.seconds = watch.seconds
-            try folder.save(checkpoint.snapshot, step: checkpoint.progress.step)
-            try folder.save(record)
-            try folder.removeCheckpoints(except: checkpoint.progress.step)
-        }
-        var loop = setup.loop { figures?.receive($0, time: clock.secondsSince1970()) }
         let temperature = plan.settings["evaluation.temperature"]
         if temperature != evaluations.temperature { evaluations = (temperature, EvaluationCache()) }
-        (loop.timeBudget, loop.evaluations) = (budget, evaluations.cache)
-        let summary = try await loop.run(setup.manifest)
-        let sequences = (budget.counts["recipe.stopAfter"] ?? budget.counts["recipe.steps"] ?? 1) * model.defaults.batch
+        let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
+        let (runID, summary, counts) = try await open.run(
+            try request(for: plan), on: model.trained, encoder: encoder, evaluations: evaluations.cache
+        ) {
+            TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
+                [record, watch = open.watch] checkpoint in
+                var record = record
+                record.pending?.progress = checkpoint.progress
+                record.seconds = watch.seconds
+                try folder.save(checkpoint.snapshot, step: checkpoint.progress.step)
+                try folder.save(record)
+                try folder.removeCheckpoints(except: checkpoint.progress.step)
+            }
+        }
+        let sequences = (counts["recipe.stopAfter"] ?? counts["recipe.steps"] ?? 1) * model.defaults.batch
         try open.add(
-            plan, run: setup.manifest.runID, summary: summary, request: try request(for: plan, counts: budget.counts), began: began,
+            plan, run: runID, summary: summary, request: try request(for: plan, counts: counts), began: began,
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
     }
 
     // MARK: The test
 
+    /// The start with its own instruction and labels; nil if they are those of the stages.
+    private func startAsItAnswers() async throws -> GreedyAnswers? {
+        let card = try open.start?.card()
+        let instruction = card?.instruction ?? record.instruction
+        let labels = card?.job.labels ?? record.header.labels
+        let family: any TaskFamily = labels == record.header.labels ? open.task.family : open.job.with(labels: labels)
+        guard instruction == record.notedInstruction ?? record.instruction else {
+            return GreedyAnswers(
+                family: family, policy: try await Self.model(of: record, instruction: instruction, host: open.host).trained.policy)
+        }
+        return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
+    }
+
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let (began, limit, stages) = (open.watch.seconds, record.request.seconds, stages.map(\.summary))
         let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID
         var test = FinalTest(family: open.task.family, policy: model.trained.policy, clock: environment.world.clock)
-        if let noted = record.notedInstruction, noted != record.instruction {
-            test.plainBase = try await Self.model(of: record, instruction: record.instruction, host: open.host).trained.policy
-        }
+        test.start = try await startAsItAnswers()
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let seconds = max(0, min(limit - open.watch.seconds, 0.19 * limit - evaluationSeconds))
         let measured = try await test.run(
@@ -180,9 +189,10 @@ final class Improver {
 }
 
 extension JobTask {
-    /// Refuses a job of programs whose own solutions fail their tests: then the tests cannot run here, or are read wrongly.
+    /// Refuses a job whose own solutions fail their tests or the user's program: then these cannot run here, or rows are read wrongly.
     func trySolutions(files: JobFiles) async throws {
-        guard job.header.kind == .programs, job.header.harness == nil else { return }
+        let hasOwnProgram = rowVerifier.card.judge == .program
+        guard job.header.kind == .programs || hasOwnProgram, job.header.harness == nil else { return }
         var failures: [(row: Job.Row, feedback: String)] = []
         let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
         for (problem, row) in solved {
@@ -190,6 +200,11 @@ extension JobTask {
             if !verdict.isCorrect { failures.append((row, verdict.feedback)) }
         }
         guard let first = failures.first, 2 * failures.count > solved.count else { return }
+        if hasOwnProgram {
+            throw BadInput(
+                "\(files.place(of: first.row)): verifier \(rowVerifier.name.shown) rejects the answers of this row and of most others "
+                    + "(\(first.feedback.shown)); fix it, or write responses that it accepts into a column 'solution'")
+        }
         throw BadInput(
             "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do "
                 + "\(failures.count - 1) more of the first \(solved.count); "

@@ -42,7 +42,7 @@ struct JobAsking {
     func label(_ prepared: inout PreparedJob, pausing watch: inout Stopwatch) async throws {
         guard let file else { return }
         if let goal = request.ask { try await ask(until: goal, about: prepared, keepingIn: file, pausing: &watch) }
-        prepared.add(try file.answers(), from: file.path, for: request)
+        prepared.add(try file.answers(), from: file.path)
         environment.notify(prepared.job.summary())
     }
 
@@ -67,9 +67,6 @@ struct JobAsking {
 }
 
 extension ImprovementRequest {
-    /// The end of the name of a file of answers that the user has not named.
-    static let answersSuffix = ".answers.jsonl"
-
     /// The first option of active learning that is given; nil if there is none.
     var askingOption: String? { ask != nil ? "--ask" : answers != nil ? "--answers" : embeddings != nil ? "--embeddings" : nil }
 
@@ -80,6 +77,6 @@ extension ImprovementRequest {
     fileprivate var answersPath: String? {
         guard answers == nil && ask != nil else { return answers }
         let isFolder = FileManager.default.fileExists(atPath: file + "/")
-        return (isFolder ? URL(fileURLWithPath: file).standardizedFileURL.path : file) + Self.answersSuffix
+        return (isFolder ? URL(fileURLWithPath: file).standardizedFileURL.path : file) + JobFiles.answersSuffix
     }
 }

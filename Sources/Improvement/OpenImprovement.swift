@@ -14,20 +14,25 @@ final class OpenImprovement {
     let store: RunStore
     let host: ProgramHost
     let task: OpenedTask
-    let job: JobTask
+    /// The result that is continued; nil if the base model is the start.
+    let start: TrainedResult?
     var watch: Stopwatch
     /// Keeps a second process from continuing the same improvement.
     private let lock: StoredLedger
     private var log: TensorBoardLog?
 
     var environment: RunEnvironment { host.environment }
+    var job: JobTask { task.job }
+    /// Whether it starts with notes: the user's, or those of the run that it continues.
+    var hasFirstNotes: Bool { record.request.notes != nil || start?.run?.manifest.hasNotes == true }
 
     /// Writes the folder of a new improvement, whose input has been accepted; the caller saves the record.
     init(
         _ request: ImprovementRequest, of prepared: PreparedJob, opened: OpenedTask, model: ModelName, maximumTokens: Int,
         in store: RunStore, host: ProgramHost, watch: Stopwatch
     ) throws {
-        guard let job = opened.rows as? JobTask else { preconditionFailure("an improvement practises a job") }
+        let job = opened.job
+        start = try request.start(in: host.environment)
         let (world, bytes) = (host.environment.world, try prepared.job.file()), now = world.clock.secondsSince1970()
         folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
         lock = try store.ledger(folder.id)
@@ -38,7 +43,9 @@ final class OpenImprovement {
             id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.exactName,
             header: prepared.job.header, instruction: prepared.instruction, maximumTokens: maximumTokens, notes: prepared.notes,
             contradictions: prepared.contradictions)
-        (self.job, self.store, self.host, self.watch) = (job, store, host, watch)
+        self.store = store
+        self.host = host
+        self.watch = watch
     }
 
     /// Reopens an improvement; its clock resumes from its last record.
@@ -46,8 +53,7 @@ final class OpenImprovement {
         (self.folder, self.record, self.store, self.host) = (folder, record, store, host)
         lock = try store.ledger(folder.id)
         task = try OpenedTask(storedJob: folder.jobFile.path, programs: host).with(maximumTokens: record.maximumTokens)
-        guard let job = task.rows as? JobTask else { preconditionFailure("a job file holds a job") }
-        self.job = job
+        start = try record.request.start(in: host.environment)
         watch = Stopwatch(clock: host.environment.world.clock, from: record.seconds)
     }
 
@@ -97,11 +103,31 @@ final class OpenImprovement {
         let own = recipe.settingLines.map(\.key)
         settings.merge(overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
         settings.merge(counts.mapValues { "\($0)" }) { $1 }
-        var task = TaskRequest(folder.jobFile.path)
+        var task = TaskRequest(folder.jobFile.path, verifier: record.header.verifier, rubric: record.header.rubric?.path)
         (task.maximumTokens, task.harness) = (record.maximumTokens, job.job.header.harness)
         return RunRequest(
             recipe: recipe.card.slug, model: parent == nil ? record.exactModel : nil, task: task, parentRun: parent,
             settings: settings.map { "\($0)=\($1)" }.sorted(), isUnconfined: record.request.isUnconfined)
+    }
+
+    /// Runs the pending stage on a model that is open already, within a budget.
+    func run(
+        _ request: RunRequest, on model: TrainedPolicy, teacher: (any Policy)? = nil, encoder: LabelEncoder? = nil,
+        evaluations: EvaluationCache, within budget: () throws -> TimeBudget
+    ) async throws -> (runID: String, summary: RunSummary, counts: [String: Int]) {
+        let clock = environment.world.clock
+        let figures = try figures()
+        var equipped = environment
+        equipped.labelEncoder = encoder
+        let setup = try await RunSetup(request, environment: equipped, programs: host, policy: model, task: task, teacher: teacher) {
+            store
+        }
+        let budget = try budget()
+        var loop = setup.loop { figures?.receive($0, time: clock.secondsSince1970()) }
+        loop.timeBudget = budget
+        loop.evaluations = evaluations
+        let summary = try await loop.run(setup.manifest)
+        return (setup.manifest.runID, summary, budget.counts)
     }
 
     /// Records the finished run of the pending stage, which `request` repeats without a budget, and reports the gate's decision.
@@ -113,7 +139,7 @@ final class OpenImprovement {
         }
         var printed = request
         // Run ids differ when the commands are repeated, and each stage follows the one before it.
-        if printed.parentRun != nil { printed.parentRun = "last" }
+        if printed.parentRun != nil && !record.stages.isEmpty { printed.parentRun = "last" }
         let places =
             CommandPlaces.option("--models", environment.modelsFolder) + CommandPlaces.option("--api-key-file", environment.keyFile)
             + CommandPlaces.option("--teacher-key-file", request.teacher == nil ? nil : environment.teacherKeyFile)
@@ -145,8 +171,13 @@ final class OpenImprovement {
     {
         let stages = record.stages.map(\.summary)
         record.calibration = measured.calibration
-        var result = await ErrorAnalysis(job: job, files: record.files, measured: measured).result(
-            beside: baselines, isChanged: stages.contains(where: \.isPromoted))
+        let analysis = ErrorAnalysis(
+            job: job, files: record.files, measured: measured, startName: start == nil ? "base model" : "earlier result")
+        var result = await analysis.result(beside: baselines, isChanged: stages.contains(where: \.isPromoted))
+        if let start {
+            result.from = start.name
+            result.groups = analysis.groups(oldLabels: try start.card()?.job.labels ?? [], as: result.after.name)
+        }
         (result.id, result.runID, result.weightsHash) = (record.id, runID, try store.run(runID).weightsHash)
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)

@@ -26,11 +26,10 @@ struct RowCosts: Sendable, Hashable {
 
     /// Measures the policy on some training rows of a job.
     init(measuring policy: any Policy, on task: OpenedTask, limit: Int, clock: any WorldClock) async throws {
-        guard let job = task.rows as? JobTask else { preconditionFailure("an improvement practises a job") }
         if let goals = task.family as? GoalTask {
             try await self.init(playing: goals, by: policy, limit: limit, clock: clock)
         } else {
-            try await self.init(measuring: policy, on: job, limit: limit, clock: clock)
+            try await self.init(measuring: policy, on: task.job, limit: limit, clock: clock)
         }
     }
 

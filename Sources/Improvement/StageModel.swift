@@ -3,6 +3,7 @@ import Backends
 import Composition
 import LanguageModel
 import Remote
+import RunStore
 import Systems
 import Tensors
 import Texts
@@ -50,7 +51,10 @@ struct StageModel {
     /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
     ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
     init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
-        var overrides = request.overrides
+        let start = try request.start(in: host.environment)
+        var overrides = try Self.settings(inheritedFrom: start?.run).merging(request.overrides) { $1 }
+        // A stage would otherwise inherit the instruction of the run that is continued.
+        if start?.run != nil && instruction.isEmpty { overrides["instruction"] = "" }
         if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
         func precision(withAdapter: Bool) throws(BadInput) -> Precision {
             if request.precision == .fastest && !withAdapter {
@@ -88,7 +92,28 @@ struct StageModel {
         self.precision = try precision(withAdapter: hasAdapter)
         defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
         isAdapted = hasAdapter || ModelName.isRemote(name)
+        if case .stored(let run, let store)? = start { try await model.policy.restoreIncumbent(of: run.id, in: store) }
         base = try await trained.policy.snapshot()
+    }
+
+    /// The settings without which the weights of a run do not fit.
+    private static func settings(inheritedFrom run: RunOverview?) throws -> [String: String] {
+        guard let run else { return [:] }
+        let recorded = try ResolvedSettings(of: run.manifest)
+        let adapter = recorded.run.adapter
+        var settings = ["conversation": recorded.run.conversation]
+        if run.manifest.isTrainedElsewhere {
+            settings["backend.rank"] = "\(recorded.backend.rank)"
+            settings["backend.tokenizer"] = recorded.backend.tokenizer
+            settings["backend.keepsAdapters"] = "\(recorded.backend.keepsAdapters)"
+            return settings
+        }
+        settings["adapter.rank"] = "\(adapter.rank)"
+        guard adapter.isUsed else { return settings }
+        settings["adapter.alpha"] = "\(adapter.alpha)"
+        settings["adapter.targets"] = adapter.targets.joined(separator: ",")
+        settings["adapter.rsLoRA"] = "\(adapter.rsLoRA)"
+        return settings
     }
 
     /// The settings by which a run opens the model in the same way, before `overrides`.

@@ -98,7 +98,7 @@ public struct ServeRequest: Sendable {
         while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {
         let folder = store.map { CommandPlaces.option("--store", $0.folder.path) } ?? ""
-        return try await run(environment: environment, storeOption: folder, while: work) { _ in
+        return try await run(environment: environment.with(store), storeOption: folder, while: work) { _ in
             guard let store else { throw BadInput("serving a run and learning need a run store; pass one to 'run(in:)'") }
             return store
         }

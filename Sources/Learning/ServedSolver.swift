@@ -17,9 +17,10 @@ extension ServeRequest {
         try checkWeights(for: resolved)
         let task: OpenedTask?
         if let named = solverTask ?? learning.flatMap({ $0.task.name == nil ? nil : $0.task }) {
-            task = try OpenedTask(named, programs: host).with(maximumTokens: named.maximumTokens ?? 0)
+            let served = try source.run.flatMap { try host.environment.result(named: $0.runID) }
+            task = try await host.task(named, for: try TaskReading(for: [served])).with(maximumTokens: named.maximumTokens ?? 0)
         } else if let manifest = source.run, learning == nil || resolved.usesTask {
-            task = try OpenedTask(of: manifest, movedTo: try openStore()?.jobFile(of: manifest), programs: host)
+            task = try OpenedTask(of: manifest, in: try openStore(), programs: host)
                 .with(maximumTokens: try ResolvedSettings(of: manifest).run.maximumTokens)
         } else {
             task = nil

@@ -16,6 +16,7 @@ import SQLiteAccess
 /// - `artifacts/ab/abcdef…`: weights and optimiser states, named by the SHA-256 of their bytes;
 /// - `locks/RUN.run.lock`: held by the process that writes the run, which records there how long it has worked since the last commit. The
 ///   system frees it when that process ends;
+/// - `tasks/RUN/`: the digests of the rows that the run's model knows, and its job file if the rows were recognised;
 /// - `erased/RUN`: an empty file for each run whose texts were erased.
 ///
 /// Records, episodes and artifacts are checked against their digests whenever they are read.
@@ -85,10 +86,29 @@ public struct RunStore: Sendable {
     private static let databaseName = "runs.sqlite"
     private static let artifactsName = "artifacts"
     private static let votesName = "votes"
+    package static let tasksName = "tasks"
 
     /// The folder of the answers that a run's own model has voted on, by the SHA-256 of their file.
     package func votes(of contentHash: String) -> URL {
         folder.appendingPathComponent(Self.votesName).appendingPathComponent(String(contentHash.prefix(16)))
+    }
+
+    /// The folder of a run's files on its rows, which is archived and deleted with it.
+    package func taskFolder(of runID: String) -> URL { folder.appendingPathComponent(Self.tasksName).appendingPathComponent(runID) }
+
+    /// Removes the task folders of runs that were stopped before their first commit.
+    package func removeOrphanedTaskFolders() throws {
+        let root = folder.appendingPathComponent(Self.tasksName)
+        guard SystemDisk().exists(root) else { return }
+        // A run that is not locked now cannot be committed afterwards, so the locks are read first.
+        let idle = try SystemDisk().contents(of: root).filter { try !$0.hasPrefix(".") && !isLocked($0) }
+        let stored = try database.read("list the runs") { db in try String.fetchAll(db, sql: "SELECT id FROM run") }
+        for runID in Set(idle).subtracting(stored) { try removeTaskFolder(of: runID) }
+    }
+
+    package func removeTaskFolder(of runID: String) throws(StoreError) {
+        guard SystemDisk().exists(taskFolder(of: runID)) else { return }
+        try StoreError.wrapping { () throws(DiskError) in try SystemDisk().remove(taskFolder(of: runID)) }
     }
 
     /// An empty store in a folder of its own under the system's temporary folder; for tests and trials.
@@ -267,6 +287,7 @@ extension RunStore {
             try StoreError.wrapping { () throws(DiskError) in try SystemDisk().remove(report) }
         }
         try removeErasureNote(of: runID)
+        try removeTaskFolder(of: runID)
         let votes = try database.write("delete run \(runID)") { db -> URL? in
             let run = try Int64.fetchOne(db, sql: "SELECT key FROM run WHERE id = ?", arguments: [runID])
             guard let run else {

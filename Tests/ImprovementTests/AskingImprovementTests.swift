@@ -79,7 +79,7 @@ struct AskingImprovementTests {
         var prepared = try await ProgramHost.with(.sandbox, in: RunEnvironment()) { try await PreparedJob(request, host: $0) }
         let heldOut = prepared.job.answered(.heldOut)
         let answers = [("42 + 1", "S"), ("43 * 2", nil), (heldOut[0].prompt, "x")].map { KeptAnswer(prompt: $0, label: $1) }
-        prepared.add(answers, from: "answers.jsonl", for: request)
+        prepared.add(answers, from: "answers.jsonl")
         #expect(prepared.job.rows.filter { $0.line > 41 }.compactMap(\.response) == ["s"] && prepared.job.answered(.heldOut) == heldOut)
         #expect(prepared.job.header.labels == ["p", "s"] && prepared.notes.last?.hasPrefix("1 answer of answers.jsonl left out") == true)
     }

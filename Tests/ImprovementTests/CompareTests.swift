@@ -126,7 +126,8 @@ struct CompareTests {
         let changes: [(String, (inout CompareRequest) -> Void)] = [
             ("--critic would", { $0.critic = "seedling" }), ("--teacher would", { $0.teacher = "seedling" }),
             ("--preferences would", { $0.preferences = "pairs.jsonl" }), ("give one of them", { $0.seconds = 60 }),
-            ("has 80 test rows", { $0.rows = 81 }), ("--kind is for", { ($0.task, $0.kind) = (TaskRequest("arithmetic"), .labels) }),
+            ("has 80 test rows", { $0.rows = 81 }),
+            ("--kind would have no effect", { ($0.task, $0.kind) = (TaskRequest("arithmetic"), .labels) }),
         ]
         for (remedy, change) in changes {
             var request = try signs("sft", "vote")

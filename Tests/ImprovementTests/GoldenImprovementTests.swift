@@ -4,6 +4,7 @@ import Foundation
 import Reports
 import RunStore
 import Systems
+import TaskLibrary
 import Testing
 
 @testable import Improvement
@@ -37,6 +38,17 @@ struct GoldenImprovementTests {
             result.stages.first?.source == "verified examples" && result.budget?.callLimit == 400 && result.budget?.calls ?? .max <= 400)
     }
 
+    @Test("an export knows the split of each of its rows, its labels and its calibration")
+    func exported() throws {
+        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-5")
+        let result = try #require(try environment.result(named: folder.path))
+        let job = try Job(file: Array(try Data(contentsOf: folder.appendingPathComponent("task.job"))), named: "task.job")
+        let known = try result.knownRows()
+        #expect(job.rows.count == 80 && job.rows.allSatisfy { known.split(of: job.problem(of: $0).question) == $0.split })
+        let card = try #require(try result.card())
+        #expect(card.job.labels == ["p", "s"] && card.job.verifier == "exact" && card.calibration?.steps.first?.answers == 16)
+    }
+
     @Test("a file of notes is read whole")
     func notes() throws {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-4/notes.md")
@@ -49,14 +61,14 @@ struct GoldenImprovementTests {
             ])
     }
 
-    @Test("a finished one gives its result", arguments: [1, 2, 3])
+    @Test("a finished one gives its result", arguments: [1, 2, 3, 5])
     func finished(format: Int) async throws {
         let store = try store(record: "finished.json", format: format)
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
         #expect(result.headline.hasPrefix("Better") && result.after.n == 16 && result.stages.map(\.recipe) == ["sft"])
     }
 
-    @Test("one that was killed in its first stage goes on to its end", arguments: [1, 2, 3])
+    @Test("one that was killed in its first stage goes on to its end", arguments: [1, 2, 3, 5])
     func killed(format: Int) async throws {
         let store = try store(record: "killed.json", format: format)
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment)

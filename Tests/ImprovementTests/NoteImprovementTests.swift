@@ -83,7 +83,7 @@ struct NoteImprovementTests {
         let store = try scratch.store(), rows = DeskEndpoint.rows.enumerated().map { "\($1.text),\($0 % 10 == 0 ? "jade" : $1.desk)" }
         try scratch.write("rows.csv", ["text,label"] + rows)
         let result = try await DeskEndpoint(.init(readsRules: false)).serving { try await request($0).run(in: store) }
-        #expect(try store.run("last").id != result.runID && AnswerSource(named: "last", in: store).run.id == result.runID)
+        #expect(try store.run("last").id != result.runID && store.finishedResult(named: "last").id == result.runID)
     }
 
     @Test("keeps nothing if no notes help")
@@ -175,7 +175,7 @@ struct NoteImprovementTests {
                 ("give it at least --calls 180", { $0.calls = 50 }), ("at least --tokens", { $0.tokens = 500 }),
                 ("cannot be trained", { $0.by = .notesAndWeights }), ("add --by notes", { ($0.model, $0.calls) = ("seedling", 500) }),
                 ("name the budget with --tokens", { $0.settings = ["backend.tokenBudget=5"] }),
-                ("recipe.learningRate", { $0.settings = ["recipe.learningRate=1"] }), ("are held out", { $0.notes = leaking }),
+                ("recipe.learningRate", { $0.settings = ["recipe.learningRate=1"] }), ("too few are left", { $0.notes = leaking }),
             ]
             for (message, change) in cases {
                 var request = request(model)

@@ -41,6 +41,13 @@ struct StoredImprovementTests {
         #expect(!FileManager.default.fileExists(atPath: folder.url.path))
     }
 
+    @Test("deleting removes the rows of a run that was killed before its first commit, but not those of a run that is starting")
+    func orphans() throws {
+        for id in ["killed", "starting"] { try SystemDisk().createDirectory(store.taskFolder(of: id)) }
+        try store.holdingLock(of: "starting") { _ = try store.delete(named: folder.id, storeOption: "") }
+        #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path("store/tasks")) == ["starting"])
+    }
+
     @Test("a damaged one is reported in the list, and can be deleted")
     func damaged() throws {
         try Data("{".utf8).write(to: folder.recordFile)

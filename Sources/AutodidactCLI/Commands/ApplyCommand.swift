@@ -15,7 +15,7 @@ struct ApplyCommand: AsyncParsableCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "The id of a run or an improvement, a prefix of one, 'last', or the folder of a model of numbers.", valueName: "run"))
+            "The id of a run or an improvement, a prefix of one, 'last', an exported folder, or any other model.", valueName: "run"))
     var name: String
     @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
     var file: String
@@ -60,20 +60,23 @@ struct ApplyCommand: AsyncParsableCommand {
     mutating func run() async throws {
         if Numbers.isModel(name) { return try applyNumbers() }
         if seed != nil { throw BadInput("--seed is for the folder of a model of numbers, and '\(name)' is none; leave it out") }
-        let (console, store, request) = (output.console, try store.openExisting(), try request())
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        if name == "last" { _ = try store.openExisting() }
+        let console = output.console
+        let request = try request()
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, store: store)
         let tellOfEnd: @Sendable () -> Void = { console.note("stopped; the same command continues from there") }
         do {
             let summary = try await Interruption.shared.stopping(lastWords: tellOfEnd) {
-                try await request.run(in: store, environment: environment)
+                try await request.run(environment: environment)
             }
             let unanswered =
                 summary.unanswered > 0
                 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
             let way = summary.solver.map { " with solver \($0)" } ?? ""
+            let source = (summary.runID.first?.isNumber == true ? "run " : "model ") + summary.runID
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
-            try console.show(summary, text: "\(written), answered by run \(summary.runID)\(way)\(precision)\(unanswered)")
+            try console.show(summary, text: "\(written), answered by \(source)\(way)\(precision)\(unanswered)")
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)

@@ -24,12 +24,13 @@ struct CheckCommand: AsyncParsableCommand {
     var preferences: String?
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup var job: JobOptions
 
     @OptionGroup var programs: ProgramOptions
 
     @Option(
         help: """
-            Count tokens with this model's tokenizer: a name from 'autodidact models', a directory, OWNER/NAME, or tinker+…; with \
+            Count tokens with this model's tokenizer: a name from 'autodidact models', a directory, a run, OWNER/NAME, or tinker+…; with \
             --problems also openai+…
             """)
     var model: String?
@@ -55,6 +56,7 @@ struct CheckCommand: AsyncParsableCommand {
     @OptionGroup var resumption: ResumptionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -68,7 +70,8 @@ struct CheckCommand: AsyncParsableCommand {
                     ? "missing <task>: name a file of problems, or one of preferences with --preferences"
                     : "'\(task ?? "")' and --preferences each name a file; check one after the other")
         }
-        let unread = [("--model", model != nil), ("--unsafe-exec", programs.isUnconfined), (own.firstGiven ?? "", own.firstGiven != nil)]
+        let reading = own.firstGiven ?? job.firstGiven
+        let unread = [("--model", model != nil), ("--unsafe-exec", programs.isUnconfined), (reading ?? "", reading != nil)]
         if preferences != nil, let (option, _) = unread.first(where: \.1) {
             throw ValidationError("\(option) would have no effect with --preferences")
         }
@@ -98,14 +101,14 @@ struct CheckCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let console = output.console
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: own)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: own, store: store)
         let refusal: String?
         if let preferences {
             let findings = try CheckRequest.examine(preferences: preferences, environment: environment)
             try console.show(findings, text: findings.text(color: console.color))
             refusal = findings.refusal
         } else {
-            var request = CheckRequest(task: own.request(task), model: model, problems: problems)
+            var request = CheckRequest(task: job.adding(to: own.request(task)), model: model, problems: problems)
             (request.conversation, request.settings) = (conversation, assignments)
             (request.resumes, request.isUnconfined) = (resumption.resume, programs.isUnconfined)
             let examination = try await request.run(environment: environment)

@@ -42,8 +42,8 @@ struct CompareCommand: AsyncParsableCommand {
         transform: WholeNumber.reader(CompareRequest.rowRange))
     var rows: Int?
 
-    @Option(help: ArgumentHelp("Rows to test on, in place of a part of the file.", valueName: "file"))
-    var test: String?
+    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
+    var instruction: String?
 
     @OptionGroup var job: JobOptions
 
@@ -81,9 +81,9 @@ struct CompareCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var output: OutputOptions
 
     private var request: CompareRequest {
-        var request = CompareRequest(contestants, task: task.own.request(task.task), model: model)
+        var request = CompareRequest(contestants, task: task.own.request(task.task ?? RunRequest.defaultTask), model: model)
         (request.seconds, request.tokens, request.rows, request.levels) = (limit.time, tokens, rows, task.levels.numbers)
-        (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
+        (request.test, request.database, request.instruction, request.kind) = (job.test, job.database, instruction, job.kind)
         (request.seed, request.precision, request.settings) = (seed ?? request.seed, precision, assignments)
         (request.critic, request.teacher, request.preferences) = (critic, teacher, preferences)
         (request.output, request.isUnconfined) = (plot, programs.isUnconfined)
@@ -92,7 +92,7 @@ struct CompareCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let (console, request, store) = (output.console, request, store)
-        var environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: task.own)
+        var environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: task.own, store: store)
         environment.teacherKeyFile = teacherKey.teacherKeyFile
         let tellOfEnd: @Sendable () -> Void = {
             console.note("stopped; the same command continues after the contestants that have finished")

@@ -8,7 +8,8 @@ import Systems
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "eval", abstract: "Measure a model on held-out problems, or compare two.",
-        discussion: "The problems are the same for all models: those on which the gate of a run decides. "
+        discussion: "With --test FILE it reads every row, and answers as 'apply' does. With --task it reads the problems on which the "
+            + "gate of a run decides. Rows that a model was trained on are never measured. "
             + "--set also takes the keys of a --solver.")
 
     @Option(help: "\(ModelName.help), or openai+http://HOST:PORT/v1#MODEL.")
@@ -25,6 +26,7 @@ struct EvalCommand: AsyncParsableCommand {
     var notes: String?
 
     @OptionGroup var task: TaskOptions
+    @OptionGroup var job: JobOptions
     @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
     @OptionGroup(title: TaskFormOptions.title) var form: TaskFormOptions
 
@@ -83,7 +85,8 @@ struct EvalCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var output: OutputOptions
 
     private var request: EvalRequest {
-        var request = EvalRequest(model: model, task: task.own.request(task.task), problems: problems, samplesPerProblem: samplesPerProblem)
+        var request = EvalRequest(
+            model: model, task: job.adding(to: task.own.request(task.task)), problems: problems, samplesPerProblem: samplesPerProblem)
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
@@ -93,7 +96,6 @@ struct EvalCommand: AsyncParsableCommand {
 
     func validate() throws {
         if effort != nil && solver.name != nil { throw ValidationError("--effort and --solver both choose a way of answering; give one") }
-        if solver.critic == nil && !store.repeated.isEmpty { throw ValidationError("--store would have no effect without --critic") }
         let option = solver.name != nil ? "--solver" : effort.map { _ in "--effort" }
         if let option, vary != nil { throw ValidationError("--vary compares plain responses; leave \(option) out") }
         if explain, let other = vary == nil ? option : "--vary" {
@@ -111,7 +113,7 @@ struct EvalCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let console = output.console
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, own: task.own)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, own: task.own, store: store)
         var (request, named) = (request, SolverRequest?.none)
         (named, request.settings) = try solver.request(among: request.settings, hasAttempts: form.attempts.isGiven)
         request.settings += form.assignments(check: solver.attemptCheck)

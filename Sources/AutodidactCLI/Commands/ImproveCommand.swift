@@ -23,10 +23,18 @@ struct ImproveCommand: AsyncParsableCommand {
     var file: String?
     @Option(help: "\(ModelName.help); or openai+http://HOST:PORT/v1#MODEL. (default: a SmolLM2 whose size suits the time and the cores)")
     var model: String?
+    @Option(
+        help: ArgumentHelp(
+            "Continue a result with more rows, corrected rows or new labels: a run, an improvement, 'last', or an exported folder.",
+            valueName: "result"))
+    var from: String?
+
     @OptionGroup var limit: TimeOptions
-    @Option(help: ArgumentHelp("Rows for the final test, in place of a part of the file.", valueName: "file"))
-    var test: String?
+    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
+    var instruction: String?
+
     @OptionGroup var job: JobOptions
+    @OptionGroup var judged: VerifierOptions
     @Option(help: ArgumentHelp("The column of the prompt, or several with commas between them.", valueName: "column"))
     var promptField: String?
     @Option(help: ArgumentHelp("The column of the answer.", valueName: "column"))
@@ -65,8 +73,11 @@ struct ImproveCommand: AsyncParsableCommand {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
             return
         }
-        let texts = [file, model, test, job.database, job.instruction, promptField, answerField, noting.teacher, noting.notes]
-        if texts.contains(where: { $0 != nil }) || noting.by != nil || job.kind != nil || seed != nil || !assignments.isEmpty
+        let texts = [
+            file, model, from, job.firstGiven, judged.verifier, judged.rubric, instruction, promptField, answerField, noting.teacher,
+            noting.notes,
+        ]
+        if texts.contains(where: { $0 != nil }) || noting.by != nil || seed != nil || !assignments.isEmpty
             || programs.isUnconfined || precision != nil || maximumTokens != nil || played.harness != nil || asking.isGiven
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
@@ -75,24 +86,28 @@ struct ImproveCommand: AsyncParsableCommand {
 
     private var request: ImprovementRequest {
         // A budget of calls or tokens is not to be cut short by a time limit that the user never chose.
-        let usual = noting.calls == nil && noting.tokens == nil || model == nil ? ImprovementRequest.defaultSeconds : 86_400
+        let usual = noting.calls == nil && noting.tokens == nil || model ?? from == nil ? ImprovementRequest.defaultSeconds : 86_400
         var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? usual, model: model)
         (request.by, request.calls, request.tokens) = (noting.by, noting.calls, noting.tokens)
         (request.teacher, request.notes) = (noting.teacher, noting.notes)
-        (request.test, request.database, request.instruction, request.kind) = (test, job.database, job.instruction, job.kind)
+        (request.test, request.database, request.instruction, request.kind) = (job.test, job.database, instruction, job.kind)
         (request.fields, request.seed) = (RowFields(prompt: promptField, answer: answerField), seed ?? request.seed)
         (request.settings, request.isUnconfined, request.precision) = (assignments, programs.isUnconfined, precision)
         (request.maximumTokens, request.harness) = (maximumTokens, played.harness)
         (request.ask, request.answers, request.embeddings) = (asking.ask, asking.answers, asking.embeddings)
+        request.from = from
+        request.verifier = judged.verifier
+        request.rubric = judged.rubric
         return request
     }
 
     mutating func run() async throws {
         let (command, console, id) = (self, output.console, ImprovementName(resume))
-        var environment = RunEnvironment(console, models: models, engine: engine, remote: remote)
+        var environment = RunEnvironment(console, models: models, engine: engine, remote: remote, store: store)
         (environment.tensorBoardFolder, environment.teacherKeyFile) = (tensorboard, noting.teacherKey.teacherKeyFile)
+        environment.judgeKeyFile = judged.judgeKeyFile
         let options =
-            CommandPlaces.option("--api-key-file", remote.keyFile)
+            CommandPlaces.option("--api-key-file", remote.keyFile) + CommandPlaces.option("--judge-key-file", judged.judgeKeyFile)
             + CommandPlaces.option("--teacher-key-file", noting.teacherKey.teacherKeyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
             let early =

@@ -78,7 +78,7 @@ struct RunCommand: AsyncParsableCommand {
         }
         let confinement = try begun.map { try options.request.confinement(resuming: $0.run.manifest) } ?? options.programs.confinement
         var environment = try await options.own.environment(
-            models, engine, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
+            models, engine, store: store, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
         (environment.world, environment.tensorBoardFolder, environment.teacherKeyFile) = (
             world, tensorboard, options.teacherKey.teacherKeyFile
         )

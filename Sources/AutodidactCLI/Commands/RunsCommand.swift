@@ -40,6 +40,9 @@ struct RunsCommand: ParsableCommand {
 
         mutating func run() throws {
             let entry = try store.openExisting().delete(named: name, storeOption: store.repeated)
+            for id in entry.rowsKeptBy ?? [] {
+                output.console.note("note: improvement \(id) continued it, and keeps its own copy of the rows")
+            }
             let deleted = [entry.improvement == name ? nil : "run \(name)", entry.improvement.map { "improvement \($0) with its rows" }]
             try output.console.show(entry, text: "deleted " + deleted.compactMap(\.self).joined(separator: ", and "))
         }

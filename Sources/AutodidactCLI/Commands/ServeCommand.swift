@@ -84,7 +84,7 @@ struct ServeCommand: AsyncParsableCommand {
     mutating func run() async throws {
         let (console, store) = (output.console, store)
         let request = try request()
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: learning.own)
+        let environment = RunEnvironment(console, models: models, engine: engine, remote: remote, own: learning.own, store: store)
         do {
             try await request.run(environment: environment, storeOption: store.repeated) { server in
                 try await Self.announce(server, learns: request.learning != nil, untilInterruptedOn: console)

@@ -48,6 +48,7 @@ struct StudyCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Analysis of a model") var analysis: AnalysisOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var display: OutputOptions
     @OptionGroup(title: "Monitoring") var log: LogOptions
@@ -85,7 +86,8 @@ struct StudyCommand: AsyncParsableCommand {
 
     private func analyse() async throws {
         let console = display.console
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: analysis.elsewhere.remote, own: analysis.own)
+        let environment = RunEnvironment(
+            console, models: models, engine: engine, remote: analysis.elsewhere.remote, own: analysis.own, store: store)
         try await analysis.request(names[0], model: model ?? RunRequest.defaultModel, output: output).run(environment: environment) {
             try console.show($0, text: $0.text(color: console.color))
         }

@@ -52,6 +52,7 @@ struct VoteCommand: AsyncParsableCommand {
     @OptionGroup var resumption: ResumptionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var printing: OutputOptions
 
@@ -67,7 +68,8 @@ struct VoteCommand: AsyncParsableCommand {
         var request = VoteRequest(file: file, rule: try AnswerRule(voting: by, option: "--by"), model: model, output: output)
         (request.samples, request.agreement, request.maximumTokens, request.fields) = (samples, agreement, maximumTokens, rows.fields())
         (request.conversation, request.settings, request.resumes) = (conversation, elsewhere.assignments, resumption.resume)
-        var outcome = try await request.run(environment: RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote))
+        var outcome = try await request.run(
+            environment: RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, store: store))
         outcome.next = output.map(next)
         try console.show(outcome, text: outcome.text(color: console.color))
     }

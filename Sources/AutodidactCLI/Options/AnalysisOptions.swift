@@ -9,6 +9,7 @@ struct AnalysisOptions: ParsableArguments {
     @Option(help: "\(TaskOptions.help)") var task: String?
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup var job: JobOptions
     @OptionGroup var played: HarnessOptions
     @OptionGroup var levels: LevelOptions
     @OptionGroup var programs: ProgramOptions
@@ -53,7 +54,7 @@ struct AnalysisOptions: ParsableArguments {
             ("--set", !elsewhere.assignments.isEmpty), ("--api-key-file", elsewhere.remote.keyFile != nil), ("--resume", resumption.resume),
             ("--critic", critic != nil),
         ]
-        return own.firstGiven ?? played.harness?.options.first?.name ?? options.first(where: \.1)?.0
+        return own.firstGiven ?? job.firstGiven ?? played.harness?.options.first?.name ?? options.first(where: \.1)?.0
     }
 
     /// The analysis of that name.
@@ -61,7 +62,7 @@ struct AnalysisOptions: ParsableArguments {
         var subject = ModelRequest(
             model, adapter: adapter, conversation: conversation ?? ConversationFormat.automatic, settings: elsewhere.assignments)
         subject.precision = precision.products
-        var request = AnalysisRequest(name, model: subject, task: own.request(task), problems: problems)
+        var request = AnalysisRequest(name, model: subject, task: job.adding(to: own.request(task)), problems: problems)
         (request.samplesPerProblem, request.levels, request.guidance) = (samplesPerProblem, levels.numbers, guidance.flatMap(\.self))
         (request.uses8BitWeights, request.resumes, request.critic) = (precision.uses8BitWeights, resumption.resume, critic)
         (request.isUnconfined, request.output, request.task.harness) = (programs.isUnconfined, output, played.harness)

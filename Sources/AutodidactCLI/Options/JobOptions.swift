@@ -1,17 +1,30 @@
 import ArgumentParser
+import Composition
 import Improvement
 import TaskLibrary
 
-/// The options that describe the job of a file, for `improve` and `compare`.
+/// The options that describe the job of a file.
 struct JobOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Rows to test on, in place of a part of the task's file.", valueName: "file"))
+    var test: String?
+
     @Option(help: ArgumentHelp("The SQLite file that queries run on; it is only read.", valueName: "file"))
     var database: String?
 
-    @Option(help: ArgumentHelp("A description of the task; it becomes the system message.", valueName: "text"))
-    var instruction: String?
-
     @Option(help: ArgumentHelp("The kind of job, if it was recognised wrongly: \(Self.kinds).", valueName: "kind"), transform: Self.jobKind)
     var kind: JobKind?
+
+    /// A task with these options.
+    func adding(to task: TaskRequest) -> TaskRequest {
+        var task = task
+        task.test = test
+        task.database = database
+        task.kind = kind
+        return task
+    }
+
+    /// The first of these options that is given.
+    var firstGiven: String? { adding(to: TaskRequest()).firstGiven(judgeKeyFile: nil) }
 
     private static var kinds: String { JobKind.allCases.map(\.rawValue).joined(separator: ", ") }
 

@@ -78,6 +78,7 @@ struct RunOptions: ParsableArguments {
     @OptionGroup var teacherKey: TeacherKeyOptions
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup var job: JobOptions
     @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
     @OptionGroup(title: TaskFormOptions.title) var form: TaskFormOptions
 
@@ -155,7 +156,8 @@ struct RunOptions: ParsableArguments {
     /// The run that the options ask for.
     var request: RunRequest {
         var request = RunRequest(
-            recipe: recipe, model: model, task: own.request(task), preferences: preferences, parentRun: parentRun, settingsFile: settings,
+            recipe: recipe, model: model, task: job.adding(to: own.request(task)), preferences: preferences, parentRun: parentRun,
+            settingsFile: settings,
             isUnconfined: programs.isUnconfined)
         (request.teacher, request.notes, request.task.harness) = (teacher, notes, played.harness)
         (request.peers, request.material) = (peers.isEmpty ? nil : peers, material)

@@ -11,16 +11,16 @@ import Texts
 struct TaskOptions: ParsableArguments {
     static let help = "The task: one of 'autodidact tasks', several joined by +, or a file of JSON lines, JSON, CSV or Parquet."
 
-    @Option(help: "\(help)")
-    var task = RunRequest.defaultTask
+    @Option(help: "\(help) (default: \(RunRequest.defaultTask))")
+    var task: String?
 
     @OptionGroup var own: OwnTaskOptions
 
     @OptionGroup var levels: LevelOptions
 }
 
-/// The options for reading a task file; they are refused for built-in tasks.
-struct OwnTaskOptions: ParsableArguments {
+/// The options that say how responses to the rows of a file are judged.
+struct VerifierOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "How responses to a task from a file are judged: \(VerifierName.words.joined(separator: ", ")), regex:PATTERN with one pattern "
@@ -28,13 +28,6 @@ struct OwnTaskOptions: ParsableArguments {
                 + "answers are labelled by the model's majority vote.",
             valueName: "name"))
     var verifier: String?
-
-    @OptionGroup var rows: RowFieldOptions
-
-    @Option(
-        name: .customLong("setup-field"),
-        help: ArgumentHelp("Field that holds the SQL before a query, for verifier sql. (default: setup, else schema)", valueName: "field"))
-    var setupField: String?
 
     @Option(
         help: ArgumentHelp(
@@ -48,6 +41,17 @@ struct OwnTaskOptions: ParsableArguments {
             "File with the API key of a remote judge. (default: \(KeyPlace.judge.variable) in the environment)",
             valueName: "file"))
     var judgeKeyFile: String?
+}
+
+/// The options for reading a task file; they are refused for built-in tasks.
+struct OwnTaskOptions: ParsableArguments {
+    @OptionGroup var judged: VerifierOptions
+    @OptionGroup var rows: RowFieldOptions
+
+    @Option(
+        name: .customLong("setup-field"),
+        help: ArgumentHelp("Field that holds the SQL before a query, for verifier sql. (default: setup, else schema)", valueName: "field"))
+    var setupField: String?
 
     @Option(
         name: .customLong("maximum-tokens"),
@@ -60,6 +64,8 @@ struct OwnTaskOptions: ParsableArguments {
         try WholeNumber.check([request().tokenLimit])
     }
 
+    var verifier: String? { judged.verifier }
+    var judgeKeyFile: String? { judged.judgeKeyFile }
     var fields: RowFields { rows.fields(setup: setupField) }
 
     /// The first given option that only a task file can use.
@@ -67,16 +73,17 @@ struct OwnTaskOptions: ParsableArguments {
 
     /// The task of that name, read with these options.
     func request(_ name: String? = nil) -> TaskRequest {
-        TaskRequest(name, verifier: verifier, fields: fields, rubric: rubric, maximumTokens: maximumTokens)
+        TaskRequest(name, verifier: verifier, fields: fields, rubric: judged.rubric, maximumTokens: maximumTokens)
     }
 
     /// The environment of a command; a judge from the hub is in the cache when this returns.
     ///
     /// - Parameter manifest: The manifest of the run that is resumed, if any.
     func environment(
-        _ models: ModelsOptions, _ engine: EngineOptions, keyFile: String? = nil, of manifest: RunManifest? = nil, console: Console
+        _ models: ModelsOptions, _ engine: EngineOptions, store: StoreOptions, keyFile: String? = nil, of manifest: RunManifest? = nil,
+        console: Console
     ) async throws -> RunEnvironment {
-        var environment = RunEnvironment(console, models: models, engine: engine, own: self)
+        var environment = RunEnvironment(console, models: models, engine: engine, own: self, store: store)
         environment.keyFile = keyFile
         try await environment.fetchJudge(of: manifest?.taskFile?.verifier ?? verifier)
         return environment

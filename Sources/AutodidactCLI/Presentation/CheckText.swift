@@ -133,6 +133,7 @@ extension TaskExamination {
                     + counted(accuracy.n, "held-out problem"),
             ])
         }
+        rows.append(["improve", job])
         rows.append(["faults", faultCount])
         let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) })
         let lines = causes.prefix(shownFaults).map { $0.text(file: file, unit: unit) }

@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import RunStore
 import Serving
 import Tensors
 
@@ -7,12 +8,13 @@ extension RunEnvironment {
     /// The environment that a command's options describe; it prints to this console.
     init(
         _ console: Console, models: ModelsOptions? = nil, engine: EngineOptions? = nil, remote: RemoteOptions? = nil,
-        own: OwnTaskOptions? = nil
+        own: OwnTaskOptions? = nil, store: StoreOptions? = nil
     ) {
         self.init(
             modelsFolder: models?.folder, cores: engine?.cores ?? .all, keyFile: remote?.keyFile, judgeKeyFile: own?.judgeKeyFile,
             notify: console.note)
         (frontEnd, agentEndpoint, annotator) = (console, AgentServer(), TerminalAnnotator())
+        if let store { openStore = { try store.openIfThere() } }
         if let note = engine?.limitNote { console.note(note) }
     }
 }

@@ -4,6 +4,7 @@ import Remote
 import Reports
 import TaskLibrary
 import Tensors
+import Texts
 
 /// A check of a file of problems and its verifier before a run: the arguments of `autodidact check`.
 ///
@@ -44,41 +45,76 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         guard TaskName.isFile(path) else {
             throw TaskName.refusal(of: path) ?? BadInput("'\(path)' is not the path of a file; built-in tasks need no check")
         }
-        let cores = problems == nil ? Cores(1) : environment.cores
-        let shelf = try await environment.shelf(with: [model])
-        let name = try model.map { name throws(BadInput) in try ModelName(name, on: shelf) }
+        let resolved: ResolvedModel? = if let model { try await environment.resolve(model) } else { nil }
+        let name = resolved?.base
         let names = [name].compactMap(\.self)
         let backend = try RemoteSettings.resolved(settings, for: names, judge: task.judgePlace)
         // An endpoint exposes no tokenizer, but can still be evaluated.
         let isCounted = problems == nil || name?.place != .endpoint
-        let reader = try (isCounted ? name : nil).map { try PromptReader($0, conversation: conversation, settings: backend, cores: cores) }
-        let key = problems == nil ? nil : try environment.key(for: names)
+        let options = ResolvedModel.Options(conversation: conversation)
+        if problems != nil { try environment.checkKeys(for: names) }
         let answers =
             problems == nil ? nil : try AnswerFile.open(for: "check \(path)", by: names, isResumed: resumes, notify: environment.notify)
         try await environment.fetchJudge(of: task.verifier)
         return try await environment.interruptible(notice: "stopping") {
             try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-                let (verifier, fields) = (try task.rowVerifier(programs: programs), task.fields)
-                let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: fields), named: path, fields: fields)
-                let (read, faults) = try JSONLTask.examine(rows, fields: fields, verifier: verifier, runner: programs.needed)
-                try read.checkRubric()
+                var reader = try (isCounted ? resolved : nil).map {
+                    try PromptReader($0, options, settings: backend, environment: environment)
+                }
+                let (read, faults, job) = try await read(path, for: try TaskReading(for: [resolved?.result]), host: programs)
                 try await programs.prepare(backend: backend)
-                let family = read.with(maximumTokens: task.maximumTokens ?? JSONLTask.defaultMaximumTokens)
-                var examination = try await TaskExamination(
-                    family, faults: faults, reader: reader, taught: reader?.taughtTasks ?? [], tell: environment.notify)
+                let opened = try read.with(maximumTokens: task.maximumTokens ?? 0)
+                var examination = try await TaskExamination(opened, faults: faults, job: job, reader: reader, tell: environment.notify)
                 try Task.checkCancellation()
-                if let name, let problems, examination.refusal == nil {
-                    let measured =
-                        if let policy = reader?.policy {
-                            await MeasuredPolicy(policy)
-                        } else {
-                            try await MeasuredPolicy(
-                                name, on: shelf, cores: cores, conversation: conversation, key: key, settings: backend, host: programs)
-                        }
-                    examination.add(try await accuracy(of: measured, on: family, problems: problems, keeping: answers, in: environment))
+                if let resolved, let problems, examination.refusal == nil {
+                    // Frees the weights before they are read again.
+                    reader = nil
+                    var options = options
+                    options.jobInstruction = resolved.result == nil ? read.prepared?.instruction : nil
+                    let measured = try await MeasuredPolicy(resolved, options, settings: backend, host: programs)
+                    examination.add(try await accuracy(of: measured, on: opened, problems: problems, keeping: answers, in: environment))
                 }
                 return examination
             }
+        }
+    }
+
+    /// The task of the rows without a fault, the faults of the others, and a sentence on the job that `improve` would find.
+    private func read(_ path: String, for reading: TaskReading, host: ProgramHost) async throws -> (
+        task: OpenedTask, faults: [TaskFileError], job: String
+    ) {
+        var refusal: TaskFileError?
+        if !task.isJob {
+            do {
+                let verifier = try task.rowVerifier(programs: host)
+                let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
+                let (read, faults) = try JSONLTask.examine(rows, fields: task.fields, verifier: verifier, runner: host.needed)
+                try read.checkRubric()
+                if read.problems.isEmpty, faults.count >= JobOutline.fewestRows, let first = faults.first {
+                    let error = TaskFileError(file: path, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
+                    if task.mayBeJob(despite: error) { throw error }
+                }
+                let opened = OpenedTask(family: read, file: nil).keepingSplits(of: reading, notify: host.environment.notify)
+                return (opened, faults, try outline(of: rows, usable: read.problems.count, for: reading, host: host))
+            } catch let error as TaskFileError where task.mayBeJob(despite: error) {
+                refusal = error
+            }
+        }
+        var silent = reading
+        silent.reportsJob = false
+        let opened = try await host.job(task, for: silent, after: refusal)
+        return (opened, [], opened.job.job.summary())
+    }
+
+    private func outline(of rows: RowFile, usable: Int, for reading: TaskReading, host: ProgramHost) throws -> String {
+        if let option = task.tableOption { return "It has no \(option); give the column its usual name." }
+        let (kind, options) = try reading.readerOptions(for: task, host: host)
+        do {
+            let job = try JobOutline(of: rows, rows: usable, fields: task.fields, kind: kind, options: options)
+            return "It would judge by verifier \(job.header.verifierName.shown), hold out about \(job.sizes.heldOut) rows for the gate and "
+                + "\(job.sizes.sealed) for the test, and learn from the others."
+        } catch {
+            return "It would refuse the file: \(error)."
         }
     }
 
@@ -93,19 +129,20 @@ public struct CheckRequest: Sendable, Hashable, Codable {
 
     /// A model's accuracy on a file's held-out problems; `answers` caches those of an endpoint until the evaluation is complete.
     private func accuracy(
-        of model: MeasuredPolicy, on task: JSONLTask, problems: Int, keeping answers: AnswerFile?, in environment: RunEnvironment
+        of model: MeasuredPolicy, on task: OpenedTask, problems: Int, keeping answers: AnswerFile?, in environment: RunEnvironment
     ) async throws -> EvalResultJSON {
         var model = model
         if let answers { model.keep(answers.answers) }
         let measurement = try await AnswerFile.keeping(answers, notify: environment.notify) {
             let measurement = try await evaluation(
-                of: model, on: task, levels: [], settings: EvaluationSettings(problems: problems), clock: environment.world.clock)
+                of: model, on: task.family, levels: [], settings: EvaluationSettings(problems: problems), clock: environment.world.clock)
             if let note = measurement.note { environment.notify(note) }
             if let failure = measurement.failure { throw failure }
             return measurement
         }
         return EvalResultJSON(
-            model: model.policy.name, task: task.card.slug, result: measurement.result, leftOut: measurement.leftOut, votedBy: task.votedBy,
+            model: model.name, task: task.family.card.slug, result: measurement.result, leftOut: measurement.leftOut,
+            votedBy: task.rowTask?.table.votedBy,
             notes: measurement.conditions + measurement.notes)
     }
 }

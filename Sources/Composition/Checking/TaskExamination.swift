@@ -18,6 +18,8 @@ public struct TaskExamination: Sendable, Encodable {
     public let problems: Int
     /// The number of problems in each split.
     public let splits: [String: Int]
+    /// The job that `improve` would find in the file, or its reason to refuse it, in one sentence.
+    public let job: String
     /// The smallest gain, as a share, that the held-out problems usually detect; nil if there are none.
     public let smallestGain: Double?
     /// The levels of the rows.
@@ -134,11 +136,17 @@ public struct TaskExamination: Sendable, Encodable {
 
     /// Examines the task and tries its verifier; `tell` gets a note if the verifier is slow to answer.
     init(
-        _ task: JSONLTask, faults found: [TaskFileError], reader: PromptReader?, taught: [String],
+        _ opened: OpenedTask, faults found: [TaskFileError], job: String, reader: PromptReader?,
         tell: @escaping @Sendable (String) -> Void
     ) async throws {
+        guard let task = opened.rowTask?.table else { preconditionFailure("only files are checked") }
+        let recognised = opened.prepared?.files.rows
+        self.job = job
         unit = task.unit
-        (file, contentHash, verifier, problems) = (task.file, task.contentHash, task.rowVerifier.name, task.problems.count)
+        file = recognised ?? task.file
+        contentHash = try recognised.map { try InputFile($0, kind: "task file").contentHash() } ?? task.contentHash
+        verifier = task.rowVerifier.name
+        problems = task.problems.count
         splits = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0.rawValue, task.count($0)) })
         smallestGain = Self.smallestGain(on: task.count(.heldOut))
         levels = task.card.levels
@@ -189,7 +197,7 @@ public struct TaskExamination: Sendable, Encodable {
         (likenesses, votedBy) = (task.likenesses, task.votedBy)
         let (context, longestTokens) = (reader?.contextLength, longestPrompt?.tokens)
         responseTokensLeft = context.flatMap { context in longestTokens.map { max(0, context - $0) } }
-        note = Advice.untaught(task: task, model: reader?.name ?? "", taught: taught)
+        note = Advice.untaught(task: task, model: reader?.name ?? "", taught: reader?.taughtTasks ?? [])
         refusal = Self.refusal(
             task, faults: faults.count, solutions: solutions, longest: longestPrompt, contextLength: reader?.contextLength)
         if refusal == nil { ranking = await JudgeRanking(of: task) }

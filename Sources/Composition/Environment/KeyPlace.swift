@@ -4,7 +4,7 @@ import Remote
 import RunStore
 
 /// The sources of a remote model's API key, in order: the file that an option names, our environment variable, the vendor's variable.
-package struct KeyPlace: Sendable {
+package struct KeyPlace: Sendable, Equatable {
     package let option: String
     package let variable: String
     /// The name in messages of a key that comes from the environment.
@@ -79,6 +79,9 @@ package struct MakersKey: Sendable {
 }
 
 extension RunEnvironment {
+    /// The file with the key of a model in this role; nil if none was named.
+    func keyFile(of role: KeyPlace) -> String? { role == .judge ? judgeKeyFile : role == .teacher ? teacherKeyFile : keyFile }
+
     /// The key for models of one server; nil if there is none, or all models are local.
     ///
     /// - Throws: As `keys(for:)`.
@@ -86,6 +89,9 @@ extension RunEnvironment {
         let keys = try keys(for: models)
         return keys.compactMap(\.self).first
     }
+
+    /// Refuses a key that is invalid, has no use, or would be sent to two servers.
+    package func checkKeys(for models: [ModelName]) throws(BadInput) { _ = try keys(for: models) }
 
     /// The key for each of these models; nil for a model that has none or is local.
     ///

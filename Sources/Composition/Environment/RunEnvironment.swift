@@ -32,6 +32,8 @@ public struct RunEnvironment: Sendable {
     package var frontEnd: (any FrontEnd)?
     /// An encoder that is open already, for a run whose `recipe.embeddings` names it.
     package var labelEncoder: LabelEncoder?
+    /// Opens the store whose runs may be named as models; it returns nil if there is none.
+    package var openStore: @Sendable () throws -> RunStore? = { nil }
 
     /// An environment with all cores, the usual model folders, and the system's clock and disk.
     public init(
@@ -41,6 +43,13 @@ public struct RunEnvironment: Sendable {
         (self.modelsFolder, self.cores, self.keyFile, self.judgeKeyFile) = (modelsFolder, cores, keyFile, judgeKeyFile)
         self.world = world
         self.notify = notify
+    }
+
+    /// The same environment, in which the runs and improvements of a store can be named wherever a model is; nil changes nothing.
+    public func with(_ store: RunStore?) -> RunEnvironment {
+        var environment = self
+        if let store { environment.openStore = { store } }
+        return environment
     }
 
     /// The folders and the cache in which models are looked up.
@@ -55,7 +64,7 @@ public struct RunEnvironment: Sendable {
     /// Downloads the judge if the verifier names a model of the hub that is not in the cache.
     package func fetchJudge(of verifier: String?) async throws {
         guard let model = verifier.flatMap(JudgeRowVerifier.model) else { return }
-        try await shelf().fetch([model], environment: self)
+        try await shelf().fetch([try result(named: model)?.run?.manifest.exactModel ?? model], environment: self)
     }
 
     /// Performs a long step, which the front end may cancel after showing the notice.

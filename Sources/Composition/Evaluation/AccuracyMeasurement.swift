@@ -65,7 +65,7 @@ package func evaluation(
         notes.append("\(evaluation.unanswered.count) of \(counted(count, "problem")) got no response, one because \(reason.shown)")
     }
     if let calls = result.calls { notes.append(calls.sentence) }
-    let takesLimit = family.innermost is JSONLTask || family.innermost is GoalTask || measured.endpoint != nil
+    let takesLimit = family.innermost is any RowTask || family.innermost is GoalTask || measured.endpoint != nil
     if let advice = Advice.cutOff(result, at: room, takesLimit: takesLimit) { notes.append(advice) }
     if let example = Advice.wrongExample(result, evaluation.greedy, of: family) { notes.append(example) }
     return AccuracyMeasurement(

@@ -6,6 +6,7 @@ import Remote
 import Reports
 public import RunStore
 import Systems
+import TaskLibrary
 public import Tensors
 import Texts
 
@@ -19,7 +20,7 @@ import Texts
 public struct EvalRequest: Sendable, Hashable, Codable {
     /// The model, named as in `ModelRequest`.
     public var model: String
-    /// The task.
+    /// The task; with `test`, all rows of that file are answered as `apply` answers them, and `name` may be nil.
     public var task: TaskRequest
     /// The number of held-out problems; nil for the default of `EvaluationSettings`.
     public var problems: Int?
@@ -96,7 +97,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     ) async throws -> EffortOutcome {
         try validate(solvedBy: "--solver")
         let resolved = try solver.resolved()
-        return try await measure(in: environment, option: "--solver", receive: receive) { work, host in
+        return try await measure(in: environment.with(store), option: "--solver", receive: receive) { work, host in
             let opened = try await resolved.opened(by: work.models[0].policy, on: work.task, levels: levels, host: host) { store }
             let settings = Dictionary(uniqueKeysWithValues: resolved.lines.map { ($0.key, $0.value) })
             return (
@@ -155,14 +156,17 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
             let (asked, room) = endpointLimit
             let listing = try responses.map { path throws(BadInput) in try OutputPath.newFile(path, for: "--responses") }
-            programs.pluginModel = try PluginModel.open(at: model)
-            if let compare, PluginModel.exists(at: compare) != (programs.pluginModel != nil) {
+            let named = [model, compare].compactMap(\.self)
+            let results = try named.map { try environment.result(named: $0) }
+            let bases = zip(named, results).map { $1?.run?.manifest.model ?? $0 }
+            programs.pluginModel = try PluginModel.open(at: bases[0])
+            if bases.count > 1, PluginModel.exists(at: bases[1]) != (programs.pluginModel != nil) {
                 throw BadInput("only one of --model and --compare is a model of numbers; compare two models of one kind")
             }
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
-            let limit = asked.maximumTokens ?? programs.pluginModel?.responseTokens ?? 0
-            let opened = try OpenedTask(asked, programs: programs).with(maximumTokens: limit)
-                .posed(in: try TaskForm(among: settings), programs: programs)
+            let adapted = adapter.flatMap { TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
+            let rows = try await EvaluatedTask(asked, for: results, adapter: adapted, host: programs)
+            let opened = try rows.task(of: 0).posed(in: try TaskForm(among: settings), programs: programs)
             try opened.family.card.check(levels: levels)
             try opened.checkHeldOut(levels: levels)
             if let option, opened.family.card.maximumTurns > 1 {
@@ -170,31 +174,41 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                     "\(option) is for tasks of one answer, and '\(opened.family.card.slug)' takes several turns; to search its episodes, "
                         + "use 'autodidact study swe-search' with the same task")
             }
-            let usual = EvaluationSettings()
+            // A test file is read whole, and by default as `apply` answers.
+            let isGreedy = task.test != nil && samplesPerProblem == nil
+            var usual = isGreedy ? EvaluationSettings(samplesPerProblem: 1, temperature: 0) : EvaluationSettings()
+            if task.test != nil { usual.problems = CountLimits.items }
             let given = try notes.map { try GivenNotes(file: $0, for: opened, levels: levels, problems: problems ?? usual.problems) }
-            let shelf = try await environment.shelf(with: [model, compare])
-            let names = try [model, compare].compactMap(\.self).map { name throws(BadInput) in try ModelName(name, on: shelf) }
+            var models: [ResolvedModel] = []
+            for name in named { models.append(try await environment.resolve(name)) }
+            let names = models.map(\.base)
             let backend = try RemoteSettings.resolved(settings.filter { !TaskForm.owns($0) }, for: names, judge: opened.judgePlace)
             // With and without notes a model gets different requests, so one file can keep the answers to both.
-            let asking = given != nil && names.first?.name == names.last?.name ? [names[0]] : names
+            let hasNotes = given != nil || models.contains { $0.run?.manifest.hasNotes == true }
+            let asking = hasNotes && names.first?.name == names.last?.name ? [names[0]] : names
             let file = try AnswerFile.open(
-                for: purpose + (given == nil ? "" : "notes ") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
-            let policies = try await policies(names, on: shelf, backend: backend, keeping: file?.answers, host: programs)
-            for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels) }
+                for: purpose + (hasNotes ? "notes " : "") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
+            let policies = try await policies(models, on: rows, backend: backend, keeping: file?.answers, host: programs)
+            for policy in policies {
+                try opened.checkPrompts(for: policy.policy, levels: levels, in: opened.rows is JobTask ? .heldOut : nil)
+            }
             try opened.expectJudges(
-                policies.map(\.policy), named: names, levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
+                policies.map(\.policy), of: models[0], levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
             try await programs.prepare(judging: opened, backend: backend)
             if let note = opened.note { environment.notify(note) }
+            // A form, such as attempts, holds its task, and so gives both models the labels of the first.
+            let compared = models.count > 1 && opened.family is JobTask ? try rows.task(of: 1) : opened
             let work = PreparedEvaluation(
-                task: opened, levels: levels, policies: policies, notes: given,
+                task: opened, comparedTask: compared, levels: levels, policies: policies, notes: given,
                 settings: EvaluationSettings(
-                    problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem),
+                    problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem,
+                    temperature: usual.temperature),
                 maximumTokens: room, listing: listing, environment: environment)
             return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
     }
 
-    private var taskName: String { task.name ?? RunRequest.defaultTask }
+    private var taskName: String { task.test ?? task.name ?? RunRequest.defaultTask }
 
     /// The task, and separately the token limit if that is meant for endpoints on a built-in task.
     ///
@@ -209,21 +223,26 @@ public struct EvalRequest: Sendable, Hashable, Codable {
 
     /// Opens the named models.
     private func policies(
-        _ names: [ModelName], on shelf: ModelShelf, backend: BackendSettings, keeping answers: KeptAnswers?, host: ProgramHost
+        _ models: [ResolvedModel], on rows: EvaluatedTask, backend: BackendSettings, keeping answers: KeptAnswers?, host: ProgramHost
     ) async throws -> [MeasuredPolicy] {
+        let names = models.map(\.base)
         if names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: names[0].name) }
-        let keys = try host.environment.keys(for: names), precision = try precision ?? Precision(testedWithAdapter: adapter)
+        try host.environment.checkKeys(for: names)
+        var options = ResolvedModel.Options(conversation: conversation)
+        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
+        options.precision = try precision ?? adapter.map { try Precision(testedWithAdapter: $0) }
         var measured: [MeasuredPolicy] = []
-        for (place, name) in names.enumerated() {
-            var policy = try await MeasuredPolicy(
-                name, on: shelf, cores: host.environment.cores, conversation: conversation, adapter: place == 0 ? adapter : nil,
-                weights: uses8BitWeights ? .frozenIn8Bits : .frozen, precision: precision, key: keys[place], settings: backend, host: host)
+        for (place, model) in models.enumerated() {
+            options.adapter = place == 0 ? adapter : nil
+            options.jobInstruction = rows.instruction(of: place)
+            var policy = try await MeasuredPolicy(model, options, settings: backend, host: host)
             if let guidance, place == 0 { policy = try policy.guided(weight: guidance) }
             if let answers { policy.keep(answers) }
             measured.append(policy)
         }
         if let computed = measured.compactMap({ PrecisionInForce(of: $0.policy) }).first, computed != .exact {
-            let reason = self.precision == nil && precision != .exact ? ", since the adapter was tested at \(precision.rawValue)" : ""
+            let isTested = precision == nil && computed.precision != .exact
+            let reason = isTested ? ", since the \(adapter == nil ? "run" : "adapter") was tested at \(computed.precision.rawValue)" : ""
             host.environment.notify("note: measuring at precision \(computed)\(reason)")
         }
         return measured
@@ -242,84 +261,5 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         guard let problems, count < problems else { return }
         let place = levels.isEmpty ? "" : " on these levels"
         environment.notify("note: '\(task.family.card.slug)' has only \(counted(count, "held-out problem"))\(place), not \(problems)")
-    }
-}
-
-/// An evaluation whose task and models are open.
-struct PreparedEvaluation: Sendable {
-    let task: OpenedTask
-    let levels: [Int]
-    let policies: [MeasuredPolicy]
-    /// The notes of the first policy.
-    let notes: GivenNotes?
-    let settings: EvaluationSettings
-    /// The most tokens of a response; nil for the task's limit.
-    let maximumTokens: Int?
-    /// The file for the greedy responses.
-    let listing: URL?
-    let environment: RunEnvironment
-
-    /// The policies as they answer; if the first has notes, both are decoded in the same way.
-    var models: [AnsweringModel] {
-        policies.enumerated().map { place, policy in
-            notes.map { AnsweringModel(policy, with: $0, isCompared: place > 0) } ?? AnsweringModel(policy)
-        }
-    }
-
-    /// Measures each policy in turn.
-    func measurements() async throws -> [AccuracyMeasurement] {
-        var (measurements, settings) = ([AccuracyMeasurement](), settings)
-        for (policy, model) in zip(policies, models) {
-            let measurement = try await measure(policy, as: model, settings: settings)
-            if let note = measurement.note { environment.notify(note) }
-            if let failure = measurement.failure, policies.count > 1 { throw failure }
-            measurements.append(measurement)
-            // Two models are compared on the same problems.
-            settings.problems = measurement.result.outcomes.count
-        }
-        return measurements
-    }
-
-    /// A solver with the names under which its outcome is reported.
-    typealias Way = (plan: SolvingPlan, effort: Effort, named: EffortOutcome.Named?)
-
-    /// Measures a solver with the first policy.
-    ///
-    /// - Returns: The outcome, and the endpoint's error if one ended the measurement early.
-    func outcome(of way: Way) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
-        let (family, measured, model) = (task.family, policies[0], models[0]), view = display(of: model)
-        defer { view.close() }
-        let evaluator = Evaluator(
-            family: family, levels: levels, settings: EvaluationSettings(problems: settings.problems),
-            maximumTokens: (maximumTokens ?? family.card.maximumResponseTokens) + 1, meter: PhaseMeter(clock: environment.world.clock),
-            events: { view.receive($0) })
-        let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
-        let measurement = try await evaluator.measure(
-            way.plan, by: model.policy, on: problems, isGrowing: measured.budget == nil,
-            endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
-        if let note = end.note(measured: measurement.solutions.count, of: problems.count, budget: measured.budget) {
-            environment.notify("note: " + note)
-        }
-        let outcome = try EffortOutcome(
-            measurement, of: way.effort, named: way.named, model: measured.policy, name: model.name, task: family.card.slug,
-            problems: problems.count,
-            votedBy: task.file?.votedBy)
-        return (outcome, end.failure)
-    }
-
-    private func measure(_ measured: MeasuredPolicy, as model: AnsweringModel, settings: EvaluationSettings) async throws
-        -> AccuracyMeasurement
-    {
-        let view = display(of: model)
-        defer { view.close() }
-        return try await evaluation(
-            of: measured, as: (model.policy, model.weightsHash), on: task.family, levels: levels, settings: settings,
-            maximumTokens: maximumTokens, clock: environment.world.clock
-        ) { view.receive($0) }
-    }
-
-    /// The display of a model's progress.
-    func display(of model: AnsweringModel) -> any ProgressDisplay {
-        environment.display(titled: "\(shortName(model.name)) on \(task.family.card.slug)")
     }
 }

@@ -30,15 +30,19 @@ struct AnsweringModel: Sendable {
     let weightsHash: String
 
     /// The model as it is.
-    init(_ measured: MeasuredPolicy) { (policy, name, weightsHash) = (measured.policy, measured.policy.name, measured.weightsHash) }
+    init(_ measured: MeasuredPolicy) {
+        policy = measured.policy
+        name = measured.name
+        weightsHash = measured.weightsHash
+    }
 
     /// The model as a run of notes measures it, where an endpoint's responses are not held to a task's labels.
     ///
     /// A compared model gets only the system message, as the base of an improvement does.
     init(_ measured: MeasuredPolicy, with notes: GivenNotes, isCompared: Bool) {
         let notebook = isCompared ? Notebook(notes.notebook.notes(of: .system)) : notes.notebook
-        policy = NotedPolicy(measured.policy, notebook: notebook, isAtEndpoint: measured.endpoint != nil)
-        name = measured.policy.name + (isCompared ? "" : " + " + notes.path)
+        policy = NotedPolicy(measured.bare, notebook: notebook, isAtEndpoint: measured.endpoint != nil)
+        name = measured.name + (isCompared ? "" : " + " + notes.path)
         weightsHash = notebook.notes.isEmpty ? measured.weightsHash : ContentHash.hexadecimal(of: measured.weightsHash + notebook.text)
     }
 }

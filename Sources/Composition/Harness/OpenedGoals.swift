@@ -1,5 +1,6 @@
 package import Autodidact
 import Foundation
+import RunStore
 import Sandbox
 import TaskLibrary
 import Texts
@@ -84,6 +85,12 @@ extension OpenedTask {
         self.init(family: task, file: recorded)
     }
 
+    /// Gives up the steps of a harness that still hang after so many seconds.
+    package func setDeadline(inSeconds seconds: Double, of clock: any WorldClock) {
+        // Programs run in real time, which the seconds of a simulated clock do not limit.
+        if clock is SystemClock { (family.innermost as? GoalTask)?.stopwatch.setDeadline(inSeconds: seconds) }
+    }
+
     /// Tries the harness, so that a broken one is found before the work.
     ///
     /// - Throws: `BadInput` with the row and the fault; `CancellationError`.
@@ -92,10 +99,7 @@ extension OpenedTask {
         let failure = await task.firstFault()
         try Task.checkCancellation()
         guard let (problem, fault) = failure else { return }
-        let place =
-            (task.base as? JSONLTask).flatMap { rows in rows.problems.first { $0.problem.id == problem.id }.map { rows.place(of: $0.line) }
-            }
-            ?? (task.base as? JobTask).flatMap { job in job.row(of: problem).map { "\(job.job.header.name):\($0.line)" } }
+        let place = (rowTask?.table).flatMap { rows in rows.problems.first { $0.problem.id == problem.id }.map { rows.place(of: $0.line) } }
         throw BadInput("\(place ?? task.card.slug): \(fault)")
     }
 }

@@ -43,7 +43,8 @@ public struct JudgeCard: Sendable, Hashable, Codable {
             if !settings.feedback.isEmpty { predictsFeedback = true }
         }
         (format, runID) = (Self.currentFormat, run.id)
-        (conversation, instruction) = (try RecordedAsking(of: manifest).format, manifest.recordedInstruction)
+        conversation = try RecordedAsking(of: manifest).format
+        instruction = try manifest.recordedInstruction
     }
 
     /// The card in a model's folder; nil if it has none.
@@ -92,11 +93,16 @@ public struct JudgeCard: Sendable, Hashable, Codable {
     func note(on name: String) -> String { "note: judge '\(name.shown)' \(summary)" }
 
     /// The model as a policy that is prompted as the judge was trained.
-    func judge(_ model: OpenedModel, asking question: JudgeQuestion? = nil, cores: Cores) throws -> ModelJudge {
+    func judge(_ model: ResolvedModel, asking question: JudgeQuestion? = nil, environment: RunEnvironment) throws -> (
+        judge: ModelJudge, weightsHash: String
+    ) {
         try checkJudgesAnswers()
-        let encoder = try model.conversation(conversation).instructed(instruction)
-        return ModelJudge(
-            EmbeddedPolicy(model.directory, name: model.name, conversation: encoder, cores: cores), asking: question ?? self.question)
+        var options = ResolvedModel.Options(conversation: conversation)
+        options.jobInstruction = instruction.isEmpty ? nil : instruction
+        let policy = try model.localPolicy(options, environment: environment)
+        return (
+            ModelJudge(policy, asking: question ?? self.question), model.run?.weightsHash ?? SnapshotForm.hash(of: policy.model.transformer)
+        )
     }
 
     private var section: String {

@@ -107,14 +107,14 @@ extension OpenedTask {
     /// Fits the cases of `eval --judging` to the models and problems of the evaluation; call it before `ProgramHost.prepare`.
     ///
     /// An exported judge is asked its own question, unless the settings state one.
-    package func expectJudges(_ policies: [any Policy], named names: [ModelName], levels: [Int], problems: Int, notify: (String) -> Void)
+    package func expectJudges(_ policies: [any Policy], of model: ResolvedModel, levels: [Int], problems: Int, notify: (String) -> Void)
         throws
     {
         guard let pending = pendingJudging else { return }
         var question = pending.source.settings.asked
-        if question == JudgeQuestion(), case .here(let place)? = names.first, let card = try JudgeCard.read(in: place.folder) {
+        if question == JudgeQuestion(), let card = try model.judgeCard() {
             question = card.question
-            notify(card.note(on: place.name))
+            notify(card.note(on: model.exactName))
         }
         let most = min(problems, pending.source.settings.problems)
         pending.changeDemand { $0 = .init(judges: policies, levels: levels, counts: [.heldOut: (most, 1)], question: question) }

@@ -19,14 +19,14 @@ struct Responder {
 
     /// The incumbent of the run of this name if the store has one, else the model; it is prompted in its own way.
     init(named name: String, backend: BackendSettings, host: ProgramHost, store: RunStore?) async throws {
-        if let store, let run = try store.run(ifNamed: name) {
+        if !name.contains("/"), let store = try store ?? host.environment.openStore(), let run = try store.run(ifNamed: name) {
             try run.manifest.checkResponds(option: "--responder")
             let opened = try await TrainedPolicy.of(run, holding: try store.incumbent(of: run.id), host: host)
             self = try await Responder(opened, settings: try ResolvedSettings(of: run.manifest).run)
             return
         }
-        let model = try await host.model(named: name, for: "--responder")
-        let opened = try await host.secondPolicy(model, backend: backend)
+        let model = try await host.environment.resolve(name, for: "--responder")
+        let opened = try await MeasuredPolicy(model, as: .judge, settings: backend, host: host)
         (policy, identity) = (opened.policy, model.exactName + opened.weightsHash)
     }
 }

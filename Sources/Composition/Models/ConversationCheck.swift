@@ -57,21 +57,27 @@ package struct ConversationCheck {
 
 extension ConversationEncoder {
     /// The encoder as a run used it: with its instruction, and for a run of an earlier release with its form of system messages.
-    package func asked(asIn manifest: RunManifest) -> ConversationEncoder {
-        let instructed = instructed(manifest.recordedInstruction)
-        return manifest.foldedSystemMessages ? instructed.foldingSystemMessages() : instructed
+    package func asked(asIn manifest: RunManifest) throws -> ConversationEncoder {
+        let instructed = try instructed(manifest.recordedInstruction)
+        return try manifest.foldedSystemMessages() ? instructed.foldingSystemMessages() : instructed
     }
 }
 
 extension RunManifest {
     /// Whether the run trained on system messages within the user's turn, as releases before conversations did.
     ///
-    /// Such runs did not record this, so it is read from the task file. If the file is gone or unreadable, the result is false: earlier
-    /// releases served system messages as system turns.
-    fileprivate var foldedSystemMessages: Bool {
-        guard rows == nil, let file = taskFile, let bytes = try? OpenedTask.bytes(of: file.path) else { return false }
+    /// Such runs did not record this, so it is read from the task file. If the file is gone or has no rows now, the result is false:
+    /// earlier releases served system messages as system turns.
+    fileprivate func foldedSystemMessages() throws -> Bool {
+        guard rows == nil, let file = taskFile, FileManager.default.fileExists(atPath: file.path) else { return false }
+        let bytes = try OpenedTask.bytes(of: file.path)
         let fields = RowFields(prompt: file.promptField)
-        return (try? RowFile(bytes, named: file.path, fields: fields))?.hasSystemMessages(fields: fields) ?? false
+        do {
+            return try RowFile(bytes, named: file.path, fields: fields).hasSystemMessages(fields: fields)
+        } catch {
+            if ContentHash.hexadecimal(of: bytes) == file.contentHash { throw error }
+            return false
+        }
     }
 }
 

@@ -2,6 +2,7 @@ package import Autodidact
 import Backends
 import LanguageModel
 package import Remote
+import RunStore
 import Synchronization
 package import TaskLibrary
 import Tensors
@@ -10,7 +11,9 @@ extension ProgramHost {
     /// The model of that name as a judge: loaded now if it is local, else connected to by `prepare`.
     package func judge(_ model: String, by rubric: TaskRubric?) throws(BadInput) -> JudgeRowVerifier {
         do {
-            switch try ModelName(model, on: try ModelShelf(folder: environment.modelsFolder)) {
+            let resolved = try environment.resolveFetched(model)
+            try resolved.run?.manifest.checkHasWeights()
+            switch resolved.base {
             case .service:
                 throw BadInput("a training service is for the model that learns; name a local judge, or openai+http://…#MODEL")
             case .endpoint(let address):
@@ -18,14 +21,16 @@ extension ProgramHost {
                     at: address, key: try KeyPlace.judge.key(in: environment.judgeKeyFile, for: address.url), by: rubric)
                 willConnect(to: judge)
                 return JudgeRowVerifier(model: address.description, rubric: rubric, judge)
-            case .here(let place):
-                let opened = try OpenedModel(place, weights: .frozen)
-                let name = place.exactName, recorded = "\(name) \(SnapshotForm.hash(of: opened.directory.transformer).prefix(16))"
-                if let card = try JudgeCard.read(in: place.folder) {
-                    let judge = try card.judge(opened, asking: try question(of: card, named: model, by: rubric), cores: environment.cores)
-                    return JudgeRowVerifier(model: name, rubric: rubric, TrainedJudgeVerifier(judge, as: recorded))
+            case .here:
+                let name = resolved.exactName
+                if let card = try resolved.judgeCard() {
+                    let (judge, hash) = try card.judge(
+                        resolved, asking: try question(of: card, named: model, by: rubric), environment: environment)
+                    return JudgeRowVerifier(model: name, rubric: rubric, TrainedJudgeVerifier(judge, as: "\(name) \(hash.prefix(16))"))
                 }
-                let policy = try opened.policy(environment.cores, conversation: ConversationFormat.automatic)
+                let policy = try resolved.localPolicy(environment: environment)
+                let hash = resolved.run?.weightsHash ?? SnapshotForm.hash(of: policy.model.transformer)
+                let recorded = "\(name) \(hash.prefix(16))"
                 return JudgeRowVerifier(model: name, rubric: rubric, JudgeVerifier(policy, as: recorded, rubric: rubric?.text))
             }
         } catch {

@@ -1,21 +1,29 @@
 package import Autodidact
 package import Backends
 import Foundation
-package import LanguageModel
+import LanguageModel
 import Randomness
 package import Remote
-package import Tensors
+import Reports
+import RunStore
+import Tensors
 
 /// A local or remote policy to evaluate.
 package struct MeasuredPolicy: Sendable {
+    /// The model as it answers, with its notes if it has some.
     package private(set) var policy: any Policy
-    /// The hash of the weights; empty for a remote model.
+    /// The hash of the weights or of a run's notes; empty for a remote model.
     package let weightsHash: String
     /// The token budget of an endpoint; nil if there is no limit.
-    package let budget: EvaluationBudget?
+    package private(set) var budget: EvaluationBudget?
+    /// The id of its run; nil for other models.
+    private(set) var runID: String?
 
-    private init(policy: any Policy, weightsHash: String, budget: EvaluationBudget? = nil) {
-        (self.policy, self.weightsHash, self.budget) = (policy, weightsHash, budget)
+    var name: String { runID ?? policy.name }
+
+    private init(policy: any Policy, weightsHash: String) {
+        self.policy = policy
+        self.weightsHash = weightsHash
     }
 
     /// A local model.
@@ -23,36 +31,62 @@ package struct MeasuredPolicy: Sendable {
         self.init(policy: embedded, weightsHash: await embedded.weightsHash)
     }
 
-    /// Opens a model.
+    /// Opens any model for inference.
     ///
-    /// - Parameters:
-    ///   - adapter: The folder of a PEFT adapter, for a local model.
-    ///   - weights, precision: Those of a local model.
+    /// - Parameter role: The source of a remote model's key.
     package init(
-        _ model: ModelName, on shelf: ModelShelf, cores: Cores, conversation: String, adapter: String? = nil,
-        weights: WeightUse = .frozen, precision: Precision = .exact, key: Secret?, settings: BackendSettings, host: ProgramHost
+        _ model: ResolvedModel, _ options: ResolvedModel.Options = .init(), as role: KeyPlace = .model, settings: BackendSettings,
+        host: ProgramHost
     ) async throws {
-        if adapter != nil, let url = model.url {
-            throw BadInput("--adapter is for local models, and '\(model.name)' is at \(url)")
+        let environment = host.environment
+        if options.adapter != nil, let url = model.base.url {
+            throw BadInput("--adapter is for local models, and '\(model.base.name)' is at \(url)")
         }
-        switch model {
-        case .here(let place):
-            if adapter == nil, let own = try PluginModel.open(at: place.folder.path) {
-                self.init(policy: own.policy, weightsHash: try await own.policy.snapshot().weightsHash)
-                return
+        let key = try model.base.url.flatMap { try role.key(in: environment.keyFile(of: role), for: $0) }
+        let conversation = try model.conversation(options)
+        var notebook = options.notebook
+        var settings = settings
+        var snapshot: PolicySnapshot?
+        if case .stored(let run, let store)? = model.result {
+            if run.manifest.hasNotes { notebook = try notebook ?? store.notebook(of: run.id) }
+            if try run.manifest.isTrainedElsewhere || run.manifest.modelPlugin() != nil { snapshot = try store.incumbent(of: run.id) }
+            if run.manifest.isTrainedElsewhere {
+                let recorded = try ResolvedSettings(of: run.manifest).backend
+                settings.rank = recorded.rank
+                settings.keepsAdapters = recorded.keepsAdapters
+                if settings.tokenizer.isEmpty { settings.tokenizer = recorded.tokenizer }
             }
-            let opened = try OpenedModel(place, weights: weights, precision: precision)
-            await self.init(try opened.policy(cores, conversation: conversation, adapterFolder: adapter))
-        case .service(let address):
-            let service = try await host.service(
-                address, key: key, conversation: conversation, settings: settings, seed: SeedTree(root: 0))
-            self.init(policy: service.policy, weightsHash: "")
-        case .endpoint(let address):
-            let endpoint = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
-            for loss in endpoint.losses { host.environment.notify("note: \(address.url) \(loss)") }
-            let budget = EvaluationBudget(tokens: settings.tokenBudget) { endpoint.tokensUsed }
-            self.init(policy: endpoint, weightsHash: "", budget: budget.tokens > 0 ? budget : nil)
         }
+        var hash = model.run?.weightsHash
+        let opened: any Policy
+        var budget: EvaluationBudget?
+        switch model.base {
+        case .here(let place):
+            if options.adapter == nil, let own = try PluginModel.open(at: place.folder.path) {
+                if hash == nil { hash = try await own.policy.snapshot().weightsHash }
+                opened = own.policy
+            } else {
+                let embedded = try model.localPolicy(options, environment: environment)
+                if hash == nil { hash = await embedded.weightsHash }
+                opened = embedded
+            }
+        case .service(let address):
+            let instruction = try snapshot == nil ? options.jobInstruction : model.run?.manifest.recordedInstruction
+            opened = try await host.service(
+                address, key: key, conversation: conversation, instruction: instruction ?? "", settings: settings, seed: SeedTree(root: 0)
+            ).policy
+        case .endpoint(let address):
+            let endpoint = try await host.endpoint(address, key: key, from: role, conversation: conversation, settings: settings)
+            for loss in endpoint.losses where role == .model { environment.notify("note: \(address.url) \(loss)") }
+            if settings.tokenBudget > 0 { budget = EvaluationBudget(tokens: settings.tokenBudget) { endpoint.tokensUsed } }
+            notebook = notebook ?? options.jobInstruction.map { Notebook($0.isEmpty ? [] : [Note(.system, $0)]) }
+            opened = endpoint
+        }
+        if let snapshot, let trained = opened as? any TrainablePolicy { try await trained.restore(snapshot) }
+        let noted = notebook.map { NotedPolicy(opened, notebook: $0, isAtEndpoint: model.base.place == .endpoint) }
+        self.init(policy: noted ?? opened, weightsHash: hash ?? "")
+        self.budget = budget
+        runID = model.run?.id
     }
 
     /// The mix of a local model's adapter with its base; its hash covers the weight.
@@ -68,14 +102,21 @@ package struct MeasuredPolicy: Sendable {
         }
     }
 
+    /// The model without notes.
+    var bare: any Policy { (policy as? NotedPolicy)?.model ?? policy }
+
     /// The model at an endpoint that is measured; nil for others.
-    package var endpoint: OpenAIPolicy? { policy as? OpenAIPolicy }
+    package var endpoint: OpenAIPolicy? { bare as? OpenAIPolicy }
 
     /// Caches the answers of an endpoint; does nothing for other models.
     package mutating func keep(_ answers: KeptAnswers) {
         guard var endpoint else { return }
         endpoint.answers = answers
-        policy = endpoint
+        if let noted = policy as? NotedPolicy {
+            policy = NotedPolicy(endpoint, notebook: noted.notebook, isAtEndpoint: true)
+        } else {
+            policy = endpoint
+        }
     }
 }
 

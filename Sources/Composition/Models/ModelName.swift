@@ -10,7 +10,8 @@ package enum ModelName: Sendable {
 
     /// The help text of `--model`.
     package static let help =
-        "The model: a name from 'autodidact models', a directory, OWNER/NAME[@REVISION] of the Hugging Face hub, or "
+        "The model: a name from 'autodidact models', a directory, a run or an improvement such as 'last', "
+        + "OWNER/NAME[@REVISION] of the Hugging Face hub, or "
         + "tinker+http://HOST:PORT/BASE_MODEL (tinker+https://HOST/PATH#BASE_MODEL)"
 
     /// The model of that name.

@@ -25,7 +25,7 @@ public import Tensors
 /// ```
 public struct ModelRequest: Sendable, Hashable, Codable {
     /// A name from `autodidact models`, a path, `OWNER/NAME[@REVISION]`, `openai+http://HOST:PORT/v1#MODEL` or
-    /// `tinker+http://HOST:PORT/BASE_MODEL`.
+    /// `tinker+http://HOST:PORT/BASE_MODEL`; or a run or an improvement in the store of `RunEnvironment.with(_:)`.
     public var name: String
     /// The folder of a LoRA adapter in PEFT's format, for a local model.
     public var adapter: String?
@@ -47,14 +47,24 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     /// - Throws: `BadInput` for an unknown name or a remote model; `HubError`, `ModelDirectoryError`, `AdapterError` or
     ///   `ConversationError` if the files cannot be fetched or used.
     public func open(weights: WeightUse = .changing, environment: RunEnvironment = RunEnvironment()) async throws -> EmbeddedPolicy {
-        let model = try await environment.model(named: name)
-        guard case .here(let place) = model else {
-            throw BadInput("model '\(model.name)' is remote, and open() loads local models; use withPolicy, which closes the connection")
+        let model = try await environment.resolve(name)
+        guard model.base.url == nil else {
+            throw BadInput(
+                "model '\(model.base.name)' is remote, and open() loads local models; use withPolicy, which closes the connection")
         }
-        _ = try RemoteSettings.resolved(settings, for: [model])
-        let precision = try precision ?? (weights == .changing ? .exact : Precision(testedWithAdapter: adapter))
-        return try OpenedModel(place, weights: weights, precision: precision)
-            .policy(environment.cores, conversation: conversation, adapterFolder: adapter)
+        try model.run?.manifest.checkHasWeights()
+        _ = try RemoteSettings.resolved(settings, for: [model.base])
+        var options = options
+        options.weights = weights
+        if weights == .changing { options.precision = precision ?? .exact }
+        return try model.localPolicy(options, environment: environment)
+    }
+
+    private var options: ResolvedModel.Options {
+        var options = ResolvedModel.Options(conversation: conversation)
+        options.adapter = adapter
+        options.precision = precision
+        return options
     }
 
     /// Opens a local or remote model for inference, and closes its connections when `work` ends.
@@ -63,14 +73,12 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     public func withPolicy<Result>(
         environment: RunEnvironment = RunEnvironment(), _ work: (any Policy) async throws -> Result
     ) async throws -> Result {
-        let model = try await environment.model(named: name)
-        if model.url != nil { try precision?.checkIsExact(forRemote: model.name) }
+        let model = try await environment.resolve(name)
+        if model.base.url != nil { try precision?.checkIsExact(forRemote: model.base.name) }
+        try environment.checkKeys(for: [model.base])
+        let backend = try RemoteSettings.resolved(settings, for: [model.base])
         return try await ProgramHost.with(in: environment) { host in
-            let measured = try await MeasuredPolicy(
-                model, on: try environment.shelf(), cores: environment.cores, conversation: conversation, adapter: adapter,
-                precision: try precision ?? Precision(testedWithAdapter: adapter), key: try environment.key(for: [model]),
-                settings: try RemoteSettings.resolved(settings, for: [model]), host: host)
-            return try await work(measured.policy)
+            try await work(try await MeasuredPolicy(model, options, settings: backend, host: host).policy)
         }
     }
 
@@ -93,12 +101,9 @@ public struct ModelRequest: Sendable, Hashable, Codable {
         if manifest.isTrainedElsewhere {
             throw BadInput("run \(run.id) was trained at a service, which keeps its weights; export the model, and open its folder")
         }
-        let (precision, shelf) = (precision ?? Precision(testedIn: manifest), try await environment.shelf(with: [manifest.exactModel]))
-        let weights = try StoredWeights(
-            of: run, in: store, on: shelf, weights: precision == .exact ? .changing : .frozen, precision: precision)
-        let conversation = try weights.conversation(asIn: manifest)
-        return EmbeddedPolicy(
-            weights.opened.directory, name: run.id, conversation: conversation, adapter: weights.adapter, cores: environment.cores)
+        var request = ModelRequest(run.id)
+        request.precision = precision ?? Precision(testedIn: manifest)
+        return try await request.open(weights: request.precision == .exact ? .changing : .frozen, environment: environment.with(store))
     }
 }
 

@@ -105,8 +105,8 @@ package struct ModelShelf: Sendable {
     private func unknown(_ name: String) -> BadInput {
         if name == "last" {
             return BadInput(
-                "there is no model '\(name)': write the last run's to a folder with 'autodidact export \(name) --model DIR', and name that"
-                    + "; for a run that wrote notes, name its model, and its export with --notes")
+                "there is no model '\(name)': name the store of that run with --store; if this option takes no run, write its model to a "
+                    + "folder with 'autodidact export \(name) --model DIR', and name that")
         }
         let known = named.map(\.name), word = name.lowercased()
         // Users often remember only the middle of a hub model's name.

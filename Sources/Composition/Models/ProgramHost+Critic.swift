@@ -16,32 +16,16 @@ extension ProgramHost {
         }
     }
 
-    /// The model that an option names, which is downloaded if it is a model of the hub.
-    func model(named name: String, for option: String) async throws -> ModelName {
-        let shelf = try await environment.shelf(with: [name])
-        do { return try ModelName(name, on: shelf) } catch { throw BadInput("\(option): \(error)") }
-    }
-
-    /// Opens a model beside the one that is trained or measured; a remote one takes the judge's key, and has no hash.
-    func secondPolicy(_ model: ModelName, backend: BackendSettings) async throws -> (policy: any Policy, weightsHash: String) {
-        let key = try model.url.flatMap { try KeyPlace.judge.key(in: environment.judgeKeyFile, for: $0) }
-        let format = ConversationFormat.automatic
-        if case .endpoint(let address) = model {
-            return (try await endpoint(address, key: key, from: .judge, conversation: format, settings: backend), "")
-        }
-        let measured = try await MeasuredPolicy(
-            model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: backend, host: self)
-        return (measured.policy, measured.weightsHash)
-    }
-
     private func policy(ofCritic name: String, option: String, backend: BackendSettings) async throws -> any Policy {
-        let model = try await model(named: name, for: option)
-        guard case .here(let place) = model, let card = try JudgeCard.read(in: place.folder) else {
-            return try await secondPolicy(model, backend: backend).policy
+        // The run records the name as it is written, and would be its own critic when it is resumed.
+        if name == "last", try environment.result(named: name)?.run != nil { throw BadInput("\(option): name the run by its id") }
+        let model = try await environment.resolve(name, for: option)
+        guard model.base.url == nil, let card = try model.judgeCard() else {
+            return try await MeasuredPolicy(model, as: .judge, settings: backend, host: self).policy
         }
         if card.question.comparesTwo { throw BadInput("\(option): \(JudgeComparesTwo(judge: name))") }
         environment.notify(card.note(on: name))
-        return try card.judge(try OpenedModel(place, weights: .frozen), cores: environment.cores)
+        return try card.judge(model, environment: environment).judge
     }
 }
 

@@ -1,8 +1,9 @@
 package import Autodidact
-package import Backends
+import Backends
 import LanguageModel
 package import Remote
-package import Tensors
+import RunStore
+import Tensors
 
 /// A model's tokenizer and chat format, for counting the tokens of prompts; it needs only local files.
 package struct PromptReader: Sendable {
@@ -16,31 +17,27 @@ package struct PromptReader: Sendable {
     package let check: @Sendable () -> ConversationCheck
     /// The tokens of a text by itself.
     package let encoded: @Sendable (String) throws -> Int
-    /// The model, if it is local.
-    package let policy: EmbeddedPolicy?
 
     /// - Throws: `BadInput` for a model at an endpoint, which exposes no tokenizer.
-    package init(_ model: ModelName, conversation: String, settings: BackendSettings, cores: Cores) throws {
-        name = model.name
-        switch model {
+    package init(_ model: ResolvedModel, _ options: ResolvedModel.Options, settings: BackendSettings, environment: RunEnvironment) throws {
+        name = model.run?.id ?? model.base.name
+        switch model.base {
         case .here(let place):
-            let opened = try OpenedModel(place, weights: .frozen)
-            let policy = try opened.policy(cores, conversation: conversation)
-            self.policy = policy
-            (contextLength, taughtTasks) = (policy.contextLength, opened.taughtTasks)
+            let policy = try model.localPolicy(options, environment: environment)
+            contextLength = policy.contextLength
+            taughtTasks = model.run == nil ? try ModelCardFile.tasks(in: place.folder) : []
             tokens = { try policy.prompt(asking: $0).count }
             check = { ConversationCheck(policy) }
             encoded = { policy.encode($0).count }
         case .service(let address):
-            let text = try LocalText.read(for: address, conversation: conversation, settings: settings)
+            let text = try LocalText.read(for: address, conversation: try model.conversation(options), settings: settings)
             (contextLength, taughtTasks) = (text.contextLength, [])
-            policy = nil
             tokens = { try ($0.conversation.map(text.prompt(of:)) ?? text.prompt(for: $0.prompt)).count }
             check = { ConversationCheck(prompt: text.prompt(of:), encode: text.encode, decode: text.decode) }
             encoded = { text.encode($0).count }
         case .endpoint:
             throw BadInput(
-                "model '\(model.name)': an endpoint exposes no tokenizer to count a prompt's tokens; measure it with --problems N, or name "
+                "model '\(name)': an endpoint exposes no tokenizer to count a prompt's tokens; measure it with --problems N, or name "
                     + "a directory with its tokenizer")
         }
     }

@@ -5,7 +5,8 @@ import Systems
 
 /// The model that teaches in a run: local, at a training service, or behind an API.
 package struct RunTeacher: Sendable {
-    package let model: ModelName
+    let resolved: ResolvedModel
+    package var model: ModelName { resolved.base }
 
     /// The teacher of that name, which is downloaded if it is a model of the hub; nil without a name.
     package init?(_ name: String?, environment: RunEnvironment) async throws {
@@ -13,8 +14,7 @@ package struct RunTeacher: Sendable {
             if environment.teacherKeyFile != nil { throw BadInput("\(KeyPlace.teacher.option) would have no effect without --teacher") }
             return nil
         }
-        let shelf = try await environment.shelf(with: [name])
-        do { model = try ModelName(name, on: shelf) } catch { throw BadInput("--teacher: \(error)") }
+        resolved = try await environment.resolve(name, for: "--teacher")
         if model.url == nil, environment.teacherKeyFile != nil {
             throw BadInput("\(KeyPlace.teacher.option) would have no effect: the teacher is local")
         }
@@ -26,18 +26,10 @@ package struct RunTeacher: Sendable {
     package func policy(
         for task: OpenedTask, levels: [Int], instruction: String, settings: BackendSettings, host: ProgramHost
     ) async throws -> any Policy {
-        let environment = host.environment
-        let key = try model.url.flatMap { try KeyPlace.teacher.key(in: environment.teacherKeyFile, for: $0) }
-        let policy: any Policy, format = ConversationFormat.automatic
-        if case .endpoint(let address) = model {
-            policy = try await host.endpoint(address, key: key, from: .teacher, conversation: format, settings: settings)
-        } else {
-            policy = try await MeasuredPolicy(
-                model, on: try environment.shelf(), cores: environment.cores, conversation: format, key: key, settings: settings, host: host
-            ).policy
-        }
+        let policy = try await MeasuredPolicy(resolved, as: .teacher, settings: settings, host: host).policy
         let paid = host.budgeted(policy, of: model)
-        let instructed = instruction.isEmpty ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
+        // A run is prompted with its own instruction.
+        let instructed = instruction.isEmpty || resolved.run != nil ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
         try task.checkPrompts(for: instructed, levels: levels)
         return instructed
     }

@@ -89,12 +89,11 @@ package struct TrainedPolicy: Sendable {
         noting name: String, notebook: Notebook = Notebook(), settings: RunSettings, backend: BackendSettings, host: ProgramHost,
         check: (ModelName) throws -> Void = { _ in }
     ) async throws {
-        let environment = host.environment, model = try await environment.model(named: name)
-        let key = try environment.key(for: [model])
+        let model = try await host.environment.model(named: name)
+        try host.environment.checkKeys(for: [model])
         try check(model)
         let frozen = try await MeasuredPolicy(
-            model, on: try environment.shelf(), cores: environment.cores, conversation: settings.conversation, key: key, settings: backend,
-            host: host
+            ResolvedModel(base: model, result: nil), .init(conversation: settings.conversation), settings: backend, host: host
         ).policy
         var notebook = notebook
         if notebook.notes(of: .system).isEmpty { notebook.keep(Note(.system, settings.instruction)) }

@@ -131,11 +131,15 @@ extension RunRequest {
     /// - Parameter store: The store of `parentRun`, if there is one.
     /// - Throws: The errors with which `run` refuses a request.
     public func plan(in store: RunStore? = nil, environment: RunEnvironment = RunEnvironment()) async throws -> RunPlan {
-        let parent = try parentRun.map { name in
-            guard let store else { throw BadInput("the plan starts from run '\(name.shown)'; pass the store that holds it") }
+        let environment = environment.with(store)
+        let request = try startingFromNamedRun(in: environment)
+        let parent = try request.parentRun.map { name in
+            guard let store = try environment.openStore() else {
+                throw BadInput("the plan starts from run '\(name.shown)'; pass the store that holds it")
+            }
             return try ParentRun(name, in: store)
         }
-        return try await withPeers(after: parent?.manifest).plan(after: parent, environment: environment)
+        return try await request.withPeers(after: parent?.manifest).plan(after: parent, environment: environment)
     }
 
     private func plan(after parent: ParentRun?, environment: RunEnvironment) async throws -> RunPlan {
@@ -145,9 +149,13 @@ extension RunRequest {
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let vote = try vote()
             if let note = vote?.note { notify(note) }
-            var asked = try composed(programs: programs, task: vote?.draft(), parent: parent?.manifest)
+            let rows =
+                if let vote { try vote.draft() } else {
+                    try await openedTask(for: try reading(after: parent, in: environment), in: programs)
+                }
+            var asked = try composed(programs: programs, task: rows, parent: parent?.manifest)
             if let note = try RunMaterial(material)?.note { notify(note) }
-            asked.teacherPlace = try teacher.map { try ModelName($0, on: try environment.shelf()).place }
+            asked.teacherPlace = try teacher.map { try environment.resolveFetched($0).base.place }
             let modelName = try parent?.model(requested: model, on: try environment.shelf()) ?? model
             let name = try await environment.model(named: modelName ?? Self.defaultModel)
             let peers = try await RunPeers(peers ?? [], environment: environment)

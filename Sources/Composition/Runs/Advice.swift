@@ -45,13 +45,6 @@ package enum Advice {
     /// The addition to advice on truncated responses if an agent may have set a lower limit.
     package static let ownLimit = "; if an agent's request has a lower max_tokens, raise that"
 
-    /// A warning for a run on a task file whose parent is a stage of `improve`, which splits a file in its own way; nil for other runs.
-    static func otherSplits(of file: TaskFile?, than parent: RunManifest) -> String? {
-        guard let file, let job = parent.taskFile, job.path.hasSuffix("/task.job"), job.contentHash != file.contentHash else { return nil }
-        return "warning: run \(parent.runID) may have trained on rows that are held out or sealed here, since 'improve' splits a file "
-            + "differently; to keep its splits, use --task \(job.path.shellWord)"
-    }
-
     /// Advice if the model's context length has truncated most of the unfinished responses; nil otherwise.
     package static func cutByContext(_ result: EvaluationResult) -> String? {
         guard let count = result.cutByContext, 2 * count >= result.cutOff ?? 0 else { return nil }
@@ -64,6 +57,8 @@ package enum Advice {
     /// The prompts of a built-in task begin with its name, so the rows of a file may have a form that the model knows.
     package static func untaught(task: any TaskFamily, model: String, taught: [String]) -> String? {
         guard !taught.isEmpty, task.harness == nil, !TaskCatalogue.slugs(in: task.card.slug).allSatisfy(taught.contains) else { return nil }
+        // A job's given answers teach the form of its rows.
+        if task.innermost is JobTask { return nil }
         let known = "'\(model.shown)' was taught \(taught.joined(separator: ", ").shown), and knows no other task"
         guard let own = task.innermost as? JSONLTask else {
             return "\(known): at '\(task.card.slug)' it will hardly solve anything; take one of these, or a model that knows it"

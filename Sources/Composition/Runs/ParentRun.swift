@@ -8,10 +8,13 @@ import Texts
 package struct ParentRun: Sendable {
     package let manifest: RunManifest
     let store: RunStore
+    let result: TrainedResult
 
     /// The run of that id, prefix of an id, or `last`; for an improvement, the run that it tested.
     package init(_ name: String, in store: RunStore) throws {
-        manifest = try store.run(named: name).manifest
+        let run = try store.run(named: name)
+        manifest = run.manifest
+        result = .stored(run, store)
         self.store = store
     }
 

@@ -2,6 +2,7 @@ package import Autodidact
 import Foundation
 import LanguageModel
 import Remote
+package import RunStore
 import Systems
 import TaskLibrary
 import Texts
@@ -25,9 +26,46 @@ extension RunRequest {
         }
         if task.fields.answer != nil { throw BadInput("--answer-field would have no effect: the vote is to find the answers") }
         if task.fields.setup != nil { throw BadInput("--setup-field would have no effect: it is for verifier sql") }
+        if let option = task.jobOption { throw BadInput("\(option) needs rows with answers; find them with 'autodidact vote' first") }
         let vote = try TaskVote(name, rule: rule, fields: task.fields, maximumTokens: task.maximumTokens)
         try vote.checkIsUnanswered()
         return vote
+    }
+
+    /// The request in which a run that is named as the model is the parent.
+    func startingFromNamedRun(in environment: RunEnvironment) throws -> RunRequest {
+        guard parentRun == nil, let run = try model.flatMap({ try environment.result(named: $0) })?.run else { return self }
+        var request = self
+        request.parentRun = run.id
+        request.model = nil
+        return request
+    }
+
+    /// The reading of the task for the run's base, which is its parent or its model.
+    func reading(after parent: ParentRun?, in environment: RunEnvironment) throws -> TaskReading {
+        try TaskReading(for: [try parent?.result ?? model.flatMap { try environment.result(named: $0) }])
+    }
+
+    /// Opens the task; an unknown recipe is reported before any file is read.
+    func openedTask(for reading: TaskReading, in host: ProgramHost) async throws -> OpenedTask {
+        let type = try recipeType(in: host)
+        _ = try host.pluginModel?.defaults(type, task.harness != nil)
+        return try await host.task(try judgingOptions(of: type).request.task, for: reading)
+    }
+
+    private func recipeType(in host: ProgramHost) throws -> any Recipe.Type {
+        if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
+            throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        if let recipe, TaskName.isFile(recipe), !RecipeCatalogue.known.contains(where: { $0.card.slug == recipe }) {
+            throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
+        }
+        let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
+        try checkPeersAndMaterial(for: type)
+        if host.pluginModel == nil, type is any NeedsPluginModel.Type {
+            throw BadInput("recipe '\(type.card.slug)' trains a model of numbers; see 'autodidact recipes show \(type.card.slug)'")
+        }
+        return type
     }
 
     /// A new run, whose programs run in `host`.
@@ -40,18 +78,7 @@ extension RunRequest {
         programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, parent: RunManifest? = nil,
         defaults: [String] = []
     ) throws -> ComposedRun {
-        if let recipe, TaskCatalogue.cards.contains(where: { $0.slug == recipe }) {
-            throw BadInput("'\(recipe)' is a task, and a recipe is expected here; did you mean '--task \(recipe)'?")
-        }
-        if let recipe, TaskName.isFile(recipe) {
-            throw BadInput("'\(recipe)' is a file, and a recipe is expected here; did you mean '--task \(recipe)'?")
-        }
-        // An unknown recipe is reported before any file is read.
-        let type = try RecipeCatalogue.recipe(named: recipe ?? Self.defaultRecipe)
-        try checkPeersAndMaterial(for: type)
-        if host.pluginModel == nil, type is any NeedsPluginModel.Type {
-            throw BadInput("recipe '\(type.card.slug)' trains a model of numbers; see 'autodidact recipes show \(type.card.slug)'")
-        }
+        let type = try recipeType(in: host)
         let (request, judging) = try judgingOptions(of: type)
         let given = try read ?? request.preferences.map { try OpenedPreferences($0, for: type) }
         let defaults = try defaults + (host.pluginModel?.defaults(type, task.harness != nil) ?? [])
@@ -59,6 +86,9 @@ extension RunRequest {
         var changes = request.changes
         // A judge answers no requests, so it has no refusals to protect.
         changes.defaults = judging.map { $0 + defaults.filter { !$0.hasPrefix("retention.") } } ?? defaults
+        if let instruction = opened.prepared?.instruction, !instruction.isEmpty, parent == nil {
+            changes.defaults.append("instruction=" + instruction)
+        }
         // A training service has an adapter of its own, and a parent run decides which weights learn.
         if let adapted = type as? any TrainsAdapter.Type, parent == nil, !ModelName.isRemote(model ?? "") {
             changes.defaults.append("adapter.rank=\(adapted.adapterRank)")
@@ -101,13 +131,19 @@ extension RunRequest {
     /// The resumed run; an option may repeat a recorded value, but not change it.
     ///
     /// A training service may have moved: the same base model is the same at another address.
-    package func composed(resuming manifest: RunManifest, shelf: ModelShelf, programs host: ProgramHost, task given: OpenedTask? = nil)
+    package func composed(resuming manifest: RunManifest, in store: RunStore, programs host: ProgramHost, task given: OpenedTask? = nil)
         throws -> ComposedRun
     {
+        let shelf = try host.environment.shelf()
+        if let option = task.jobOption { throw BadInput("--resume continues with the rows of run \(manifest.runID); leave \(option) out") }
         // A run that let its model vote records the labelled file; the original arguments still match it.
         let vote = try task.votingRule
         let verifier = try task.verifier.map { word in
-            if let vote { manifest.votedBy == nil ? word : vote.rawValue } else { try VerifierName(word: word).recorded(on: shelf) }
+            if let vote {
+                manifest.votedBy == nil ? word : vote.rawValue
+            } else {
+                try VerifierName(word: word).recorded(in: host.environment)
+            }
         }
         let named = [
             ("recipe", recipe, manifest.recipe), ("task", manifest.taskFile == nil ? task.name : nil, manifest.task),
@@ -118,7 +154,7 @@ extension RunRequest {
             ("level field", task.fields.level, manifest.taskFile?.levelField ?? RowFields.defaultLevel),
             ("setup field", task.fields.setup, manifest.taskFile?.setupField ?? RowFields.defaultSetup),
             ("model", try model.map { try manifest.recordedName(of: $0, on: shelf) }, manifest.model),
-            ("teacher", try teacher.map { try ModelName($0, on: shelf).exactName }, manifest.teacher ?? "none"),
+            ("teacher", try teacher.map { try host.environment.resolveFetched($0).exactName }, manifest.teacher ?? "none"),
         ]
         for case (let what, let value?, let recorded) in named where value != recorded {
             throw BadInput("run \(manifest.runID) was created with \(what) '\(recorded)'; --resume cannot change it to '\(value)'")
@@ -146,7 +182,7 @@ extension RunRequest {
         if let given, given.file?.contentHash != manifest.taskFile?.contentHash {
             throw BadInput("the task file has changed since run \(manifest.runID) was created; restore it, or start a new run")
         }
-        let opened = try given ?? OpenedTask(of: manifest, movedTo: vote == nil ? task.name : nil, programs: host)
+        let opened = try given ?? OpenedTask(of: manifest, in: store, movedTo: vote == nil ? task.name : nil, programs: host)
         let read = try OpenedPreferences(of: manifest, movedTo: request.preferences)
         return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: request.changes, programs: host)
     }

@@ -62,6 +62,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         in store: RunStore, environment: RunEnvironment = RunEnvironment(), events: @escaping @Sendable (LoopEvent) -> Void = { _ in },
         observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
+        let environment = environment.with(store)
         try await environment.fetchJudges(of: task.verifier, rewardsAmong: settings)
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
@@ -88,6 +89,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         events: @escaping @Sendable (LoopEvent) -> Void = { _ in }, observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
         let run = try store.run(name), confinement = try request.confinement(resuming: run.manifest)
+        let environment = environment.with(store)
         try await environment.fetchJudge(of: run.manifest.taskFile?.verifier)
         return try await ProgramHost.with(confinement, in: environment) { programs in
             let setup = try await RunSetup(resuming: run, in: store, request: request, environment: environment, programs: programs)
@@ -115,7 +117,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
             ("--prompt-field", task.fields.prompt), ("--answer-field", task.fields.answer), ("--choices-field", task.fields.choices),
             ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
             ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
-            ("--material", material),
+            ("--material", material), ("--test", task.test), ("--database", task.database), ("--kind", task.kind?.rawValue),
         ]
         let options = own + (peers ?? []).map { ("--peer", $0) } + (task.harness?.options ?? []).map { ($0.name, $0.value) }
         var words = recipe.map { [$0] } ?? []

@@ -37,21 +37,23 @@ package struct RunSetup: Sendable {
     ///   - openedTeacher: A teacher that is open already, in place of the request's.
     ///   - openStore: Called once; without a parent run as late as possible, so that a refused request creates no store.
     package init(
-        _ request: RunRequest, environment: RunEnvironment, programs: ProgramHost, policy opened: TrainedPolicy? = nil,
+        _ given: RunRequest, environment: RunEnvironment, programs: ProgramHost, policy opened: TrainedPolicy? = nil,
         task openedTask: OpenedTask? = nil, preferences: OpenedPreferences? = nil, teacher openedTeacher: (any Policy)? = nil,
         store openStore: () throws -> RunStore
     ) async throws {
         let (world, notify) = (environment.world, environment.notify)
         let shelf = try environment.shelf()
+        var request = try given.startingFromNamedRun(in: environment)
         let parent = try request.parentRun.map { try ParentRun($0, in: try openStore()) }
         let model = try parent?.model(requested: opened?.model.name ?? request.model, on: shelf) ?? request.model ?? RunRequest.defaultModel
         programs.pluginModel = try PluginModel.open(at: model)
-        let request = try request.withPeers(after: parent?.manifest), vote = try request.vote()
-        var asked = try request.composed(
-            programs: programs, task: vote?.draft() ?? openedTask, preferences: preferences, parent: parent?.manifest)
+        request = try request.withPeers(after: parent?.manifest)
+        let vote = try request.vote()
+        let reading = try request.reading(after: parent, in: environment)
+        let rows = if let open = try vote?.draft() ?? openedTask { open } else { try await request.openedTask(for: reading, in: programs) }
+        var asked = try request.composed(programs: programs, task: rows, preferences: preferences, parent: parent?.manifest)
         material = try RunMaterial(request.material)
         if let note = material?.note { notify(note) }
-        if let parent, let warning = Advice.otherSplits(of: asked.task.file, than: parent.manifest) { notify(warning) }
         let named = try await RunTeacher(request.teacher, environment: environment)
         var peers = try await RunPeers(request.peers ?? [], environment: environment)
         (asked.teacherPlace, asked.peerPlaces) = (named?.model.place, peers.places)
@@ -77,7 +79,11 @@ package struct RunSetup: Sendable {
         if let parent { try await trained.restoreIncumbent(of: parent.manifest.runID, in: store) }
         let voted = try await vote?.voted(by: trained.policy, in: store, environment: environment)
         let answered =
-            try voted.map { try request.composed(programs: programs, task: $0.task, preferences: asked.preferences, parent: asked.parent) }
+            try voted.map {
+                try request.composed(
+                    programs: programs, task: $0.task.keepingSplits(of: reading, notify: notify), preferences: asked.preferences,
+                    parent: asked.parent)
+            }
             ?? asked
         // The voted task takes its form anew.
         if voted != nil { try await programs.prepare(backend: answered.backend) }
@@ -113,13 +119,15 @@ package struct RunSetup: Sendable {
         var inheritsMarks = parent?.manifest.retracts(isBase: false) ?? false
         if case .here(let place) = trained.model, try ModelCardFile.statesRetraction(in: place.folder) { inheritsMarks = true }
         if inheritsMarks { versions[RunManifest.retractionKey] = "inherited" }
+        let examples = (trained.policy as? NotedPolicy)?.notebook.knownRows ?? KnownRows()
+        let taskFile = try store.keepRows(of: composed, after: reading.known.merging(examples), as: ledger.runID)
         var manifest = RunManifest(
-            runID: ledger.runID, recipe: recipe, task: task, taskFile: composed.taskFile, preferences: composed.preferences?.file,
+            runID: ledger.runID, recipe: recipe, task: task, taskFile: taskFile, preferences: composed.preferences?.file,
             model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
             versions: versions, createdAt: now, isGated: settings.gate.enabled,
             confinement: programs.recorded
         )
-        (manifest.parentRun, manifest.teacher) = (parent?.manifest.runID, named?.model.exactName)
+        (manifest.parentRun, manifest.teacher) = (parent?.manifest.runID, named?.resolved.exactName)
         (manifest.peers, manifest.material) = (peers.models.isEmpty ? nil : peers.models.map(\.exactName), material?.file)
         let offersTools =
             composed.task.hasTools || composed.preferences?.content.preferences.contains { $0.question.conversation?.tools != nil } == true
@@ -136,7 +144,6 @@ package struct RunSetup: Sendable {
         resuming run: RunOverview, in store: RunStore, request: RunRequest = RunRequest(), environment: RunEnvironment,
         programs: ProgramHost, policy opened: TrainedPolicy? = nil, task openedTask: OpenedTask? = nil
     ) async throws {
-        let shelf = try environment.shelf()
         (manifest, self.store, clock, isResumed, expected) = (run.manifest, store, environment.world.clock, true, nil)
         if run.state == .finished { throw BadInput("run \(run.id) is already finished; start a new run") }
         try manifest.checkGateRules()
@@ -146,7 +153,7 @@ package struct RunSetup: Sendable {
             programs.pluginModel = try PluginModel.open(at: manifest.model)
             if programs.pluginModel == nil { throw BadInput("model '\(manifest.model)' of run \(run.id) is gone; restore its folder") }
         }
-        var resumed = try request.composed(resuming: manifest, shelf: shelf, programs: programs, task: openedTask)
+        var resumed = try request.composed(resuming: manifest, in: store, programs: programs, task: openedTask)
         let named = try await RunTeacher(manifest.teacher, environment: environment)
         (resumed.teacherPlace, resumed.peerPlaces) = (named?.model.place, peers.places)
         composed = resumed
@@ -254,7 +261,14 @@ package struct RunSetup: Sendable {
     /// Runs to the end.
     package func run(events: @escaping @Sendable (LoopEvent) -> Void) async throws -> RunSummary {
         let loop = self.loop(events: events)
-        let summary = isResumed ? try await loop.resume() : try await loop.run(manifest)
+        let summary: RunSummary
+        do {
+            summary = isResumed ? try await loop.resume() : try await loop.run(manifest)
+        } catch {
+            // No command could name the copy of the rows that a run without a commit leaves.
+            if composed.namedTask.prepared != nil, try !store.has(manifest.runID) { try store.removeTaskFolder(of: manifest.runID) }
+            throw error
+        }
         try paidAnswers?.remove()
         return summary
     }

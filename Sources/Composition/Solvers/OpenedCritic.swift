@@ -30,19 +30,24 @@ struct OpenedCritic {
                     + (card.map { "; it " + $0.summary } ?? ""))
             return
         }
-        let shelf = try await environment.shelf(with: [name]), model: ModelName
-        do { model = try ModelName(name, on: shelf) } catch { throw BadInput("--critic names no run, and \(error)") }
-        guard case .here(let place) = model else {
-            throw BadInput("--critic: '\(model.name)' is remote; name a run or a local model")
+        let model: ResolvedModel
+        do { model = try await environment.resolve(name) } catch let error as BadInput {
+            throw BadInput("--critic names no run, and \(error)")
         }
-        if let card = try JudgeCard.read(in: place.folder) {
-            let opened = try OpenedModel(place, weights: .frozen)
-            (policy, rating) = (try card.judge(opened, cores: environment.cores), card.question.rating)
-            identity = SnapshotForm.hash(of: opened.directory.transformer) + card.question.digest
+        guard case .here(let place) = model.base else {
+            throw BadInput("--critic: '\(model.base.name)' is remote; name a run or a local model")
+        }
+        if let card = try model.judgeCard() {
+            let opened = try card.judge(model, environment: environment)
+            policy = opened.judge
+            rating = card.question.rating
+            identity = opened.weightsHash + card.question.digest
             environment.notify(card.note(on: name))
             return
         }
-        (policy, identity) = try await host.secondPolicy(model, backend: BackendSettings())
+        let opened = try await MeasuredPolicy(model, settings: BackendSettings(), host: host)
+        policy = opened.policy
+        identity = opened.weightsHash
         rating = try CompanionFile.read(in: place.folder)?.rating ?? .verdict
     }
 }

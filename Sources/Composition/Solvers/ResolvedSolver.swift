@@ -147,7 +147,8 @@ package struct ResolvedSolver: Sendable {
             return try await work()
         }
         context.openTeacher = { name in
-            try await host.secondPolicy(try await host.model(named: name, for: "solver.teacher"), backend: BackendSettings()).policy
+            let teacher = try await host.environment.resolve(name, for: "solver.teacher")
+            return try await MeasuredPolicy(teacher, as: .judge, settings: BackendSettings(), host: host).policy
         }
         if let path = request.examples {
             var file = try RatedDraftFile(Array(try InputFile(path, kind: "file of examples").read(most: RowFile.mostBytes)), named: path)

@@ -10,9 +10,11 @@ package struct ImprovementFolder: Sendable {
 
     package var id: String { url.lastPathComponent }
     package var recordFile: URL { url.appendingPathComponent("record.json") }
-    package var jobFile: URL { url.appendingPathComponent("task.job") }
+    package var jobFile: URL { url.appendingPathComponent(Self.jobName) }
     package var notesFile: URL { url.appendingPathComponent("notes.md") }
     package var reportFile: URL { url.appendingPathComponent("report.html") }
+
+    static let jobName = "task.job"
 
     private init(_ url: URL) { self.url = url }
 
@@ -56,9 +58,8 @@ package struct ImprovementFolder: Sendable {
 
     /// The improvement on whose job file a run trained; nil for other runs.
     package init?(withJobOf manifest: RunManifest, in store: RunStore) {
-        // The job file's folder has the improvement's name, wherever the store has been moved to.
-        guard let path = manifest.taskFile?.path else { return nil }
-        self.init(Self.root(of: store).appendingPathComponent(URL(fileURLWithPath: path).deletingLastPathComponent().lastPathComponent))
+        guard let id = Self.id(withJobOf: manifest) else { return nil }
+        self.init(Self.root(of: store).appendingPathComponent(id))
         guard SystemDisk().exists(recordFile) else { return nil }
     }
 
@@ -77,8 +78,8 @@ package struct ImprovementFolder: Sendable {
         let data = try SystemDisk().read(recordFile)
         do {
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard [1, 4].contains(format) else {
-                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 4; use a newer release")
+            guard [1, 4, 5].contains(format) else {
+                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1, 4 and 5; use a newer release")
             }
             return try JSONDecoder().decode(type, from: data)
         } catch is DecodingError {
@@ -95,8 +96,11 @@ package struct ImprovementFolder: Sendable {
     }
 
     /// The runs that trained on its job file, the newest first: its stages, and repetitions of them by hand.
-    func runs(among all: [RunOverview], in store: RunStore) -> [RunOverview] {
-        all.filter { Self(withJobOf: $0.manifest, in: store)?.id == id }
+    func runs(among all: [RunOverview]) -> [RunOverview] { all.filter { Self.id(withJobOf: $0.manifest) == id } }
+
+    /// The job file's folder has the improvement's name, wherever the store has been moved to.
+    private static func id(withJobOf manifest: RunManifest) -> String? {
+        manifest.taskFile.map { URL(fileURLWithPath: $0.path).deletingLastPathComponent().lastPathComponent }
     }
 
     private static func root(of store: RunStore) -> URL { store.folder.appendingPathComponent("improvements") }

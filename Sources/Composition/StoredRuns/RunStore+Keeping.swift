@@ -18,12 +18,14 @@ package struct ArchivedEntry: Sendable, Encodable {
     package let artifacts: Int
 }
 
-/// What `runs delete` has removed, as it prints it with `--json`.
+/// The outcome of a deletion, as `runs delete --json` prints it.
 package struct DeletedEntry: Sendable, Encodable {
     /// The id that was named.
     package let deleted: String
     /// The improvement whose folder is gone: the named one, or the one whose last remaining run was named.
     package let improvement: String?
+    /// The improvements that continued it, and have their own copy of its rows; nil if there are none.
+    package let rowsKeptBy: [String]?
 }
 
 extension RunStore {
@@ -74,16 +76,29 @@ extension RunStore {
                 "'\(name.shown)' is not the whole id of \(folder == nil ? "a run" : "an improvement"); to delete the one that it names: "
                     + "'autodidact runs delete \(id)\(storeOption)'")
         }
+        let heirs = try improvements(continuing: try runIDs(named: id))
+        if let heir = heirs.first(where: { $0.result == nil }) {
+            throw BadInput("improvement \(heir.id) continues this result and is not finished; finish or delete it first")
+        }
+        try removeOrphanedTaskFolders()
+        let keptBy = heirs.isEmpty ? nil : heirs.map(\.id)
         if let folder {
             try delete(folder, storeOption: storeOption)
-            return DeletedEntry(deleted: id, improvement: id)
+            return DeletedEntry(deleted: id, improvement: id, rowsKeptBy: keptBy)
         }
         let owner = try improvementFolder(ofRun: id)
         try deleteRun(id, report: report(of: id))
-        guard let owner, owner.runs(among: try runs(), in: self).isEmpty, try StoredImprovement(owner, among: [], in: self).result != nil
-        else { return DeletedEntry(deleted: id, improvement: nil) }
+        guard let owner, owner.runs(among: try runs()).isEmpty, try StoredImprovement(owner, among: [], in: self).result != nil
+        else { return DeletedEntry(deleted: id, improvement: nil, rowsKeptBy: keptBy) }
         try delete(owner, storeOption: storeOption)
-        return DeletedEntry(deleted: id, improvement: owner.id)
+        return DeletedEntry(deleted: id, improvement: owner.id, rowsKeptBy: keptBy)
+    }
+
+    /// The improvements that start from one of these runs; a damaged record cannot be resumed, and must not prevent a deletion.
+    private func improvements(continuing runIDs: [String]) throws -> [StoredImprovement] {
+        try ImprovementFolder.all(in: self).compactMap { try? StoredImprovement($0, among: [], in: self) }.filter {
+            $0.from.map(runIDs.contains) == true
+        }
     }
 
     /// The improvement whose job file a run used; nil for other runs, and for one too damaged to say, which must remain deletable.
@@ -97,7 +112,7 @@ extension RunStore {
 
     private func delete(_ folder: ImprovementFolder, storeOption: String) throws {
         try holdingLock(of: folder.id, removingIt: true) {
-            let using = folder.runs(among: try runs(), in: self)
+            let using = folder.runs(among: try runs())
             // Without runs the record is not needed, so a damaged one can be deleted after its stages.
             let stages = try using.isEmpty ? [] : StoredImprovement(folder, among: using, in: self).stages.map(\.id)
             if let other = using.first(where: { !stages.contains($0.id) }) {

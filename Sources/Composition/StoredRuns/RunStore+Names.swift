@@ -1,11 +1,11 @@
-// The names of stored results: the id of a run or an improvement, a prefix of one, or `last`. All commands resolve them here.
+// The names of stored results: the id of a run or an improvement, a prefix of one, or `last`.
 
 package import Autodidact
 import Foundation
 import Reports
 package import RunStore
 
-/// What a name stands for in a store.
+/// The run or the improvement that a name denotes in a store.
 package enum StoredEntry: Sendable {
     /// A run; it may be a stage of an improvement, if it was named by its own id.
     case run(RunOverview)
@@ -23,10 +23,12 @@ extension RunStore {
             return .improvement(improvement, run: tested ?? improvement.stages.first)
         }
         guard name == "last" else { return .run(try run(name)) }
-        let runs = try runs()
-        if let folder = try ImprovementFolder.all(in: self).last {
-            let newest = try StoredImprovement(folder, among: runs, in: self)
-            let isLatest = runs.first.map { $0.manifest.createdAt <= newest.createdAt } ?? true
+        // An id begins with its time, so the record of an older improvement is not read, and may be damaged.
+        let newestRun = try newestRun()
+        let began = newestRun.map { RunSetup.text(ofTime: $0.manifest.createdAt) } ?? ""
+        if let folder = try ImprovementFolder.all(in: self).last, folder.id >= began {
+            let newest = try StoredImprovement(folder, among: try runs(), in: self)
+            let isLatest = newestRun.map { $0.manifest.createdAt <= newest.createdAt } ?? true
             if newest.result == nil && isLatest { return .improvement(newest, run: newest.stages.first) }
         }
         let run = try run(name)
@@ -42,23 +44,36 @@ extension RunStore {
     }
 
     /// The same; nil if the name is neither a run's nor an improvement's, and so may be a model's.
-    func run(ifNamed name: String) throws -> RunOverview? {
+    func run(ifNamed name: String) throws -> RunOverview? { try has(name) ? try run(named: name) : nil }
+
+    /// Whether a name is `last`, or begins the id of a run or an improvement.
+    func has(_ name: String) throws -> Bool {
         // An id has no slash.
-        if name.contains("/") { return nil }
-        let isStored =
-            try name == "last" || runs().contains { $0.id.hasPrefix(name) } || ImprovementFolder(ifNamed: name, in: self) != nil
-        return isStored ? try run(named: name) : nil
+        if name.contains("/") { return false }
+        if try name == "last" || ImprovementFolder(ifNamed: name, in: self) != nil { return true }
+        do { _ = try runID(name) } catch StoreError.unknownRun { return false }
+        return true
+    }
+
+    private func newestRun() throws -> RunOverview? {
+        do { return try run("last") } catch StoreError.noRuns { return nil }
     }
 
     /// The id of a run, even a damaged one; for an improvement's id, those of all runs on its job file.
     package func runIDs(named name: String) throws -> [String] {
-        try ImprovementFolder(ifNamed: name, in: self)?.runs(among: runs(), in: self).map(\.id) ?? [runID(name)]
+        try ImprovementFolder(ifNamed: name, in: self)?.runs(among: runs()).map(\.id) ?? [runID(name)]
     }
 
     /// The run that answers for a name: as `run(named:)`, but `last` stands for the origin of the newest run.
     package func result(named name: String) throws -> RunOverview {
         let run = try run(named: name)
         return name == "last" ? try origin(of: run) : run
+    }
+
+    /// The same, but the newest stage of an unfinished improvement is not taken for the result that its user means.
+    package func finishedResult(named name: String) throws -> RunOverview {
+        if name == "last", case .improvement(let improvement, _) = try entry(named: name) { _ = try improvement.finishedResult() }
+        return try result(named: name)
     }
 
     /// The run that found the notes of a run, whose evidence is the one that describes them; the run itself if it has weights.
@@ -71,6 +86,9 @@ extension RunStore {
         return try origin(of: parent)
     }
 
-    /// The path of a stage's job file in this store, which may be an archive or have been moved; nil for other runs.
-    package func jobFile(of manifest: RunManifest) -> String? { ImprovementFolder(withJobOf: manifest, in: self)?.jobFile.path }
+    /// The path of a run's job file in this store, which may be an archive or have been moved; nil if it has none here.
+    package func jobFile(of manifest: RunManifest) -> String? {
+        let own = taskFolder(of: manifest.runID).appendingPathComponent(ImprovementFolder.jobName)
+        return SystemDisk().exists(own) ? own.path : ImprovementFolder(withJobOf: manifest, in: self)?.jobFile.path
+    }
 }

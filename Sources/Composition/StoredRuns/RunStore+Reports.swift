@@ -21,7 +21,8 @@ extension RunStore {
     ///   - places: The options that the commands quoted in the report need to find the store and the models.
     /// - Returns: The file's absolute path.
     public func writeReport(of name: String, to path: String? = nil, places: CommandPlaces = CommandPlaces()) throws -> String {
-        if case .improvement(let improvement, _) = try entry(named: name), let result = improvement.result {
+        if case .improvement(let improvement, let stage) = try entry(named: name), improvement.result != nil || stage == nil {
+            let result = try improvement.finishedResult()
             return try write(result.html, to: URL(fileURLWithPath: path ?? result.report))
         }
         var dossier = try RunDossier(of: name, in: self)

@@ -9,6 +9,8 @@ package struct StoredImprovement: Sendable {
     package let createdAt: Double
     /// The model, as the user named it.
     package let model: String
+    /// The run or the export that it continues; nil if there is none.
+    let from: String?
     /// The seconds that it has spent.
     package let seconds: Double
     package let state: RunState
@@ -26,9 +28,13 @@ package struct StoredImprovement: Sendable {
         self.folder = folder
         createdAt = record.createdAt
         model = record.request.model ?? record.exactModel
+        from = record.request.from
         seconds = record.seconds
         state = try record.result != nil ? .finished : store.isLocked(folder.id) ? .running : .interrupted
-        stages = folder.runs(among: runs, in: store).filter { recorded.contains($0.id) || $0.state != .finished }
+        // The commands that repeat the stages are printed at the end, so a run after the last stage is the user's own.
+        let using = folder.runs(among: runs)
+        let hasEnded = record.result != nil
+        stages = using.drop { hasEnded && !recorded.contains($0.id) }.filter { recorded.contains($0.id) || $0.state != .finished }
         result = record.result.map(folder.located)
     }
 
@@ -51,6 +57,7 @@ package struct StoredImprovement: Sendable {
 
         struct Request: Decodable {
             let model: String?
+            let from: String?
         }
 
         let createdAt: Double

@@ -1,5 +1,6 @@
 public import Autodidact
 public import RunStore
+package import TaskLibrary
 import Texts
 
 extension RunStore {
@@ -27,6 +28,9 @@ extension Notebook {
 }
 
 extension Notebook {
+    /// The rows that its examples quote.
+    package var knownRows: KnownRows { KnownRows(trainedOn: notes(of: .example).map(\.topic)) }
+
     /// Refuses a user's notes if one of them holds a held-out or sealed problem, on which it would then be tested.
     package func checkIsFree(ofEvaluationsOf family: any TaskFamily, settings: RunSettings, file: String) throws {
         let evaluator = Evaluator(

@@ -24,9 +24,7 @@ package struct StoredWeights: IncumbentWeights {
         of run: RunOverview, companion: Companion? = nil, in store: RunStore, on shelf: ModelShelf, weights use: WeightUse = .changing,
         precision: Precision = .exact
     ) throws {
-        if run.manifest.hasNotes {
-            throw BadInput("run \(run.id) wrote notes and trained no weights; export them with --notes FILE")
-        }
+        try run.manifest.checkHasWeights()
         if try run.manifest.modelPlugin() != nil { throw PluginModel.refusal(of: "the result of run \(run.id)") }
         let owner = try run.manifest.owning(companion)
         baseModel = owner.modelSource?.repository ?? owner.model
@@ -66,6 +64,13 @@ package struct StoredWeights: IncumbentWeights {
     package func saveModel(to folder: URL) throws {
         adapter?.merge(into: opened.directory.transformer)
         try opened.directory.save(to: folder)
+    }
+}
+
+extension RunManifest {
+    /// Refuses a run that wrote notes.
+    package func checkHasWeights() throws(BadInput) {
+        if hasNotes { throw BadInput("run \(runID) wrote notes and trained no weights; export them with --notes FILE") }
     }
 }
 

@@ -32,6 +32,10 @@ extension JobTask {
     ///
     /// - Throws: `BadInput` if the job's database is gone or has changed.
     package init(_ job: Job, programs: ProgramHost) throws {
+        if let name = job.header.verifier {
+            self.init(job, verifier: try programs.verifier(try VerifierName(word: name), rubric: job.header.rubric))
+            return
+        }
         let database = try job.header.database.map { try OpenedDatabase(path: $0.path) }
         if let database, database.file != job.header.database {
             throw BadInput(
@@ -60,7 +64,7 @@ extension OpenedTask {
     package func saved(as header: Job.Header, path: String, bytes: [UInt8]) -> OpenedTask {
         var file = TaskFile(
             path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: ContentHash.hexadecimal(of: bytes),
-            verifier: header.isUnverified == true ? TaskFile.noVerifier : header.kind.verifier)
+            verifier: header.verifierName, rubric: header.rubric)
         file.harness = header.harness
         return OpenedTask(family: family, file: file)
     }
@@ -69,11 +73,11 @@ extension OpenedTask {
     package init(storedJob path: String, programs: ProgramHost) throws {
         let bytes = try Self.bytes(of: path)
         guard Job.isFile(bytes) else { throw BadInput("\(path) is damaged; start 'autodidact improve' anew") }
-        try self.init(try Job(file: bytes, named: path), bytes: bytes, path: path, programs: programs)
+        try self.init(try JobTask(try Job(file: bytes, named: path), programs: programs), bytes: bytes, path: path, programs: programs)
     }
 
-    /// Reads a job file from anywhere; its episodes are played in the given harness, because a task file must not choose commands.
-    init(jobFile bytes: [UInt8], path: String, harness: Harness?, programs: ProgramHost) throws {
+    /// Reads a job file from anywhere; its harness and its own verifier must be given, because a task file must not choose commands.
+    init(jobFile bytes: [UInt8], path: String, harness: Harness?, verifier: (any RowVerifier)?, programs: ProgramHost) throws {
         var job = try Job(file: bytes, named: path)
         guard job.header.harness?.option == harness?.option else {
             let remedy =
@@ -81,10 +85,18 @@ extension OpenedTask {
             throw BadInput("\(path) is a job file that was made \(remedy)")
         }
         job.header.harness = harness
-        try self.init(job, bytes: bytes, path: path, programs: programs)
+        guard let own = job.header.verifier else {
+            try self.init(try JobTask(job, programs: programs), bytes: bytes, path: path, programs: programs)
+            return
+        }
+        guard let verifier, verifier.name == own else {
+            throw BadInput("\(path) is a job file that was made with --verifier \(own.shown); give that option again")
+        }
+        job.header.rubric = (verifier as? JudgeRowVerifier)?.rubric
+        try self.init(JobTask(job, verifier: verifier), bytes: bytes, path: path, programs: programs)
     }
 
-    private init(_ job: Job, bytes: [UInt8], path: String, programs: ProgramHost) throws {
-        self = try OpenedTask(try JobTask(job, programs: programs), programs: programs).saved(as: job.header, path: path, bytes: bytes)
+    private init(_ task: JobTask, bytes: [UInt8], path: String, programs: ProgramHost) throws {
+        self = try OpenedTask(task, programs: programs).saved(as: task.job.header, path: path, bytes: bytes)
     }
 }

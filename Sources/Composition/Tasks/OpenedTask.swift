@@ -2,18 +2,22 @@ package import Autodidact
 import Foundation
 package import Remote
 import Reports
-import RunStore
+package import RunStore
 import Sandbox
 package import TaskLibrary
 import Texts
 
 /// A task of the catalogue, or one that was read from a file.
 package struct OpenedTask: Sendable {
-    package let family: any TaskFamily
+    package private(set) var family: any TaskFamily
     /// The file that it is from; nil for a task of the catalogue.
     package let file: TaskFile?
     /// The task in its form, if a run that is composed a second time has made that already, with its models and programs.
     var posed: (any TaskFamily)?
+    /// The job, if the rows were recognised just now and no job file holds them yet.
+    package internal(set) var prepared: PreparedJob?
+    /// The problems that are in other splits than their file gives them.
+    private(set) var moved: [Problem.ID: Split] = [:]
 
     package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
 }
@@ -42,8 +46,8 @@ extension OpenedTask {
         let verifier = try options.rowVerifier(programs: programs), converter = options.harness == nil ? programs.pluginModel : nil
         let bytes = try converter?.taskRows(name) ?? Self.bytes(of: name, asTask: options.fields)
         if Job.isFile(bytes) {
-            try self.init(jobFile: bytes, path: name, harness: options.harness?.anchored, programs: programs)
-            guard options.fields == RowFields(), [nil, file?.verifier].contains(options.verifier) else {
+            try self.init(jobFile: bytes, path: name, harness: options.harness?.anchored, verifier: verifier, programs: programs)
+            guard options.fields == RowFields(), [nil, file?.verifier].contains(verifier?.name) else {
                 throw BadInput("\(name) is a job file, which states its verifier and its fields; leave those options out")
             }
             return
@@ -59,10 +63,18 @@ extension OpenedTask {
         self.init(task, path: name, fields: options.fields)
     }
 
-    /// The task of a resumed run; `path` is the new place of its file if it has moved.
+    /// The task of a stored run, with the run's splits; `path` is the new place of its file if it has moved.
+    package init(of manifest: RunManifest, in store: RunStore?, movedTo path: String? = nil, programs: ProgramHost) throws {
+        // The user's own file of a recognised job may be named again, and is not needed.
+        let kept = path?.hasSuffix(".job") == true ? nil : store?.jobFile(of: manifest)
+        let digests = try store.flatMap { try RowDigests.load(from: $0.taskFolder(of: manifest.runID)) }
+        self = try OpenedTask(of: manifest, movedTo: kept ?? path, programs: programs).moving(digests?.moved ?? [:])
+    }
+
+    /// The same with the splits of the file.
     ///
     /// - Throws: Also `BadInput` if the file has changed.
-    package init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
+    private init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
         guard let file = manifest.taskFile else {
             self.init(family: try programs.family(named: manifest.task), file: nil)
             return
@@ -81,11 +93,11 @@ extension OpenedTask {
         if manifest.rows == nil { fields.isFlat = true }
         let bytes = try (file.harness == nil ? programs.pluginModel : nil)?.taskRows(path) ?? Self.bytes(of: path)
         try manifest.check(bytes, of: path, isMoved: moved, hash: file.contentHash, use: practised, option: "--task")
+        let rows = try verifier.map { try programs.verifier($0, rubric: file.rubric) } ?? NoRowVerifier()
         if Job.isFile(bytes) {
-            try self.init(jobFile: bytes, path: path, harness: file.harness, programs: programs)
+            try self.init(jobFile: bytes, path: path, harness: file.harness, verifier: rows, programs: programs)
             return
         }
-        let rows = try verifier.map { try programs.verifier($0, rubric: file.rubric) } ?? NoRowVerifier()
         if let harness = file.harness {
             try self.init(goals: bytes, path: path, name: file.path, fields: fields, verifier: rows, harness: harness, programs: programs)
             return
@@ -111,7 +123,31 @@ extension OpenedTask {
     /// The problems and their verifier, without a harness.
     package var rows: any TaskFamily { (family.innermost as? GoalTask)?.base ?? family.innermost }
 
-    private var own: JSONLTask? { rows as? JSONLTask }
+    /// The same if they are from a file.
+    var rowTask: (any RowTask)? { rows as? any RowTask }
+
+    private var own: JSONLTask? { rowTask?.table }
+
+    /// The job of a task that is known to be one.
+    package var job: JobTask {
+        guard let job = rows as? JobTask else { preconditionFailure("the task was opened as a job") }
+        return job
+    }
+
+    /// The same task with other rows, before it takes a form.
+    func with(rows: any RowTask) -> OpenedTask {
+        var task = self
+        if let goals = family as? GoalTask { task.family = goals.with(base: rows) } else { task.family = rows }
+        return task
+    }
+
+    /// The same task with some problems in other splits.
+    func moving(_ splits: [Problem.ID: Split]) -> OpenedTask {
+        guard !splits.isEmpty, let rowTask else { return self }
+        var task = with(rows: rowTask.moving(splits))
+        task.moved = splits
+        return task
+    }
 
     /// Whether it is a task file whose verifier accepts one answer for each problem.
     ///
@@ -132,7 +168,7 @@ extension OpenedTask {
 
     /// The number of problems in a split of a file on these levels (all if empty); nil for a procedural task.
     package func count(_ split: Split, levels: [Int]) -> Int? {
-        own?.count(split, levels: levels) ?? (rows as? JobTask)?.job.answered(split).count
+        own?.count(split, levels: levels)
     }
 
     /// The same task with room for responses of that many tokens; 0 leaves it as it is.
@@ -140,19 +176,16 @@ extension OpenedTask {
     /// - Throws: `noEffect` for tasks that state their longest response.
     package func with(maximumTokens: Int) throws(SettingsError) -> OpenedTask {
         if maximumTokens == 0 { return self }
-        if let goals = family as? GoalTask {
-            return OpenedTask(
-                family: goals.with(base: try OpenedTask(family: rows, file: file).with(maximumTokens: maximumTokens).family), file: file)
-        }
-        if let job = family as? JobTask { return OpenedTask(family: job.with(maximumTokens: maximumTokens), file: file) }
-        guard let own else {
+        guard let rowTask else {
             throw .noEffect(key: "maximumTokens", because: "task '\(family.card.slug)' states its longest response itself")
         }
-        return OpenedTask(family: own.with(maximumTokens: maximumTokens), file: file)
+        return with(rows: rowTask.with(maximumTokens: maximumTokens))
     }
 
     /// Refuses a file with too few problems for a run: the gate needs some to be able to promote at all.
     package func checkSplits(for settings: RunSettings) throws(TaskFileError) {
+        // A job's reader has checked its sizes.
+        if rows is JobTask { return }
         let held = settings.gate.enabled ? Gate(settings: settings.gate).fewestProblems(atLook: 1) : 1
         let sealed: [(Split, Int)] = settings.evaluation.sealedProblems > 0 ? [(.sealed, 1)] : []
         try own?.checkSplits(levels: settings.levels, needed: [(.train, 1), (.heldOut, held)] + sealed)
@@ -160,12 +193,12 @@ extension OpenedTask {
 
     /// Whether some of its problems offer or call tools.
     package var hasTools: Bool {
-        family.harness.map { $0.environment == nil } ?? own?.hasTools ?? (rows as? JobTask)?.job.hasTools ?? false
+        family.harness.map { $0.environment == nil } ?? own?.hasTools ?? false
     }
 
     /// A note that the rows' own system messages replace a run's instruction; nil if none does.
     package func note(onInstruction instruction: String) -> String? {
-        guard let own, !instruction.isEmpty else { return nil }
+        guard let own = rows as? JSONLTask, !instruction.isEmpty else { return nil }
         let rows = own.problems.filter { $0.problem.conversation?.turns.contains { $0.speaker == .system } == true }
         return rows.first.map {
             "note: \(counted(rows.count, "row")) (first \(own.place(of: $0.line))) have a system message, which the model gets in place of "
@@ -179,7 +212,9 @@ extension OpenedTask {
     }
 
     /// Refuses prompts that leave no room for a response, and conversations that the model would not get whole.
-    package func checkPrompts(for policy: any Policy, levels: [Int]) throws {
+    ///
+    /// - Parameter split: The only split that is used; nil for all.
+    package func checkPrompts(for policy: any Policy, levels: [Int], in split: Split? = nil) throws {
         guard let own else { return }
         if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
             throw BadInput("\(reason) of model '\(policy.name)'")
@@ -189,6 +224,7 @@ extension OpenedTask {
         let frame = try policy.prompt(for: "").count
         var check = ConversationCheck(policy)
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
+            if let split, problem.split != split { continue }
             if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
             // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
             if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
@@ -268,7 +304,8 @@ extension OpenedTask {
     ///
     /// - Throws: `BadInput` if the verifier rejects a solution or accepts a blank response; `CancellationError`.
     package func trySolutions() async throws {
-        guard let own else { return }
+        // A job tolerates some wrong solutions, and is tried when it is prepared.
+        guard let own = rows as? JSONLTask else { return }
         // `tryVerifier` has tried it already.
         if own.rowVerifier.card.judge == .program { return }
         let refusal = await KnownSolutions(of: own).refusal(of: own)

@@ -1,90 +1,67 @@
-import Autodidact
-import Composition
+package import Autodidact
 import Foundation
 import Queries
-import Reports
-import Systems
-import TaskLibrary
+package import Reports
+package import Systems
+package import TaskLibrary
 import Texts
 
-/// The files of a request, once a folder has been looked into.
-struct JobFiles: Sendable, Codable {
-    private(set) var rows: String
-    fileprivate(set) var test: String?
-    private(set) var database: String?
-    /// The test and validation files of a folder, in this order.
-    private(set) var foundTests: [String] = []
-
-    private enum CodingKeys: CodingKey { case rows, test, database }
-
-    private static let rowExtensions = [".jsonl", ".json", ".ndjson", ".csv", ".tsv", ".txt", ".parquet", ".xlsx", ".gz"]
-
-    init(of request: ImprovementRequest) throws {
-        (rows, test, database) = (request.file, request.test, request.database)
-        guard FileManager.default.fileExists(atPath: rows + "/") else { return }
-        let folder = rows.hasSuffix("/") ? rows : rows + "/"
-        // Data sets of the hub keep their files in `data`.
-        let inner = FileManager.default.fileExists(atPath: folder + "data/") ? ["", "data/"] : [""]
-        let names = try inner.flatMap { part in try FileManager.default.contentsOfDirectory(atPath: folder + part).map { part + $0 } }
-            .filter { !($0.split(separator: "/").last ?? "").starts(with: /[.~]/) && !$0.hasSuffix(ImprovementRequest.answersSuffix) }
-            .sorted()
-        let tables = names.filter { name in Self.rowExtensions.contains { name.lowercased().hasSuffix($0) } }
-        func file(named words: [String]) throws(BadInput) -> String? {
-            let found = tables.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
-            guard found.count <= 1 else {
-                throw BadInput(
-                    "the folder '\(request.file)' has several \(words[0]) files "
-                        + "(\(found.prefix(6).joined(separator: ", ").shown)); name the file to learn from "
-                        + "in place of the folder, and the test file with --test")
-            }
-            return found.first.map { folder + $0 }
-        }
-        guard let train = try file(named: ["train", "training"]) else {
-            throw BadInput("the folder '\(request.file)' has no file with 'train' in its name; name the file to learn from")
-        }
-        rows = train
-        if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
-    }
-
-    /// The file that a row of a split is in.
-    func place(of row: Job.Row) -> String { "\((row.split == .sealed ? test : nil) ?? rows):\(row.line)" }
-}
-
 /// The user's files as a job, before any model is involved.
-struct PreparedJob {
-    let files: JobFiles
-    private(set) var job: Job
-    private(set) var notes: [String]
-    let contradictions: [ImprovementResult.Row]
-    let preferences: [UInt8]?
+package struct PreparedJob: Sendable {
+    package let files: JobFiles
+    package private(set) var job: Job
+    package private(set) var notes: [String]
+    package let contradictions: [ImprovementResult.Row]
+    package let preferences: [UInt8]?
+    /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
+    package var instruction = ""
+    /// The user's own verifier, which is started only once; nil if the kind's judges.
+    private let ownVerifier: (any RowVerifier)?
     /// The definitions of the database's tables; nil without a database.
     private let schema: String?
-    /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
-    var instruction = ""
+    private let givenInstruction: String?
+    private let isAtEndpoint: Bool
 
     /// The most characters of labels that the system message lists, and the most of a schema.
     ///
     /// A model at an endpoint cannot be held to the labels, so it gets a longer list.
     private static let longestLabelList = (trained: 200, atEndpoint: 4_000), longestSchema = 4_000
 
-    init(_ request: ImprovementRequest, host: ProgramHost) async throws {
+    private static let queryRequest = "Answer with one SQLite query."
+
+    /// Reads the files of a request.
+    package init(_ request: TaskRequest, for reading: TaskReading, host: ProgramHost) async throws {
+        if let option = request.tableOption {
+            throw BadInput("\(option) cannot be combined with --test, --database, --kind or a folder; give the column its usual name")
+        }
+        let request = try reading.completing(request)
         var files = try JobFiles(of: request)
         let database = try files.database.map { try OpenedDatabase(path: $0) }
+        let (kind, options) = try reading.readerOptions(for: request, host: host)
+        let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
         func read(_ path: String) throws -> JobReader.File { (path, try OpenedTask.bytes(of: path)) }
         let reader =
             if let harness = request.harness {
                 try await JobReader(
                     goals: try read(files.rows), test: try (files.test ?? files.foundTests.first).map(read), fields: request.fields,
-                    kind: request.kind, hasDatabase: database != nil, harness: harness.anchored
-                ) { try host.verifier(of: $0, database: database) }
+                    kind: kind, hasDatabase: database != nil, harness: harness.anchored, options: options
+                ) { try own ?? host.verifier(of: $0, database: database) }
             } else {
                 try await JobReader(
                     try read(files.rows), test: try files.test.map(read), foundTests: try files.foundTests.map(read),
-                    fields: request.fields, kind: request.kind, hasDatabase: database != nil
-                ) { try host.verifier(of: $0, database: database) }
+                    fields: request.fields, kind: kind, hasDatabase: database != nil, options: options
+                ) { try own ?? host.verifier(of: $0, database: database) }
             }
         files.test = reader.testName
-        (self.files, job, notes, preferences) = (files, reader.job, reader.notes, reader.preferences)
+        self.files = files
+        job = reader.job
+        notes = reader.notes
+        preferences = reader.preferences
+        ownVerifier = own
+        givenInstruction = reading.instruction ?? reading.learned.map(Self.givenInstruction)
+        isAtEndpoint = reading.isAtEndpoint
+        job.header.verifier = own?.name
+        job.header.rubric = (own as? JudgeRowVerifier)?.rubric
         schema = database?.runner.tables.joined(separator: "\n")
         job.header.database = database?.file
         if job.header.kind == .programs && request.harness == nil && job.rows.allSatisfy({ $0.response == nil }) {
@@ -92,15 +69,50 @@ struct PreparedJob {
         }
         contradictions = reader.contradictions.prefix(20).map { row, earlier in
             ImprovementResult.Row(
-                place: "\(files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
+                place: "\(row.file ?? files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
                 remark: "line \(earlier.line) asks the same and gives the other answer")
         }
-        let remarks = instruct(by: request)
+        let remarks = instruct()
         notes += remarks
+        if reading.continues { markOldRows(of: reading) }
     }
 
+    /// The job as a task, in its harness if it has one.
+    package func task(host: ProgramHost) throws -> OpenedTask {
+        let task = try ownVerifier.map { JobTask(job, verifier: $0) } ?? JobTask(job, programs: host)
+        try task.table.checkRubric()
+        return try OpenedTask(task, programs: host)
+    }
+
+    /// Marks the rows that the continued result knows, and notes how many of them are rehearsed.
+    private mutating func markOldRows(of reading: TaskReading) {
+        for (index, row) in job.rows.enumerated() {
+            job.rows[index].isOld = reading.known.split(of: job.problem(of: row).question) == nil ? nil : true
+        }
+        let train = job.answered(.train)
+        let old = train.count { $0.isOld == true }
+        guard old > 0 else {
+            return notes.append(
+                "there are no old rows to rehearse, since neither the store nor \(files.rows) has any; the model may forget what it has "
+                    + "learned, so add the old rows to the file if you have them")
+        }
+        notes.append("\(counted(train.count - old, "new row")) will be learned, and \(old) old ones rehearsed; old rows keep their splits")
+        let earlier = Dictionary(reading.rehearsed.compactMap { row in row.reference.map { (row.prompt, $0) } }) { first, _ in first }
+        let corrected = job.rows.count { row in earlier[row.prompt].map { $0 != row.reference } ?? false }
+        if corrected > 0 { notes.append("\(files.rows) corrects the answer of \(counted(corrected, "old row"))") }
+    }
+
+    /// The user's part of a learned system message, without the parts that `instruct` adds.
+    private static func givenInstruction(in card: JobCard) -> String {
+        var text = card.instruction
+        if card.job.kind == .queries, let added = text.ranges(of: queryRequest).last { text = String(text[..<added.lowerBound]) }
+        return text.trimmingPrefix(card.job.columns.system ?? "").description.replacing(listing(card.job.labels), with: "")
+    }
+
+    private static func listing(_ labels: [String]) -> String { "Answer with one of: \(labels.joined(separator: ", "))." }
+
     /// Gives rows without an answer the labels of a file of answers; a label that the job lacks is added to it.
-    mutating func add(_ answers: [KeptAnswer], from path: String, for request: ImprovementRequest) {
+    package mutating func add(_ answers: [KeptAnswer], from path: String) {
         var labels = Dictionary(answers.compactMap { answer in answer.label.map { (answer.prompt, $0.withoutOuterSpace) } }) { $1 }
         let (all, known) = (labels.count, job.header.labels.count)
         for index in job.rows.indices where job.rows[index].reference == nil {
@@ -120,26 +132,26 @@ struct PreparedJob {
                     + "or it is held out ('\(first.shown)')")
         }
         // The instruction may list the labels; its notes have been made already.
-        _ = instruct(by: request)
+        _ = instruct()
     }
 
     /// Writes the system message, and returns the notes on it.
-    private mutating func instruct(by request: ImprovementRequest) -> [String] {
+    private mutating func instruct() -> [String] {
         var notes: [String] = []
         if job.header.isPromptedByHarness {
-            instruction = request.instruction?.withoutOuterSpace ?? ""
+            instruction = givenInstruction?.withoutOuterSpace ?? ""
             return []
         }
-        var parts = [job.header.columns.system, request.instruction?.withoutOuterSpace]
+        var parts = [job.header.columns.system, givenInstruction?.withoutOuterSpace]
         let labels = job.header.labels.joined(separator: ", ")
         let withSystem = job.rows.count { $0.conversation?.turns.contains { $0.speaker == .system } == true }
-        let longestList = request.isAtEndpoint ? Self.longestLabelList.atEndpoint : Self.longestLabelList.trained
+        let longestList = isAtEndpoint ? Self.longestLabelList.atEndpoint : Self.longestLabelList.trained
         if job.header.kind == .labels && !labels.isEmpty && labels.count <= longestList && withSystem == 0 {
-            parts.append("Answer with one of: \(labels).")
+            parts.append(Self.listing(job.header.labels))
         }
         if let schema {
             let fits = schema.count <= Self.longestSchema
-            parts.append("Answer with one SQLite query." + (fits ? " The tables:\n" + schema : ""))
+            parts.append(Self.queryRequest + (fits ? " The tables:\n" + schema : ""))
             if !fits { notes.append("the schema is too long for the system message; name the tables that matter in --instruction") }
         }
         instruction = parts.compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "\n\n")
@@ -150,7 +162,7 @@ struct PreparedJob {
     }
 
     /// Puts the system message into the rows and lifts the constraint to labels, since a model at an endpoint takes neither otherwise.
-    mutating func prepareForEndpoint() {
+    package mutating func prepareForEndpoint() {
         if !job.header.labels.isEmpty { notes.append("a model at an endpoint is not held to the labels; describe them in --instruction") }
         job.header.labels = []
         for index in job.rows.indices where !instruction.isEmpty {
@@ -167,7 +179,7 @@ struct PreparedJob {
     ///   - maximumTokens: The user's own limit.
     ///   - leavesRoom: Whether responses may be longer than the given answers, since no training teaches the model their form.
     /// - Returns: The most tokens of a response.
-    mutating func fit(to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false) throws -> Int {
+    package mutating func fit(to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false) throws -> Int {
         var check = ConversationCheck(policy)
         let shown = job.header.isPromptedByHarness ? [] : job.rows
         for row in shown {
@@ -211,71 +223,4 @@ struct PreparedJob {
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
     }
-}
-
-extension Job {
-    /// Whether responses have steps before their answer.
-    var hasWorkedSolutions: Bool {
-        [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
-    }
-
-    /// The job as it was recognised, in one sentence; the sizes of the measured splits are stated if a gate reads one.
-    func summary(hasGate: Bool = true) -> String {
-        let (train, columns) = (answered(.train), header.columns)
-        if let harness = header.harness { return summary(in: harness) }
-
-        let kind =
-            switch header.kind {
-            case .labels: "labels (\(header.labels.count) different ones)"
-            case .shortAnswers: "short answers"
-            case .objects: "JSON objects"
-            case .numbers: "numbers"
-            case .math: "mathematics"
-            case .choices: "multiple choice"
-            case .queries: "SQL queries"
-            case .toolCalls: "tool calls"
-            case .programs: "Python programs with tests"
-            case .preferences: "preferences (pairs of a chosen and a rejected response)"
-            }
-        let places = [
-            columns.prompt.isEmpty ? nil : "prompts in \(columns.promptInWords)", columns.answer.map { "answers in '\($0.shown)'" },
-        ]
-        let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
-        let counts = [
-            "\(counted(train.count - unsolved, header.kind == .preferences ? "pair" : "answer")) to learn from",
-            unsolved > 0 ? "\(counted(unsolved, "row")) with only \(header.kind == .programs ? "tests" : "a result")" : nil,
-            unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil,
-            hasGate ? "\(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test" : nil,
-        ]
-        return "The rows were taken for "
-            + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")
-            + ": " + counts.compactMap(\.self).joined(separator: ", ") + "."
-    }
-}
-
-extension Job {
-    private func summary(in harness: Harness) -> String {
-        let (train, verifier) = (answered(.train), "verifier \(header.kind.verifier)")
-        let played =
-            if harness.agent != nil {
-                "the agent, "
-                    + (header.isUnverified == true
-                        ? "which must end with a verdict" : "judged by its verdict, or else by \(verifier) on its output")
-            } else {
-                harness.environment != nil ? "the environment" : "a model with tools, judged by \(verifier)"
-            }
-        return
-            "The rows were taken for goals of \(played): \(train.count) to practise, \(train.count { $0.response != nil }) of them with a "
-            + "recorded episode, \(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test."
-    }
-}
-
-extension Job.Header {
-    /// Whether an agent or an environment writes the prompts, so that the model does not get those of the rows.
-    var isPromptedByHarness: Bool { harness?.tools.isEmpty == true }
-}
-
-extension Job.Row {
-    /// The row's answer, for people.
-    var shownAnswer: String { (goal == nil ? response : nil) ?? reference ?? "" }
 }

@@ -27,6 +27,14 @@ public struct TaskRequest: Sendable, Hashable, Codable {
     public var maximumTokens: Int?
     /// The user's agent, environment or tools, in which the rows of a task file are played; nil to judge one response to each.
     public var harness: Harness?
+    /// The path of a file whose rows take the place of the sealed split; an evaluation reads all of them.
+    public var test: String?
+    /// The path of the SQLite file that queries run on; it is only read.
+    public var database: String?
+    /// The kind of job; nil recognises it from the rows.
+    ///
+    /// With this, `test` or `database`, and if the rows imply no verifier, the file is read and split as `improve` does.
+    public var kind: JobKind?
 
     /// A task by name or path; all other parameters are for task files.
     public init(
@@ -45,7 +53,7 @@ public struct TaskRequest: Sendable, Hashable, Codable {
         try checkRanges([tokenLimit])
         try await environment.fetchJudge(of: verifier)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-            let task = try OpenedTask(self, programs: programs).with(maximumTokens: maximumTokens ?? 0)
+            let task = try await programs.task(self).with(maximumTokens: maximumTokens ?? 0)
             try await programs.prepare(judging: task)
             if let note = task.note { environment.notify(note) }
             return try await work(task.family)
@@ -62,7 +70,15 @@ extension TaskRequest {
             ("--rubric", rubric != nil), ("--judge-key-file", judgeKeyFile != nil),
             ("--maximum-tokens", maximumTokens != nil),
             (harness?.option ?? "", harness != nil),
-        ].first { $0.1 }?.0
+        ].first { $0.1 }?.0 ?? jobOption
+    }
+
+    /// The first given option with which a file is always read as a job.
+    var jobOption: String? { test != nil ? "--test" : database != nil ? "--database" : kind != nil ? "--kind" : nil }
+
+    /// The first given option with which a file cannot be read as a job.
+    var tableOption: String? {
+        [("--choices-field", fields.choices), ("--level-field", fields.level), ("--setup-field", fields.setup)].first { $0.1 != nil }?.0
     }
 
     /// The rule of `vote:RULE`, by which a vote labels the file before a run; nil for other verifiers.
@@ -202,8 +218,8 @@ extension VerifierName {
     }
 
     /// The name for a manifest; that of a judge pins the exact model.
-    package func recorded(on shelf: ModelShelf) throws(BadInput) -> String {
+    func recorded(in environment: RunEnvironment) throws -> String {
         guard let model = JudgeRowVerifier.model(in: description) else { return description }
-        return JudgeRowVerifier.mark + (try ModelName(model, on: shelf).exactName)
+        return JudgeRowVerifier.mark + (try environment.resolveFetched(model).exactName)
     }
 }

@@ -51,12 +51,14 @@ public struct VoteRequest: Sendable, Hashable, Codable {
         }
         let vote = try TaskVote(file, rule: rule, fields: fields, samples: samples, agreement: agreement, maximumTokens: maximumTokens)
         if destination != nil { try vote.checkIsUnanswered() }
-        let name = try await environment.model(named: model ?? RunRequest.defaultModel)
+        let resolved = try await environment.resolve(model ?? RunRequest.defaultModel)
+        let name = resolved.base
+        try environment.checkKeys(for: [name])
         let answers = try AnswerFile.open(for: "vote \(file)", by: [name], isResumed: resumes, notify: environment.notify)
         return try await ProgramHost.with(in: environment) { host in
             var measured = try await MeasuredPolicy(
-                name, on: try environment.shelf(), cores: environment.cores, conversation: conversation,
-                key: try environment.key(for: [name]), settings: try RemoteSettings.resolved(settings, for: [name]), host: host)
+                resolved, .init(conversation: conversation),
+                settings: try RemoteSettings.resolved(settings, for: [name]), host: host)
             if let answers { measured.keep(answers.answers) }
             try vote.draft().with(maximumTokens: vote.vote.maximumTokens).checkPrompts(for: measured.policy, levels: [])
             if let note = vote.note { environment.notify(note) }

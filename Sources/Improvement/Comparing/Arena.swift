@@ -5,6 +5,7 @@ import Foundation
 import LanguageModel
 import Remote
 import Reports
+import RunStore
 import Systems
 import TaskLibrary
 import Tensors
@@ -43,19 +44,25 @@ struct Arena {
     init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost) async throws {
         (self.request, self.host, backendSettings) = (request, host, lineUp.backendSettings)
         let environment = host.environment, path = request.task.name ?? RunRequest.defaultTask
-        var improvement = ImprovementRequest(file: path)
-        (improvement.test, improvement.database, improvement.kind) = (request.test, request.database, request.kind)
+        var improvement = try ImprovementRequest(file: path, model: request.model).resolvingStart(in: environment)
+        try improvement.start(in: environment)?.run?.manifest.checkHasWeights()
+        improvement.test = request.test ?? request.task.test
+        improvement.database = request.database ?? request.task.database
+        improvement.kind = request.kind ?? request.task.kind
         (improvement.instruction, improvement.fields) = (request.instruction, request.task.fields)
         (improvement.seed, improvement.precision) = (request.seed, request.precision)
         var source = try await Source(request, as: improvement, host: host)
 
         let share = (request.timeLimit ?? 0) / Double(lineUp.entries.count)
         let usual = TaskName.isFile(path) ? ImprovementRequest.defaultModel(seconds: share, cores: environment.cores.count) : nil
-        modelName = request.model ?? usual ?? RunRequest.defaultModel
+        modelName = improvement.from ?? request.model ?? usual ?? RunRequest.defaultModel
         if request.model == nil { environment.notify("The model is \(modelName).") }
-        let download = Stopwatch(clock: environment.world.clock), shelf = try await environment.shelf(with: [modelName])
-        let (name, taught) = (try ModelName(modelName, on: shelf), try await RunTeacher(request.teacher, environment: environment))
-        (exactModel, downloadSeconds) = (name.exactName, download.seconds)
+        let download = Stopwatch(clock: environment.world.clock)
+        let resolved = try await environment.resolve(modelName)
+        let name = resolved.base
+        let taught = try await RunTeacher(request.teacher, environment: environment)
+        exactModel = resolved.exactName
+        downloadSeconds = download.seconds
         let backend = try RemoteSettings.resolved(
             lineUp.backendSettings, for: [name, taught?.model].compactMap(\.self), judge: request.task.judgePlace)
 
@@ -66,15 +73,13 @@ struct Arena {
             }
             try source.prepareForEndpoint()
             let format = lineUp.modelSettings.first?.split(separator: "=").last.map { String($0).withoutOuterSpace }
-            policy = try await MeasuredPolicy(
-                name, on: shelf, cores: environment.cores, conversation: format ?? ConversationFormat.automatic,
-                key: try environment.key(for: [name]), settings: backend, host: host
-            ).policy
+            let options = ResolvedModel.Options(conversation: format ?? ConversationFormat.automatic)
+            policy = try await MeasuredPolicy(resolved, options, settings: backend, host: host).policy
             (model, runSettings) = (nil, [:])
         } else {
             improvement.settings = lineUp.modelSettings + (name.place == .here ? [] : lineUp.backendSettings)
             let opened = try await StageModel(
-                modelName, request: improvement, instruction: source.instruction, endsLines: source.isJob, host: host)
+                improvement.model ?? modelName, request: improvement, instruction: source.instruction, endsLines: source.isJob, host: host)
             var settings = opened.settings(instruction: source.instruction).merging(opened.overrides) { $1 }
             settings.merge(["seed": "\(request.seed)", "gate.enabled": "false"]) { $1 }
             // All contestants train the same weights, whatever their own default.
@@ -118,7 +123,10 @@ struct Arena {
 
     /// The task as other commands name it.
     func taskRequest(in files: ComparisonFolder) -> TaskRequest {
-        job == nil ? request.task : TaskRequest(files.jobFile.path, maximumTokens: family.card.maximumResponseTokens)
+        if job == nil { return request.task }
+        let header = task.job.job.header
+        return TaskRequest(
+            files.jobFile.path, verifier: header.verifier, rubric: header.rubric?.path, maximumTokens: family.card.maximumResponseTokens)
     }
 
     /// A command line with the options that find the models and their keys.
@@ -174,17 +182,19 @@ private enum Source {
         own.fields = RowFields(setup: own.fields.setup, choices: own.fields.choices, level: own.fields.level)
         let option = own.firstGiven(judgeKeyFile: host.environment.judgeKeyFile) ?? (request.levels.isEmpty ? nil : "--level")
         let isRows = TaskName.isFile(improvement.file) && !improvement.file.hasSuffix(".job")
+        var task = request.task
+        task.test = improvement.test
+        task.database = improvement.database
+        task.kind = improvement.kind
+        var reading = try TaskReading(for: [try request.model.flatMap { try host.environment.result(named: $0) }])
+        reading.instruction = request.instruction
+        reading.reportsJob = false
         if isRows && option == nil {
-            self = .job(try await PreparedJob(improvement, host: host))
+            self = .job(try await PreparedJob(task, for: reading, host: host))
             return
         }
-        let opened = try OpenedTask(request.task, programs: host)
-        for case (let name, _?) in [("--test", request.test), ("--database", request.database), ("--kind", request.kind?.rawValue)] {
-            throw BadInput(
-                "\(name) is for a file of rows whose kind is recognised, "
-                    + (isRows ? "and \(option ?? "") turns that off; leave one of them out" : "and '\(improvement.file)' is none"))
-        }
-        self = .task(opened, instruction: request.instruction ?? "")
+        let opened = try await host.task(task, for: reading)
+        self = opened.prepared.map(Source.job) ?? .task(opened, instruction: request.instruction ?? "")
     }
 
     var isJob: Bool { if case .job = self { true } else { false } }
@@ -215,13 +225,10 @@ private enum Source {
             let limit = try prepared.fit(to: policy, maximumTokens: maximumTokens), bytes = try prepared.job.file()
             host.environment.notify(prepared.job.summary(hasGate: false))
             for note in prepared.notes { host.environment.notify("note: " + note) }
-            let job = try JobTask(prepared.job, programs: host).with(maximumTokens: limit)
-            try await host.prepare(backend: backend)
-            try await job.trySolutions(files: prepared.files)
-            return (
-                OpenedTask(family: job, file: nil).saved(as: job.job.header, path: prepared.files.rows, bytes: bytes),
-                (bytes, prepared.preferences)
-            )
+            let task = try prepared.task(host: host).with(maximumTokens: limit)
+            try await host.prepare(judging: task, backend: backend)
+            try await task.job.trySolutions(files: prepared.files)
+            return (task.saved(as: prepared.job.header, path: prepared.files.rows, bytes: bytes), (bytes, prepared.preferences))
         case .task(let opened, _):
             let task = try opened.with(maximumTokens: maximumTokens ?? 0)
             if let note = task.note { host.environment.notify(note) }

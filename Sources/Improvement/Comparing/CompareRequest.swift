@@ -71,7 +71,7 @@ public struct CompareRequest: Sendable, Hashable, Codable {
     ///
     /// - Throws: `BadInput`, `SettingsError`, `JobError` or `TaskFileError` before the work; `WorkFailed` if every contestant fails.
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> CompareResult {
-        try await run(environment: environment) { _ in store }
+        try await run(environment: environment.with(store)) { _ in store }
     }
 
     /// As `run(in:environment:)`, but the store is created only once the input has been accepted.

@@ -53,7 +53,7 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     ///   does not answer as the run's weights do.
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ExportSummary {
         try validate()
-        return try await Exporter(self, in: store, environment: environment).export()
+        return try await Exporter(self, in: store, environment: environment.with(store)).export()
     }
 
     /// Refuses a request that asks for nothing, or has options without effect.

@@ -56,6 +56,10 @@ struct Exporter {
             let notebook = try store.notebook(of: run.manifest.hasNotes ? run.id : improvement?.runWithNotes ?? run.id)
             try SystemDisk().writeAtomically(Data(notebook.text.utf8), to: notes.url)
             (summary.notes, summary.notesSummary) = (notes.destination.path, notebook.summary)
+            if case let examples = notebook.notes(of: .example).count, examples > 0 {
+                environment.notify(
+                    "note: the notes hold \(counted(examples, "example")) from your rows, word for word; share them as you would the rows")
+            }
         }
         if let problems {
             let file = try WrittenProblemFile(of: run, in: store)
@@ -71,6 +75,7 @@ struct Exporter {
                 try disk.createDirectory(model.url)
                 try disk.writeAtomically(Data(try store.weights(of: run.id)), to: model.url.appendingPathComponent(plugin.fileName))
                 try record.describe(.model, in: model.url)
+                try TrainedResult.stored(run, store).describe(in: model.url)
                 (summary.model, summary.isBase) = (model.destination.path, record.isBase)
             }
         } else if needsWeights || episodes != nil {
@@ -135,11 +140,12 @@ struct Exporter {
                 let sections = [result, usage.cardSection(of: kind)].compactMap(\.self)
                 try record.describe(kind, in: folder, adding: sections.joined(separator: "\n\n"))
             }
+            try TrainedResult.stored(run, store).describe(in: folder, isCompanion: companion != nil)
             try judge?.write(in: folder)
         }
         summary.judge = judge
         (summary.isBase, summary.usage, summary.companion) = companion == nil ? (record.isBase, usage.summary, nil) : (nil, nil, companion)
-        if !run.manifest.recordedInstruction.isEmpty, companion == nil {
+        if try !run.manifest.recordedInstruction.isEmpty, companion == nil {
             summary.instructionInTemplate = usage.summary.templateFault == nil
         }
         if let adapter {

@@ -63,7 +63,7 @@ struct CheckProblems {
         var (levels, task) = ([Int](), OpenedTask?.none)
         do {
             let settings = try ResolvedSettings(of: manifest).run
-            task = try OpenedTask(of: manifest, movedTo: store.jobFile(of: manifest), programs: host)
+            task = try OpenedTask(of: manifest, in: store, programs: host)
                 .with(maximumTokens: settings.maximumTokens)
             levels = settings.levels
         } catch let error where !(error is CancellationError) {

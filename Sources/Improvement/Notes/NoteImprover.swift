@@ -31,15 +31,21 @@ final class NoteImprover {
     init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
         var (request, watch) = (request, Stopwatch(clock: host.environment.world.clock))
         let environment = host.environment, isAtEndpoint = request.isAtEndpoint
-        var prepared = try await PreparedJob(request, host: host)
         var notebook = try request.notes.map(Notebook.init(file:)) ?? Notebook()
+        var isContinued = false
+        if request.notes == nil, case .stored(let run, let store)? = try request.start(in: environment) {
+            notebook = try store.notebook(of: run.id)
+            isContinued = true
+        }
+        var prepared = try await PreparedJob(request, notebook: notebook, host: host)
+        if isContinued { prepared.update(&notebook) }
         environment.notify(prepared.job.summary())
         if let system = notebook.notes(of: .system).first?.text, system != prepared.instruction {
             if request.instruction == nil { prepared.instruction = system } else { notebook.keep(Note(.system, prepared.instruction)) }
             environment.notify(
                 "note: the system message is that of " + (request.instruction == nil ? "the notes" : "--instruction, not of the notes"))
         }
-        try prepared.checkTakesNotes(notebook, file: request.notes, host: host)
+        try prepared.checkTakesNotes(notebook, file: request.notes ?? request.from)
         let name = try await request.fetchModels(environment: environment, pausing: &watch)
         if isAtEndpoint && request.calls == nil && request.tokens == nil { request.calls = ImprovementRequest.defaultCalls }
         meter = Self.meter(for: request, watch: watch, host: host)
@@ -54,10 +60,10 @@ final class NoteImprover {
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
         var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
         for note in prepared.notes { environment.notify("note: " + note) }
-        let job = try JobTask(prepared.job, programs: host)
-        var opened = try OpenedTask(job, programs: host).with(maximumTokens: limit)
+        var opened = try prepared.task(host: host).with(maximumTokens: limit)
+        opened.setDeadline(inSeconds: request.seconds - watch.seconds, of: host.environment.world.clock)
         try await host.prepare(judging: opened, backend: model.backend)
-        try await job.trySolutions(files: prepared.files)
+        try await opened.job.trySolutions(files: prepared.files)
         try await model.openTeacher(for: opened, host: host)
         var trial = try await model.trial(on: opened.family, meter: meter)
         if trial.isCutOff, request.maximumTokens == nil, isAtEndpoint {
@@ -76,7 +82,7 @@ final class NoteImprover {
         open = try OpenImprovement(
             request, of: prepared, opened: opened, model: model.trained.model, maximumTokens: limit, in: try openStore(), host: host,
             watch: watch)
-        if request.notes != nil { try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: open.folder.firstNotesFile) }
+        if open.hasFirstNotes { try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: open.folder.firstNotesFile) }
         open.record.callCost = trial.cost
         try meter.resume(from: open.folder.spendingFile)
         try host.paidAnswers?.open(at: open.folder.answersFile)
@@ -94,10 +100,11 @@ final class NoteImprover {
             host.environment.notify(
                 "Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
         }
-        let notebook = record.request.notes == nil ? Notebook() : try Notebook(file: folder.firstNotesFile.path)
+        let notebook = open.hasFirstNotes ? try Notebook(file: folder.firstNotesFile.path) : Notebook()
         var model = try await NoteModel(
             record.exactModel, request: record.request, instruction: record.instruction, notebook: notebook, host: host)
         try host.paidAnswers?.open(at: folder.answersFile)
+        open.task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: host.environment.world.clock)
         try await host.prepare(backend: model.backend)
         try open.checkHarness()
         try await model.openTeacher(for: open.task, host: host)
@@ -132,8 +139,9 @@ final class NoteImprover {
         try open.save()
         let notes = try open.store.notebook(of: runID)
         model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
+        let first = try open.start?.run.map { try open.store.notebook(of: $0.id) } ?? Notebook(model.base)
         let test = PairedTest(
-            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(try Notebook(model.base)), meter: meter,
+            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(first), meter: meter,
             call: open.record.callCost ?? Spending())
         guard let measured = try await test.run(known: evaluations) else { throw exhausted(before: "the test") }
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
@@ -205,30 +213,27 @@ final class NoteImprover {
         let settings = plan.settings.merging(model.instruction.isEmpty ? [:] : ["instruction": model.instruction]) { $1 }
         var request = open.request(of: PromptNotes.self, settings: settings, overrides: overrides, counts: counts, after: parent)
         request.teacher = record.request.teacher
-        if parent == nil && record.request.notes != nil { request.notes = open.folder.firstNotesFile.path }
+        if parent == nil && open.hasFirstNotes { request.notes = open.folder.firstNotesFile.path }
         return request
     }
 
     private func run(_ plan: StagePlan) async throws {
         guard let ceilings = plan.ceilings else { preconditionFailure("a stage of notes has ceilings") }
-        let (began, clock, figures) = (open.watch.seconds, environment.world.clock, try open.figures())
+        let began = open.watch.seconds
         let room = (ceilings.gate - meter.spent).inWords(within: meter.limit, isBrief: true)
         environment.notify("Stage \(open.record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(room)")
         try model.policy.restore(model.base)
-        let setup = try await RunSetup(
-            request(for: plan), environment: environment, programs: open.host, policy: model.trained, task: open.task,
-            teacher: model.teacher
-        ) { open.store }
-        let budget = TimeBudget(
-            training: .infinity, evaluation: .infinity, clock: clock,
-            allowance: TimeBudget.Allowance(meter, search: ceilings.search, gate: ceilings.gate))
-        var loop = setup.loop { figures?.receive($0, time: clock.secondsSince1970()) }
         // The weights behind an API may change, so every stage measures its incumbent anew.
         if model.policy.isAtEndpoint { evaluations = EvaluationCache() }
-        (loop.timeBudget, loop.evaluations) = (budget, evaluations)
-        let summary = try await loop.run(setup.manifest)
-        try open.add(plan, run: setup.manifest.runID, summary: summary, request: request(for: plan, counts: budget.counts), began: began)
-        let metrics = try open.store.generations(of: setup.manifest.runID).first?.metrics ?? [:]
+        let (runID, summary, counts) = try await open.run(
+            request(for: plan), on: model.trained, teacher: model.teacher, evaluations: evaluations
+        ) {
+            TimeBudget(
+                training: .infinity, evaluation: .infinity, clock: environment.world.clock,
+                allowance: TimeBudget.Allowance(meter, search: ceilings.search, gate: ceilings.gate))
+        }
+        try open.add(plan, run: runID, summary: summary, request: request(for: plan, counts: counts), began: began)
+        let metrics = try open.store.generations(of: runID).first?.metrics ?? [:]
         if metrics["notes/proposed"] == 0 {
             let note =
                 "none of the writer's replies was usable: they were empty, cut off, too long, or copied a row; name a stronger --teacher"
@@ -252,18 +257,30 @@ extension NotePlanner {
 }
 
 extension PreparedJob {
+    /// Gives continued notes the job's system message, which may list new labels, and their examples the corrected labels or short answers.
+    func update(_ notebook: inout Notebook) {
+        notebook.keep(Note(.system, instruction))
+        let answers = Dictionary(job.answered(.train).map { ($0.prompt, $0.response) }) { first, _ in first }
+        for note in notebook.notes(of: .example) {
+            if case let answer?? = answers[note.topic], answer != note.text, job.header.kind == .labels || job.header.kind == .shortAnswers
+            {
+                notebook.keep(Note(.example, answer, topic: note.topic))
+            }
+        }
+    }
+
     /// Refuses a job that notes cannot improve, and notes of the user that hold a row of the gate or the test.
-    func checkTakesNotes(_ notebook: Notebook, file: String?, host: ProgramHost) throws {
+    func checkTakesNotes(_ notebook: Notebook, file: String?) throws {
         if job.header.kind == .preferences {
             throw BadInput("\(files.rows): preferences have no right answers to write notes from; train a local model on them")
         }
         guard let file else { return }
-        try notebook.checkIsFree(ofEvaluationsOf: try JobTask(job, programs: host), settings: RunSettings(), file: file)
+        try notebook.checkIsFree(ofEvaluationsOf: JobTask(job, verifier: NoRowVerifier()), settings: RunSettings(), file: file)
     }
 
     /// Refuses a job whose rows would not get notes as the instruction of a training.
-    func checkTakesNotesBeforeTraining(host: ProgramHost) throws {
-        try checkTakesNotes(Notebook(), file: nil, host: host)
+    func checkTakesNotesBeforeTraining() throws {
+        try checkTakesNotes(Notebook(), file: nil)
         let own = job.rows.first { $0.conversation?.turns.contains { $0.speaker == .system } == true }
         guard own != nil || job.header.isPromptedByHarness else { return }
         throw BadInput(

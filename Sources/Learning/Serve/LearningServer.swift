@@ -46,7 +46,7 @@ struct LearningServer: Sendable {
         }
         let runs = try openStore()
         let lock = try LearningLock(in: runs)
-        try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName])
+        try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName, RunStore.tasksName])
         var use = try UseStore(folder: runs.folder)
         let subject = try await LearningSubject(
             source, of: request, plan: plan, format: format, runs: runs, use: use, environment: environment)

@@ -80,7 +80,11 @@ struct OpenedSource {
 
         func source(store openStore: () throws -> RunStore) async throws -> OpenedSource {
             switch request.source {
-            case .model(let name, let adapter, let weights): return try await model(name, adapter: adapter, weights: weights)
+            case .model(let name, let adapter, let weights):
+                if adapter == nil, request.adapters.isEmpty, case .stored(_, let store)? = try environment.result(named: name) {
+                    return try await incumbent(of: name, in: store)
+                }
+                return try await model(name, adapter: adapter, weights: weights)
             case .run(let name): return try await incumbent(of: name, in: try openStore())
             // A run's id has no slash.
             case .runOrModel(let name) where name.contains("/") || ModelName.isRemote(name): return try await model(name)
@@ -88,7 +92,9 @@ struct OpenedSource {
                 do {
                     return try await incumbent(of: name, in: try openStore())
                 } catch let error as StoreError where error.isOfMissingRun {
-                    if shelf.models.contains(where: { $0.name == name }) { return try await model(name) }
+                    if FileManager.default.fileExists(atPath: name) || shelf.models.contains(where: { $0.name == name }) {
+                        return try await model(name)
+                    }
                     guard let meant = nearestName(to: name, among: shelf.models.map(\.name)) else { throw error }
                     throw BadInput("there is no run and no model '\(name.shown)'; did you mean '\(meant)'?")
                 }

@@ -2,8 +2,8 @@ import Autodidact
 import Texts
 
 extension ImprovementResult {
-    /// The improved model first, then the base and the baselines.
-    var scores: [Score] { [after, before] + baselines }
+    /// The improved model first, then the base, the baselines and the groups of rows.
+    var scores: [Score] { [after, before] + baselines + (groups ?? []).flatMap { [$0.after, $0.before] }.filter { $0.n > 0 } }
 
     /// The sentence that states on which rows the scores were measured.
     var basis: String {
@@ -54,10 +54,11 @@ extension ImprovementResult {
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
         let more = budget == nil ? "more --time" : "a larger budget",
             larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
-        let advice = [["next", "give it \(more) or more rows, \(help), or \(larger)"]]
+        let afresh = from == nil ? "" : "the gate cannot prove a small gain, so improve all rows without --from; or "
+        let advice = [["next", "\(afresh)give it \(more) or more rows, \(help), or \(larger)"]]
         let noted = [
             budget.map { ["spent", $0.sentence] },
-            stages.contains { $0.isPromoted && $0.hasFinalist != nil } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil,
+            stages.contains { $0.isPromoted && $0.writesNotes } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil,
         ]
         let facts = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         let blocks = [

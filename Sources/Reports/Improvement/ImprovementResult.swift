@@ -53,6 +53,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// For a stage of notes, whether the budget ended its search.
         public package(set) var isCut: Bool?
 
+        /// Whether the stage wrote notes, and trained no weights.
+        package var writesNotes: Bool { hasFinalist != nil }
+
         /// The gate's decision in a word or two.
         var decision: String { isPromoted ? "kept" : hasFinalist == false ? "no finalist" : "refused" }
 
@@ -188,6 +191,26 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var notebook: Notes?
     /// The calls and tokens of an improvement by notes alone; nil for others.
     public var budget: Budget?
+    /// The run or the export that was continued, which `before` then measures; nil if the base model was the start.
+    public var from: String?
+    /// The old and the new test rows apart, and the old and the new labels if some were added; nil unless a result was continued.
+    public var groups: [Group]?
+
+    /// A part of the test rows of a continued improvement.
+    public struct Group: Sendable, Hashable, Codable {
+        /// `old rows`, `new rows`, `old labels` or `new labels`.
+        public let name: String
+        /// The improved model on those rows.
+        public let after: Score
+        /// The earlier result on those of them that it has answered.
+        public let before: Score
+
+        package init(name: String, after: Score, before: Score) {
+            self.name = name
+            self.after = after
+            self.before = before
+        }
+    }
 
     /// The episodes of an improvement with an agent, an environment or tools.
     public struct Play: Sendable, Hashable, Codable {
@@ -237,7 +260,17 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var headline: String {
         guard isChanged else { return "Unchanged: no stage passed the gate" }
         guard let difference = before.difference, let p = before.pValue, p < 0.05 else { return "No improvement shown on the test rows" }
-        return "\(difference.value > 0 ? "Better" : "Worse") than the base model on rows it had never seen"
+        let start = from == nil ? "base model" : "earlier result"
+        return "\(difference.value > 0 ? "Better" : "Worse") than the \(start) on rows it had never seen"
+            + (difference.value > 0 ? reservation : "")
+    }
+
+    /// The end of the headline if a continued model has lost on a group of rows, or if its old labels were not tested.
+    private var reservation: String {
+        let groups = groups ?? []
+        if let lost = groups.first(where: { $0.before.difference?.high ?? 0 < 0 }) { return ", but worse on the \(lost.name)" }
+        let names = groups.map(\.name)
+        return names.contains("new labels") && !names.contains("old labels") ? ", but not tested on the old labels" : ""
     }
 
     /// A sentence for each baseline that is at least as accurate as the improved model.

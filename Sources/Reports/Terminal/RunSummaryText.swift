@@ -63,7 +63,7 @@ func scoreTable(before: Scores, after: Scores, heads: (String, String, String)) 
             TextColumn(heads.0), TextColumn(heads.1, isRightAligned: true), TextColumn("", isRightAligned: true),
             TextColumn(heads.2, isRightAligned: true), TextColumn("", isRightAligned: true),
         ],
-        rows: zip(before.named + before.measures, after.named + after.measures).map { old, new in
+        rows: zip(before.forTerminal, after.forTerminal).map { old, new in
             [StyledText(old.name)] + cells(old.estimate, .plain) + cells(new.estimate, .strong)
         },
         indent: 2
@@ -161,7 +161,7 @@ public func evaluationText(model: String, task: String, result: EvaluationResult
     let scores = Scores(result), attempts = result.attempts.map { AttemptTable($0).lines } ?? []
     let lines = table(
         columns: [TextColumn(counted(scores.n, "\(result.split.rawValue) problem")), TextColumn("", isRightAligned: true), TextColumn("")],
-        rows: (scores.named + scores.measures).map {
+        rows: scores.forTerminal.map {
             [
                 StyledText($0.name), StyledText(Figures.percent($0.estimate.value), .strong),
                 StyledText(Figures.interval($0.estimate), .soft),
@@ -239,4 +239,11 @@ private func shortened(_ path: Substring, to count: Int) -> String {
         return shortened(path[path.index(after: mark)...], to: 1)
     }
     return path.contains("/") ? path.split(separator: "/").suffix(count).joined(separator: "/") : String(path)
+}
+
+extension Scores {
+    /// The figures of a terminal's table; at temperature 0 the only sample is the greedy response, which is shown once.
+    var forTerminal: [(name: String, estimate: Estimate)] {
+        (result.temperature == 0 && hasGreedy ? Array(named.suffix(1)) : named) + measures
+    }
 }

@@ -33,7 +33,9 @@ extension RunStore {
         defer { try? FileManager.default.removeItem(at: work) }
         let folder = work.appendingPathComponent(name)
         let result = try copy(runIDs, to: folder)
-        if let files { try StoreError.wrapping { () throws(DiskError) in try copyFiles(in: files, toStore: folder) } }
+        for source in [files].compactMap(\.self) + runIDs.map(taskFolder).filter(SystemDisk().exists) {
+            try StoreError.wrapping { () throws(DiskError) in try copyFiles(in: source, toStore: folder) }
+        }
         var whole = folder
         if destination.pathExtension == "tar" {
             whole = work.appendingPathComponent(destination.lastPathComponent)

@@ -1,6 +1,5 @@
 package import Autodidact
 package import Randomness
-import Synchronization
 import Texts
 
 /// A task file whose episodes are played by a user's agent, in a user's environment, or with tools.
@@ -119,45 +118,26 @@ private struct LimitedEnvironment: ExternalEnvironment {
 
     var episodesAtOnce: Int? { inner.episodesAtOnce }
 
-    mutating func reset() async -> Transition {
-        stopwatch.enter()
-        defer { stopwatch.leave() }
-        return await inner.reset()
-    }
+    mutating func reset() async -> Transition { await move(nil) }
 
     mutating func step(_ action: Action) async -> Transition {
-        stopwatch.enter()
-        defer { stopwatch.leave() }
         turns += 1
-        let transition = await inner.step(action)
+        let transition = await move(action)
         guard turns >= limit, transition.outcome == nil else { return transition }
         return .outcome(.wrong("the episode was not over after \(counted(limit, "turn")) (--max-turns)"))
     }
 
     func close() async { await inner.close() }
-}
 
-/// The time during which at least one episode was in its harness, and not waiting for the policy.
-package final class HarnessStopwatch: Sendable {
-    private let clock: any WorldClock
-    private let state = Mutex((open: 0, since: Duration.zero, total: Duration.zero))
-
-    init(_ clock: any WorldClock) { self.clock = clock }
-
-    /// The seconds so far.
-    package var seconds: Double { state.withLock { $0.total / .seconds(1) } }
-
-    fileprivate func enter() {
-        state.withLock { state in
-            if state.open == 0 { state.since = clock.monotonic() }
-            state.open += 1
+    /// Takes an action, or begins the episode if there is none.
+    private mutating func move(_ action: Action?) async -> Transition {
+        let (moved, isLate) = await stopwatch.measuring { [inner] in
+            var environment = inner
+            let transition = if let action { await environment.step(action) } else { await environment.reset() }
+            return (environment: environment, transition: transition)
         }
-    }
-
-    fileprivate func leave() {
-        state.withLock { state in
-            state.open -= 1
-            if state.open == 0 { state.total += clock.monotonic() - state.since }
-        }
+        inner = moved.environment
+        guard isLate else { return moved.transition }
+        return .outcome(.unscorable(reason: "the program had not answered when --time ran out; if it may hang, lower --step-timeout"))
     }
 }

@@ -66,10 +66,28 @@ package struct Job: Sendable, Hashable {
         ///
         /// A job with some has format 3.
         package var harness: Harness? {
-            didSet { if harness != nil { autodidactJob = 3 } }
+            didSet { if harness != nil { autodidactJob = max(3, autodidactJob) } }
         }
         /// True if the harness gives all verdicts, so that `kind` means nothing.
         package var isUnverified: Bool?
+        /// The verifier that the user has named in place of the kind's own.
+        ///
+        /// A job with one has format 4.
+        package var verifier: String? {
+            didSet { if verifier != nil { autodidactJob = 4 } }
+        }
+        /// The rubric of that verifier, if it is a judge.
+        package var rubric: TaskRubric?
+
+        package init(name: String, kind: JobKind, columns: JobColumns, labels: [String] = []) {
+            self.name = name
+            self.kind = kind
+            self.columns = columns
+            self.labels = labels
+        }
+
+        /// The name of the verifier that judges responses.
+        package var verifierName: String { isUnverified == true ? TaskFile.noVerifier : verifier ?? kind.verifier }
 
         /// Whether rows keep their messages apart; in format 1 each was one user's message.
         package var keepsConversations: Bool { autodidactJob > 1 }
@@ -91,6 +109,13 @@ package struct Job: Sendable, Hashable {
         package var split = Split.train
         /// The row as the job's harness gets it; its recorded episode, if any, is then the `response`.
         package var goal: Goal?
+        /// True if the result that the job continues had this row.
+        package var isOld: Bool?
+        /// The name of the earlier file that a rehearsed row is from; nil for a row of the job's own files.
+        package var file: String?
+
+        /// The text that rows have in common if they differ only in case, spacing, punctuation or the system message.
+        var twin: String { KnownRows.twin(prompt, conversation) }
     }
 
     package var header: Header
@@ -130,12 +155,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...3 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...4 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...3 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 3; use a newer release")
+        guard 1...4 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 4; use a newer release")
         }
     }
 }
@@ -152,10 +177,11 @@ public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
 /// A prepared job as a task.
 public struct JobTask: TaskFamily {
     /// The task's name and its token limit.
-    public private(set) var card: TaskCard
+    public var card: TaskCard { table.card }
     /// The problems without an answer.
     public let unlabelledProblems: [Problem]
-    package let job: Job
+    package private(set) var job: Job
+    package private(set) var table: JSONLTask
     /// The problems that have an answer, in the order of the rows.
     package let problems: [Problem]
     package let rowVerifier: any RowVerifier
@@ -168,18 +194,27 @@ public struct JobTask: TaskFamily {
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
         unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)
         rows = Dictionary(zip(all.map(\.id), job.rows)) { first, _ in first }
-        card = TaskCard(
-            slug: JSONLTask.question("", in: job.header.name).task,
-            summary: "\(counted(problems.count, "problem")) from \(job.header.name.shown), judged by verifier \(verifier.name)",
-            levels: [TaskLevel(1, counted(problems.count, "problem"))], defaultLevels: [1],
-            maximumResponseTokens: JSONLTask.defaultMaximumTokens)
+        table = JSONLTask(zip(job.rows, all).filter { $0.0.reference != nil }.map { ($0, $1) }, of: job, verifier: verifier)
     }
 
     /// The same task with room for longer or shorter responses.
     public func with(maximumTokens: Int) -> JobTask {
         var task = self
-        task.card = card.with(maximumTokens: maximumTokens)
+        task.table = table.with(maximumTokens: maximumTokens)
         return task
+    }
+
+    /// The same task with responses held to other labels.
+    package func with(labels: [String]) -> JobTask {
+        var task = self
+        task.job.header.labels = labels
+        return task
+    }
+
+    package func moving(_ splits: [Problem.ID: Split]) -> JobTask {
+        var moved = job
+        for (index, row) in job.rows.enumerated() { moved.rows[index].split = splits[job.problem(of: row).id] ?? row.split }
+        return JobTask(moved, verifier: rowVerifier).with(maximumTokens: card.maximumResponseTokens)
     }
 
     /// The row that a problem is from.

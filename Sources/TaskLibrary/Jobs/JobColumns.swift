@@ -159,8 +159,9 @@ extension JobColumns {
     /// - Parameters:
     ///   - fields: The columns that the user has named; several prompt columns have commas between them.
     ///   - hasDatabase: Whether the user has named a database, so that the job is one of queries.
+    ///   - mayLackAnswers: Whether the verifier can judge rows that have only a prompt.
     /// - Throws: `JobError` if a named column is absent, or if columns could mean two things.
-    init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool) throws(JobError) {
+    init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool, mayLackAnswers: Bool = false) throws(JobError) {
         let table = Table(rows: rows, file: file)
         if let named = fields.prompt {
             prompt = table.has(named) ? [named] : named.split(separator: ",").map { String($0).withoutOuterSpace }
@@ -173,7 +174,8 @@ extension JobColumns {
         let isProgram = rows.contains(where: Self.hasTests)
         if answer == nil { answer = (Self.queryNames + (hasDatabase ? Self.answerNames : [])).first(where: table.holdsSQL) }
         if hasDatabase { solution = Self.resultNames.first { table.has($0) && $0 != answer } }
-        let needsAnswer = answer == nil && !isProgram && !(hasDatabase && solution != nil)
+        let lacksAnswers = mayLackAnswers && !Self.answerNames.contains(where: table.has)
+        let needsAnswer = answer == nil && !isProgram && !lacksAnswers && !(hasDatabase && solution != nil)
         let hasShape = prompt.isEmpty && table.hasShape
         if prompt.isEmpty && !hasShape { prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self)) }
         if needsAnswer { try findAnswer(in: table, hasShape: hasShape) }
@@ -187,6 +189,15 @@ extension JobColumns {
                 readableQuestion(in: row)?.turns.first.map { $0.speaker == .system && $0.text.withoutOuterSpace == shared } ?? true
             }
         system = isShared && shared?.isEmpty == false ? shared : nil
+    }
+
+    /// The fields that the user named, and for the others these columns if the rows have them.
+    func completing(_ fields: RowFields, in rows: [JobFields]) -> RowFields {
+        let table = Table(rows: rows, file: "")
+        let hasPrompt = !prompt.isEmpty && prompt.allSatisfy(table.has)
+        return RowFields(
+            prompt: fields.prompt ?? (hasPrompt ? prompt.joined(separator: ",") : nil),
+            answer: fields.answer ?? answer.flatMap { table.has($0) ? $0 : nil })
     }
 
     /// Finds the prompt's columns anew, in rows that may have no answer.

@@ -9,8 +9,11 @@ extension JobKind {
 
     /// Recognises the job from its rows.
     ///
+    /// - Parameter admitsFreeText: Whether the user has named a verifier, so that free text counts as short answers.
     /// - Throws: `JobError` if the answers are free text, which no rule can check.
-    init(of rows: [JobFields], columns: JobColumns, numbers: NumberStyle, hasDatabase: Bool, file: String) throws(JobError) {
+    init(of rows: [JobFields], columns: JobColumns, numbers: NumberStyle, hasDatabase: Bool, admitsFreeText: Bool, file: String)
+        throws(JobError)
+    {
         let answers = rows.compactMap(columns.readableAnswer), texts = answers.map { $0.value.anything.withoutOuterSpace }
         let column = JobColumns.key(answers.first?.field ?? "")
         func share(_ test: (String) -> Bool) -> Double {
@@ -62,11 +65,11 @@ extension JobKind {
             self = .math
         } else {
             let words = texts.map { $0.split(whereSeparator: \.isWhitespace).count }.sorted()
-            guard words.isEmpty || words[words.count / 2] < Self.wordsOfFreeText else {
+            guard admitsFreeText || words.isEmpty || words[words.count / 2] < Self.wordsOfFreeText else {
                 throw JobError(
                     "\(file): the answers in '\(column.shown)' are free text of about \(words[words.count / 2]) words, which no rule can "
                         + "check; name a column of short answers with --answer-field, set their kind with --kind, or let a model judge: "
-                        + "'autodidact run sft --task \(file.shellWord) --verifier judge:MODEL'")
+                        + "--verifier judge:MODEL")
             }
             self = .shortAnswers
         }

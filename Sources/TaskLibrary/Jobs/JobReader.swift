@@ -7,6 +7,25 @@ package struct JobReader {
     /// A file's name, as messages show it, and its content.
     package typealias File = (name: String, bytes: [UInt8])
 
+    /// The circumstances of a reading, beyond the files and their columns.
+    package struct Options: Sendable {
+        /// The verifier that the user has named, if it is not that of a kind.
+        package var verifier: VerifierName?
+        /// The job that the model has learned: its kind and labels hold, and its columns if the file has them.
+        package var learned: Job.Header?
+        /// The model's earlier rows, which keep their splits.
+        package var known = KnownRows()
+        /// Earlier rows that join those of the file, unless it answers them anew.
+        package var rehearsed: [Job.Row] = []
+        /// Whether the file is only measured on, and so may have any number of rows and labels.
+        package var isTestOnly = false
+        /// The time limit of the whole work, of which reading a file takes about an eighth at most; nil for none.
+        package var seconds: Double?
+
+        package init() {}
+    }
+
+    private let options: Options
     /// The job, without a database in its header.
     package private(set) var job: Job
     /// Remarks for the user: guesses that were made, and rows that were left out.
@@ -32,10 +51,13 @@ package struct JobReader {
     ///   - verifier: Makes the verifier of a kind.
     /// - Throws: `TaskFileError` for a faulty row; `JobError` if the rows make no job; the errors of `verifier`.
     package init(
-        _ file: File, test: File?, foundTests: [File], fields: RowFields, kind: JobKind?, hasDatabase: Bool,
+        _ file: File, test: File?, foundTests: [File], fields: RowFields, kind: JobKind?, hasDatabase: Bool, options: Options = Options(),
         verifier: (JobKind) throws -> any RowVerifier
     ) async throws {
-        let main = try ParsedFile(file, fields: fields), name = String(file.name.split(separator: "/").last ?? "")
+        self.options = options
+        let kind = kind ?? options.learned?.kind
+        let main = try ParsedFile(file, fields: fields, seconds: options.seconds)
+        let name = String(file.name.split(separator: "/").last ?? "")
         let isPreferences =
             kind.map { $0 == .preferences }
             ?? (fields.answer == nil && main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil })
@@ -44,6 +66,7 @@ package struct JobReader {
         }
         job = Job(header: Job.Header(name: name, kind: .preferences, columns: JobColumns()), rows: [])
         if isPreferences {
+            if options.verifier != nil { throw JobError("\(file.name): --verifier would have no effect on preferences; leave it out") }
             guard fields.prompt == nil && fields.answer == nil else {
                 throw JobError(
                     "\(file.name): preferences are read from 'prompt', 'chosen' and 'rejected'; give the columns "
@@ -56,16 +79,14 @@ package struct JobReader {
         }
         let all = main.rows.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
-        job.header.columns = try JobColumns(of: all, in: file.name, fields: fields, hasDatabase: hasDatabase)
-        job.header.kind =
-            try kind ?? JobKind(of: all, columns: job.header.columns, numbers: main.file.numbers, hasDatabase: hasDatabase, file: file.name)
+        try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
             throw JobError("\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database")
         }
         let reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
         var rows = try await read(main, by: reader), tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
-            let own = try await read(try ParsedFile(candidate, fields: fields), by: reader)
+            let own = try await read(try ParsedFile(candidate, fields: fields, seconds: options.seconds), by: reader)
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
@@ -74,19 +95,20 @@ package struct JobReader {
             (tested, testName) = (own, candidate.name)
         }
         let columns = job.header.columns
-        if job.header.kind == .shortAnswers,
+        if job.header.kind == .shortAnswers, options.verifier == nil,
             all.contains(where: { RightAnswers.all(in: columns.readableAnswer(in: $0)?.value ?? .null).count > 1 })
         {
             notes.append("a list of answers means that any one of them is right; if the whole list is the answer, add --kind objects")
         }
         if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
         if job.header.kind == .choices && job.header.columns.solution == nil {
-            job.header.labels = Set(rows.compactMap(\.response)).sorted()
+            job.header.labels = Set(rows.compactMap(\.response) + (options.learned?.labels ?? [])).sorted()
         }
         let written = Set(main.rows.filter(\.fields.members.isWrittenByModel).map(\.source.number))
         if !written.isEmpty { notes.append("\(counted(written.count, "row")) that a model wrote will be trained on, and never test") }
-        let splits = JobSplits(limited(rows, in: file.name), test: tested, written: written)
-        (job.rows, contradictions) = (splits.rows, splits.contradictions)
+        rows = limited(rows, in: file.name)
+        let splits = split(rows, test: tested, written: written)
+        contradictions = splits.contradictions
         let repetitions = splits.repetitions + main.file.repetitions.count
         if repetitions > 0 {
             notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; each prompt counts once")
@@ -99,10 +121,35 @@ package struct JobReader {
         try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
     }
 
+    /// Makes these rows and the rehearsed ones those of the job.
+    private mutating func split(_ rows: [Job.Row], test: [Job.Row]?, written: Set<Int> = []) -> JobSplits {
+        let splits = JobSplits(withRehearsed(rows), test: test, written: written, known: options.known)
+        job.rows = splits.rows
+        if splits.trainedTestRows > 0 {
+            notes.append("\(counted(splits.trainedTestRows, "test row")) left out that the model was trained on")
+        }
+        if splits.replacedTestRows > 0 {
+            notes.append("\(counted(splits.replacedTestRows, "row")) of the earlier test left out, since the test file takes their place")
+        }
+        return splits
+    }
+
+    /// The rows of the file, and the earlier rows that they do not answer anew.
+    private func withRehearsed(_ rows: [Job.Row]) -> [Job.Row] {
+        if options.rehearsed.isEmpty { return rows }
+        let present = Set(rows.map(\.twin))
+        let answered = Set(rows.filter { $0.reference != nil }.map(\.twin))
+        return rows + options.rehearsed.filter { !($0.reference == nil ? present : answered).contains($0.twin) }
+    }
+
     /// The rows of a file that can be used; a few that cannot are left out with a note.
     private mutating func read(_ parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
+        if parsed.rows.count < parsed.file.rows.count {
+            notes.append(
+                "a random \(parsed.rows.count) of the \(parsed.file.rows.count) rows of \(name) are read; a longer --time reads more")
+        }
         let reading = try reader.reading(of: parsed.file, first: parsed.rows.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
@@ -153,13 +200,14 @@ package struct JobReader {
         return rows
     }
 
-    /// Gives each label one spelling, its most frequent, and records the set.
+    /// Gives each label one spelling, the learned one or else its most frequent, and records the set.
     private mutating func fixLabels(of rows: inout [Job.Row], test: inout [Job.Row]?, in file: String) throws(JobError) {
-        let spellings = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key).mapValues { written in
+        var spellings = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key).mapValues { written in
             Dictionary(written.map { ($0, 1) }, uniquingKeysWith: +).max { ($0.value, $1.key) < ($1.value, $0.key) }?.key ?? ""
         }
+        for label in options.learned?.labels ?? [] { spellings[LabelVerifier.key(label)] = label }
         job.header.labels = spellings.values.sorted()
-        if job.header.labels.count == 1 {
+        if job.header.labels.count == 1 && !options.isTestOnly {
             throw JobError(
                 "\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
         }
@@ -167,7 +215,11 @@ package struct JobReader {
             guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
             return Job.Row(line: row.line, prompt: row.prompt, conversation: row.conversation, reference: label, response: label)
         }
-        (rows, test) = (rows.map(respelled), test?.map(respelled))
+        // The user's own verifier may tell spellings apart.
+        if options.verifier == nil {
+            rows = rows.map(respelled)
+            test = test?.map(respelled)
+        }
         let unknown = (test ?? []).compactMap(\.response).filter { spellings[LabelVerifier.key($0)] == nil }
         if let first = unknown.first {
             notes.append(
@@ -186,9 +238,15 @@ package struct JobReader {
     }
 
     private func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
+        if options.isTestOnly { return }
         let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
         let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
         guard own >= fewest, counts[.heldOut, default: 0] >= JobSplits.fewestMeasured, test != nil || counts[.sealed, default: 0] > 0 else {
+            if own >= fewest && !options.known.isEmpty {
+                throw JobError(
+                    "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
+                        + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
+            }
             throw JobError(
                 "\(file): \(counted(own, "different row")) with an answer are too few to learn from some and prove it on others; add rows: "
                     + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better")
@@ -211,10 +269,11 @@ extension JobReader {
     private mutating func readPreferences(_ file: File, test: File?) throws {
         let own = try pairs(in: file), tested = try test.map { try pairs(in: $0) }
         let testPrompts = Set((tested ?? []).map { JSONLTask.folded($0.prompt) })
-        var rows = own.filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
+        var rows = withRehearsed(own).filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
+        for index in rows.indices { rows[index].split = options.known.split(ofTwin: rows[index].twin) ?? rows[index].split }
         if let tested {
             for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
-            rows += tested.map {
+            rows += tested.filter { options.known.split(ofTwin: $0.twin) != .train }.map {
                 Job.Row(
                     line: $0.line, prompt: $0.prompt, conversation: $0.conversation, reference: $0.reference, response: $0.response,
                     rejected: $0.rejected, split: .sealed)
@@ -254,27 +313,6 @@ extension JobReader {
     }
 }
 
-/// The rows of a file with their fields.
-private struct ParsedFile {
-    let file: RowFile
-    private(set) var rows: [(source: RowFile.Row, fields: JobFields)] = []
-
-    /// - Throws: `TaskFileError` for the first row that is not well-formed.
-    init(_ content: JobReader.File, fields: RowFields) throws(TaskFileError) {
-        let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
-        file = try RowFile(content.bytes, named: content.name, columns: ColumnNames(whole: JobColumns.usualNames.union(named)))
-        var faults = file.faults
-        for row in file.rows {
-            do { rows.append((row, JobFields(try row.members()))) } catch {
-                faults.append(error.placed(in: row, unit: file.unit))
-            }
-        }
-        if let first = faults.min(by: { $0.line < $1.line }) {
-            throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
-        }
-    }
-}
-
 extension JobColumns {
     /// The prompt's columns, for messages.
     package var promptInWords: String {
@@ -289,22 +327,28 @@ extension JobReader {
     ///
     /// An agent may give its own verdicts, so its rows need no answers; their kind is recognised if they allow it.
     package init(
-        goals file: File, test: File?, fields: RowFields, kind: JobKind?, hasDatabase: Bool, harness: Harness,
+        goals file: File, test: File?, fields: RowFields, kind: JobKind?, hasDatabase: Bool, harness: Harness, options: Options,
         verifier: (JobKind) throws -> any RowVerifier
     ) async throws {
+        self.options = options
         let main = try GoalFile(file.bytes, named: file.name, fields: fields)
         let tested = try test.map { (name: $0.name, goals: try GoalFile($0.bytes, named: $0.name, fields: fields, testing: main)) }
-        let namesVerifier = kind != nil || hasDatabase || fields.answer != nil
+        let namesVerifier = kind != nil || hasDatabase || fields.answer != nil || options.verifier != nil
         if harness.environment != nil && namesVerifier {
-            throw JobError("--kind, --database and --answer-field would have no effect: the environment judges its episodes")
+            throw JobError("--verifier, --kind, --database and --answer-field would have no effect: the environment judges its episodes")
         }
         let isOptional = harness.agent != nil && !namesVerifier
         var verified: JobReader?
         do {
             if harness.environment == nil {
+                // The rows are split, and their number is checked, once they have their goals.
+                var plain = Options()
+                plain.verifier = options.verifier
+                plain.learned = options.learned?.isUnverified == true ? nil : options.learned
+                plain.isTestOnly = options.isTestOnly || !options.rehearsed.isEmpty
                 verified = try await JobReader(
                     (file.name, main.bytes), test: tested.map { ($0.name, $0.goals.bytes) }, foundTests: [], fields: fields, kind: kind,
-                    hasDatabase: hasDatabase, verifier: verifier)
+                    hasDatabase: hasDatabase, options: plain, verifier: verifier)
             }
         } catch let error where isOptional && (error is JobError || error is TaskFileError) {
             // The job's summary says that the agent must then give its own verdicts.
@@ -330,8 +374,9 @@ extension JobReader {
             }
         }
         // Splitting anew keeps rows with a recorded episode for training, if the others are enough to measure on.
-        let own = try rows(of: main, isTest: false), splits = JobSplits(own, test: try tested.map { try rows(of: $0.goals, isTest: true) })
-        job.rows = splits.rows
+        let own = try rows(of: main, isTest: false)
+        let testRows = try tested.map { try rows(of: $0.goals, isTest: true) }
+        let splits = split(own, test: testRows)
         if verified == nil {
             notes += [main.note].compactMap(\.self)
             if splits.testTwins > 0 {

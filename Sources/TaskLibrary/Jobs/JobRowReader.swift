@@ -23,6 +23,7 @@ struct JobRowReader {
             return nil
         }
         var row = Job.Row(line: source.number, prompt: asked.transcript, conversation: asked.unlessPlain), members = fields.members
+        if header.verifier != nil { return try self.row(row, fields, asking: question.conversation.question, as: reading) }
         if header.kind == .programs {
             guard JobColumns.hasTests(fields) else { return row }
             let program = try ProgramRow(members)
@@ -62,6 +63,25 @@ struct JobRowReader {
                 row.response = response(reference: reference, answer: answer, solution: nil, source: source)
             }
         }
+        return row
+    }
+
+    /// A row with the reference that the user's own verifier reads in it.
+    private func row(_ asked: Job.Row, _ fields: JobFields, asking question: String, as reading: RowReading) throws(TaskFileFault)
+        -> Job.Row
+    {
+        let answer = try header.columns.answer(in: fields)
+        if answer == nil && header.columns.answer != nil { return asked }
+        var members = fields.members
+        members["prompt"] = .string(question)
+        if let answer { members[reading.fields.answer ?? RowFields.defaultAnswer] = answer.value }
+        let content = try verifier.read(try WrittenRow(members, as: reading))
+        let problem = Problem(task: "", canonical: "", prompt: asked.prompt, reference: content.reference, level: 1)
+        // Rules know the form of a right response; for a program the answer is taken as it is written.
+        let written = verifier.card.judge == .program ? answer?.value.anything.withoutOuterSpace : nil
+        var row = asked
+        row.reference = content.reference
+        row.response = verifier.solution(to: problem, stated: content.solution) ?? written
         return row
     }
 

@@ -14,6 +14,10 @@ struct JobSplits {
     private(set) var repetitions = 0
     /// How many test rows have a twin in the training file; these twins are left out of training.
     private(set) var testTwins = 0
+    /// How many test rows were left out because the model was trained on them.
+    private(set) var trainedTestRows = 0
+    /// How many rows of an earlier test were left out because a test file takes their place.
+    private(set) var replacedTestRows = 0
 
     /// The fewest rows of the held-out and of the sealed split.
     static let fewestMeasured = 12
@@ -24,12 +28,16 @@ struct JobSplits {
 
     /// Splits the rows of a file; `test` holds those of a test file, which are the sealed split then.
     ///
-    /// - Parameter written: The lines of rows that a model wrote, which never measure.
-    init(_ all: [Job.Row], test: [Job.Row]?, written: Set<Int> = []) {
-        var sealed = unique(test ?? [], notingContradictions: false).filter { $0.reference != nil }
+    /// - Parameters:
+    ///   - written: The lines of rows that a model wrote, which never measure.
+    ///   - known: The model's earlier rows, which keep their splits.
+    init(_ all: [Job.Row], test: [Job.Row]?, written: Set<Int> = [], known: KnownRows) {
+        let offered = unique(test ?? [], notingContradictions: false).filter { $0.reference != nil }
+        var sealed = offered.filter { known.split(ofTwin: $0.twin) != .train }
+        trainedTestRows = offered.count - sealed.count
         for index in sealed.indices { sealed[index].split = .sealed }
-        let tested = Dictionary(sealed.map { (Self.twin($0), 1) }, uniquingKeysWith: +)
-        var groups = Dictionary(grouping: unique(all, notingContradictions: true), by: Self.twin)
+        let tested = Dictionary(sealed.map { ($0.twin, 1) }, uniquingKeysWith: +)
+        var groups = Dictionary(grouping: unique(all, notingContradictions: true), by: \.twin)
         for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
         var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
         for twins in ordered {
@@ -42,29 +50,44 @@ struct JobSplits {
         }
         // A row that another one continues has its answer shown there, so it never measures.
         let openings = AskedConversation.continued(among: all.map { ($0.prompt, $0.conversation) })
+        var splits = ordered.map { known.isEmpty ? nil : known.split(ofTwin: $0[0].twin) }
         let answered = ordered.indices.filter {
             ordered[$0].contains { $0.reference != nil }
-                && !ordered[$0].contains { openings.contains($0.prompt) || written.contains($0.line) }
+                && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && written.contains($0.line) }
         }
-
+        let fresh = answered.filter { splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
-        let resultsOnly = answered.filter { ordered[$0].allSatisfy { $0.response == nil } }
-        let heldOutCount = min(Self.mostHeldOut, max(Self.size(of: answered.count), resultsOnly.count / 5))
-        let measuredCount = heldOutCount + (test == nil ? min(Self.mostSealed, Self.size(of: answered.count)) : 0)
-        let measured = (resultsOnly.count >= 2 * measuredCount ? resultsOnly : answered).prefix(measuredCount)
-        for (place, index) in measured.enumerated() {
-            ordered[index].removeAll { $0.reference == nil }
-            for twin in ordered[index].indices { ordered[index][twin].split = place < heldOutCount ? .heldOut : .sealed }
+        let resultsOnly = fresh.filter { ordered[$0].allSatisfy { $0.response == nil } }
+        // If the earlier rows have measured ones of their own, the new rows only add their share.
+        let share = Self.share(of: splits.contains(.heldOut) ? fresh.count : answered.count)
+        func needed(_ split: Split) -> Int {
+            let kept = answered.count { splits[$0] == split }
+            return max(Self.fewestMeasured - kept, share)
+        }
+        let heldOutCount = min(Self.mostHeldOut, max(needed(.heldOut), resultsOnly.count / 5))
+        let measuredCount = heldOutCount + (test == nil ? min(Self.mostSealed, needed(.sealed)) : 0)
+        let measured = (resultsOnly.count >= 2 * measuredCount ? resultsOnly : fresh).prefix(measuredCount)
+        for (place, index) in measured.enumerated() { splits[index] = place < heldOutCount ? .heldOut : .sealed }
+        for (index, split) in splits.map({ $0 ?? .train }).enumerated() {
+            if split != .train { ordered[index].removeAll { $0.reference == nil } }
+            if split == .sealed && test != nil {
+                replacedTestRows += ordered[index].count
+                ordered[index] = []
+            }
+            for twin in ordered[index].indices { ordered[index][twin].split = split }
         }
         rows = ordered.joined().sorted { $0.line < $1.line } + sealed
         contradictions.sort { $0.row.line < $1.row.line }
     }
 
-    /// The text that twins have in common.
-    private static func twin(_ row: Job.Row) -> String { JSONLTask.folded(row.conversation?.dialogue ?? row.prompt) }
+    /// The held-out and the sealed rows of a file with so many answers, if none has a twin.
+    static func sizes(of rows: Int) -> (heldOut: Int, sealed: Int) {
+        let size = max(fewestMeasured, share(of: rows))
+        return (min(mostHeldOut, size), min(mostSealed, size))
+    }
 
     /// An eighth of the rows; of a small file up to a fifth.
-    private static func size(of rows: Int) -> Int { max(fewestMeasured, min(40, rows / 5), rows / 8) }
+    private static func share(of rows: Int) -> Int { max(min(40, rows / 5), rows / 8) }
 
     private static func agree(_ first: Job.Row, _ second: Job.Row) -> Bool { first.reference == second.reference }
 

@@ -16,7 +16,7 @@ public struct JSONLTask: TaskFamily {
     /// SHA-256 of the file's bytes.
     public let contentHash: String
     /// The problems, each with the number of the row that states it.
-    public let problems: [(line: Int, problem: Problem)]
+    public private(set) var problems: [(line: Int, problem: Problem)]
     /// Rows that repeat an earlier one; they are left out.
     public let repetitions: [(line: Int, earlier: Int)]
     /// Rows that cannot be used, and why: few among many, as published files have some; they are left out.
@@ -134,6 +134,43 @@ public struct JSONLTask: TaskFamily {
             slug: slug, summary: "\(counted(problems.count, "problem")) from \(file), judged by verifier \(rowVerifier.name.shown)",
             levels: levels.map { TaskLevel($0, counted(sizes[$0, default: 0], "problem")) }, defaultLevels: levels,
             maximumResponseTokens: Self.defaultMaximumTokens)
+    }
+
+    /// The rows of a job that have an answer, each with its problem.
+    init(_ rows: [(row: Job.Row, problem: Problem)], of job: Job, verifier: any RowVerifier) {
+        file = job.header.name
+        rowVerifier = verifier
+        problems = rows.map { ($0.row.line, $0.problem) }
+        places = rows.indices.map { $0 + 1 }
+        solutions = Dictionary(rows.compactMap { row, problem in row.response.map { (problem.id, $0) } }) { first, _ in first }
+        labels = job.header.labels
+        hasTools = job.hasTools
+        let size = counted(rows.count, "problem")
+        card = TaskCard(
+            slug: Self.slug(of: file), summary: "\(size) from \(file.shown), judged by verifier \(verifier.name)",
+            levels: [TaskLevel(1, size)], defaultLevels: [1], maximumResponseTokens: Self.defaultMaximumTokens)
+        // The job's reader has reported its own findings on the file.
+        contentHash = ""
+        unit = .line
+        repetitions = []
+        omissions = []
+        encodingGuess = nil
+        votedBy = nil
+        readNumbers = []
+        doubtfulPlace = nil
+        remarks = []
+        workedSolutions = [:]
+    }
+
+    package func moving(_ splits: [Problem.ID: Split]) -> JSONLTask {
+        var task = self
+        for (index, (_, old)) in problems.enumerated() {
+            guard let split = splits[old.id] else { continue }
+            task.problems[index].problem = Problem(
+                id: old.id, task: old.task, prompt: old.prompt, conversation: old.conversation, reference: old.reference, level: old.level,
+                split: split)
+        }
+        return task
     }
 
     /// The same task with room for longer or shorter responses.

@@ -32,7 +32,7 @@ struct TaskExaminationTests {
         let rows = (0..<300).map { #"{"prompt": "What comes after \#($0)?", "answer": "It is \#($0 + 1)."}"# }
         let task = try JSONLTask(
             Array(rows.joined(separator: "\n").utf8), file: "numbers.jsonl", verifier: JudgeRowVerifier(model: "m", rubric: nil, judge))
-        return try await TaskExamination(task, faults: [], reader: nil, taught: []) { _ in }
+        return try await TaskExamination(OpenedTask(family: task, file: nil), faults: [], job: "", reader: nil) { _ in }
     }
 
     @Test("one that errs now and then, or says nothing, may judge a run; its errors are told")
@@ -52,7 +52,7 @@ struct TaskExaminationTests {
         func examination(_ judge: Judge) async throws -> TaskExamination {
             let task = try JSONLTask(
                 Array(rows.joined(separator: "\n").utf8), file: "n.jsonl", verifier: CommandRowVerifier(path: "/opt/check", judge))
-            return try await TaskExamination(task, faults: [], reader: nil, taught: []) { _ in }
+            return try await TaskExamination(OpenedTask(family: task, file: nil), faults: [], job: "", reader: nil) { _ in }
         }
         let never = try await examination(Judge { _ in .wrong("no number") })
         #expect(never.refusal?.contains("accepts none of 16 known answers") == true, "\(never)")
@@ -68,7 +68,8 @@ struct TaskExaminationTests {
             let others = (0..<faults).map { #"{"prompt": "unanswered \#($0)"}"# }
             let file = try RowFile(Array((rows + others).joined(separator: "\n").utf8), named: "n.jsonl")
             let (task, found) = try JSONLTask.examine(file, verifier: AnswerVerifier(.number))
-            return try #require(try await TaskExamination(task, faults: found, reader: nil, taught: []) { _ in }.refusal)
+            return try #require(
+                try await TaskExamination(OpenedTask(family: task, file: nil), faults: found, job: "", reader: nil) { _ in }.refusal)
         }
         let small = try await refusal(of: 3, besides: 1)
         #expect(small.hasPrefix("n.jsonl: 1 line has a fault; its 3 problems leave ") && small.contains("about 120 in all"), "\(small)")
@@ -81,7 +82,8 @@ struct TaskExaminationTests {
             let rows = (0..<300).map { #"{"prompt": "What comes after \#($0)?", "answer": "\#(answers[$0 % answers.count])"}"# }
             let task = try JSONLTask(Array(rows.joined(separator: "\n").utf8), file: "n.jsonl", verifier: AnswerVerifier(.number))
             #expect(OpenedTask(family: task, file: nil).note?.contains("n.jsonl: ") == (task.readNumbers.isEmpty ? nil : true))
-            return try await TaskExamination(task, faults: [], reader: nil, taught: []) { _ in }.text(color: .none)
+            return try await TaskExamination(OpenedTask(family: task, file: nil), faults: [], job: "", reader: nil) { _ in }.text(
+                color: .none)
         }
         let found = try await text(["7", "about 5", "5 apples"])
         #expect(found.contains("note: 200 of 300 answers are not plain numbers; the first, 'about 5' in line 2, was read as 5"), "\(found)")

@@ -1,0 +1,43 @@
+import Autodidact
+import Foundation
+import Reports
+import RunStore
+import Texts
+
+/// A JSON file of ours in a store or an exported folder, with the number of its format in the field `format`.
+protocol VersionedFile: Codable {
+    static var fileName: String { get }
+    static var currentFormat: Int { get }
+}
+
+private struct FormatField: Decodable {
+    let format: Int
+}
+
+extension VersionedFile {
+    /// Reads the file in a folder; nil if the folder has none.
+    ///
+    /// - Throws: `BadInput` if it is damaged or of a later format.
+    static func load(from folder: URL) throws -> Self? {
+        let path = folder.appendingPathComponent(fileName).path
+        guard FileManager.default.fileExists(atPath: path) else { return nil }
+        let data = Data(try InputFile(path, kind: "file").text(most: 256 << 20).utf8)
+        do {
+            let format = try JSONDecoder().decode(FormatField.self, from: data).format
+            guard format == currentFormat else {
+                throw BadInput("\(path.shown) has format \(format), and this program reads \(currentFormat); use a newer release")
+            }
+            return try JSONDecoder().decode(Self.self, from: data)
+        } catch is DecodingError {
+            throw damage(in: folder)
+        }
+    }
+
+    static func damage(in folder: URL) -> BadInput {
+        BadInput("\(folder.appendingPathComponent(fileName).path.shown) is damaged; export the model again, or restore a backup")
+    }
+
+    func save(in folder: URL) throws {
+        try SystemDisk().writeAtomically(Data((try jsonText(self) + "\n").utf8), to: folder.appendingPathComponent(Self.fileName))
+    }
+}

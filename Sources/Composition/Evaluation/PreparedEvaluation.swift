@@ -1,0 +1,89 @@
+import Autodidact
+import Foundation
+import Remote
+import Reports
+import Systems
+import Texts
+
+/// An evaluation whose task and models are open.
+struct PreparedEvaluation: Sendable {
+    let task: OpenedTask
+    /// The same problems with the labels and the token limit of the second policy.
+    let comparedTask: OpenedTask
+    let levels: [Int]
+    let policies: [MeasuredPolicy]
+    /// The notes of the first policy.
+    let notes: GivenNotes?
+    let settings: EvaluationSettings
+    /// The most tokens of a response; nil for the task's limit.
+    let maximumTokens: Int?
+    /// The file for the greedy responses.
+    let listing: URL?
+    let environment: RunEnvironment
+
+    /// The policies as they answer; if the first has notes, both are decoded in the same way.
+    var models: [AnsweringModel] {
+        policies.enumerated().map { place, policy in
+            guard let notes, place == 0 || policy.runID == nil else { return AnsweringModel(policy) }
+            return AnsweringModel(policy, with: notes, isCompared: place > 0)
+        }
+    }
+
+    /// Measures each policy in turn.
+    func measurements() async throws -> [AccuracyMeasurement] {
+        var (measurements, settings) = ([AccuracyMeasurement](), settings)
+        for (policy, model) in zip(policies, models) {
+            let measurement = try await measure(policy, as: model, on: measurements.isEmpty ? task : comparedTask, settings: settings)
+            if let note = measurement.note { environment.notify(note) }
+            if let failure = measurement.failure, policies.count > 1 { throw failure }
+            measurements.append(measurement)
+            // Two models are compared on the same problems.
+            settings.problems = measurement.result.outcomes.count
+        }
+        return measurements
+    }
+
+    /// A solver with the names under which its outcome is reported.
+    typealias Way = (plan: SolvingPlan, effort: Effort, named: EffortOutcome.Named?)
+
+    /// Measures a solver with the first policy.
+    ///
+    /// - Returns: The outcome, and the endpoint's error if one ended the measurement early.
+    func outcome(of way: Way) async throws -> (outcome: EffortOutcome, failure: OpenAIError?) {
+        let (family, measured, model) = (task.family, policies[0], models[0]), view = display(of: model)
+        defer { view.close() }
+        let evaluator = Evaluator(
+            family: family, levels: levels, settings: EvaluationSettings(problems: settings.problems),
+            maximumTokens: (maximumTokens ?? family.card.maximumResponseTokens) + 1, meter: PhaseMeter(clock: environment.world.clock),
+            events: { view.receive($0) })
+        let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
+        let measurement = try await evaluator.measure(
+            way.plan, by: model.policy, on: problems, isGrowing: measured.budget == nil,
+            endingWhere: measured.endpoint == nil ? nil : end.isPlanned)
+        if let note = end.note(measured: measurement.solutions.count, of: problems.count, budget: measured.budget) {
+            environment.notify("note: " + note)
+        }
+        let outcome = try EffortOutcome(
+            measurement, of: way.effort, named: way.named, model: measured.policy, name: model.name, task: family.card.slug,
+            problems: problems.count,
+            votedBy: task.file?.votedBy)
+        return (outcome, end.failure)
+    }
+
+    private func measure(_ measured: MeasuredPolicy, as model: AnsweringModel, on task: OpenedTask, settings: EvaluationSettings)
+        async throws
+        -> AccuracyMeasurement
+    {
+        let view = display(of: model)
+        defer { view.close() }
+        return try await evaluation(
+            of: measured, as: (model.policy, model.weightsHash), on: task.family, levels: levels, settings: settings,
+            maximumTokens: maximumTokens, clock: environment.world.clock
+        ) { view.receive($0) }
+    }
+
+    /// The display of a model's progress.
+    func display(of model: AnsweringModel) -> any ProgressDisplay {
+        environment.display(titled: "\(shortName(model.name)) on \(task.family.card.slug)")
+    }
+}

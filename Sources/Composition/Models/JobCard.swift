@@ -1,0 +1,101 @@
+package import Autodidact
+import Foundation
+import Reports
+import RunStore
+package import TaskLibrary
+
+/// The way in which a model that learned from a file reads and answers rows; it holds none of them.
+package struct JobCard: Sendable, VersionedFile {
+    static let fileName = "autodidact-job.json"
+    static let currentFormat = 1
+
+    private var format = Self.currentFormat
+    package let runID: String
+    package let weightsHash: String
+    /// The columns, the kind, the labels and the verifier.
+    package private(set) var job: Job.Header
+    /// The whole system message.
+    package let instruction: String
+    /// The most tokens of a response.
+    package let maximumTokens: Int
+    /// Whether the final test of an improvement has measured these weights.
+    package let isTested: Bool
+    /// Whether the model learned episodes in a user's harness, and not single responses.
+    package let isPlayed: Bool
+    /// The map from a response's probability to its confidence; nil unless that test made one.
+    package let calibration: Calibration?
+
+    /// Whether the rows were recognised as a job, and not read by a named or implied verifier.
+    package var isRecognised: Bool { job.columns.isTaskFile != true }
+
+    /// The card of a stored run; nil if its task is built in.
+    init?(of run: RunOverview, in store: RunStore) throws {
+        let manifest = run.manifest
+        guard let file = manifest.taskFile else { return nil }
+        let record = try ImprovementFolder(withJobOf: manifest, in: store)?.record(as: Record.self)
+        let limit = try JSONDecoder().decode(Limit.self, from: Data(manifest.settings.utf8)).maximumTokens ?? 0
+        var header = try record?.header ?? store.job(of: manifest)?.header ?? Self.header(of: file)
+        // Releases before conversations made one user's message of each row.
+        if manifest.rows == nil || !header.keepsConversations { header.columns.isFlat = true }
+        job = header
+        isPlayed = file.harness != nil
+        runID = run.id
+        weightsHash = run.weightsHash
+        instruction = try manifest.recordedInstruction
+        maximumTokens = limit > 0 ? limit : JSONLTask.defaultMaximumTokens
+        isTested = record?.result?.weightsHash == run.weightsHash
+        calibration = isTested ? record?.calibration : nil
+    }
+
+    /// The card in an exported folder; nil if it has none.
+    static func read(in folder: URL) throws -> JobCard? {
+        guard let card = try load(from: folder) else { return nil }
+        guard 1...CountLimits.repetitions ~= card.maximumTokens, card.calibration?.steps.isEmpty != true else { throw damage(in: folder) }
+        return card.portable
+    }
+
+    /// The card without paths, commands and addresses, which a folder from elsewhere must not choose.
+    var portable: JobCard {
+        var card = self
+        card.job.database = nil
+        card.job.rubric = nil
+        card.job.harness = nil
+        if let name = job.verifier, VerifierName(name)?.kind.card.judge != .rules { card.job.verifier = Self.externalVerifier }
+        return card
+    }
+
+    /// The verifier of an exported card if a program or a model judged the responses.
+    static let externalVerifier = "external"
+
+    private static func header(of file: TaskFile) -> Job.Header {
+        var columns = JobColumns(prompt: file.promptField.map { [$0] } ?? [])
+        columns.answer = file.answerField
+        columns.isTaskFile = true
+        // An option such as `:marked` does not change the prompts.
+        let kind = JobKind(verifier: String(file.verifier.prefix { $0 != ":" }))
+        var header = Job.Header(name: URL(fileURLWithPath: file.path).lastPathComponent, kind: kind ?? .shortAnswers, columns: columns)
+        header.verifier = file.verifier == TaskFile.noVerifier ? nil : file.verifier
+        header.rubric = file.rubric
+        header.harness = file.harness
+        return header
+    }
+
+    /// The fields of an improvement's record that are read here.
+    private struct Record: Decodable {
+        let header: Job.Header
+        let calibration: Calibration?
+        let result: ImprovementResult?
+    }
+
+    private struct Limit: Decodable {
+        let maximumTokens: Int?
+    }
+}
+
+extension JobKind {
+    /// The kind whose responses a verifier judges; nil if it is that of no kind with answers.
+    init?(verifier: String) {
+        guard let kind = Self.allCases.first(where: { $0 != .preferences && $0.verifier == verifier }) else { return nil }
+        self = kind
+    }
+}

@@ -1,0 +1,52 @@
+import Autodidact
+import Foundation
+package import TaskLibrary
+import Texts
+
+/// The files of a request, once a folder has been looked into.
+package struct JobFiles: Sendable, Codable {
+    package private(set) var rows: String
+    package internal(set) var test: String?
+    private(set) var database: String?
+    /// The test and validation files of a folder, in this order.
+    private(set) var foundTests: [String] = []
+
+    private enum CodingKeys: CodingKey { case rows, test, database }
+
+    /// The end of the name of a file of answers that the user has not named.
+    package static let answersSuffix = ".answers.jsonl"
+    private static let rowExtensions = [".jsonl", ".json", ".ndjson", ".csv", ".tsv", ".txt", ".parquet", ".xlsx", ".gz"]
+
+    init(of request: TaskRequest) throws {
+        let path = request.name ?? ""
+        rows = path
+        test = request.test
+        database = request.database
+        guard FileManager.default.fileExists(atPath: rows + "/") else { return }
+        let folder = rows.hasSuffix("/") ? rows : rows + "/"
+        // Data sets of the hub keep their files in `data`.
+        let inner = FileManager.default.fileExists(atPath: folder + "data/") ? ["", "data/"] : [""]
+        let names = try inner.flatMap { part in try FileManager.default.contentsOfDirectory(atPath: folder + part).map { part + $0 } }
+            .filter { !($0.split(separator: "/").last ?? "").starts(with: /[.~]/) && !$0.hasSuffix(Self.answersSuffix) }
+            .sorted()
+        let tables = names.filter { name in Self.rowExtensions.contains { name.lowercased().hasSuffix($0) } }
+        func file(named words: [String]) throws(BadInput) -> String? {
+            let found = tables.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
+            guard found.count <= 1 else {
+                throw BadInput(
+                    "the folder '\(path)' has several \(words[0]) files "
+                        + "(\(found.prefix(6).joined(separator: ", ").shown)); name the file to learn from "
+                        + "in place of the folder, and the test file with --test")
+            }
+            return found.first.map { folder + $0 }
+        }
+        guard let train = try file(named: ["train", "training"]) else {
+            throw BadInput("the folder '\(path)' has no file with 'train' in its name; name the file to learn from")
+        }
+        rows = train
+        if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
+    }
+
+    /// The file that a row of a split is in.
+    package func place(of row: Job.Row) -> String { "\(row.file ?? (row.split == .sealed ? test : nil) ?? rows):\(row.line)" }
+}

@@ -1,0 +1,77 @@
+// The model and the rows that an improvement starts from.
+
+import Autodidact
+import Composition
+import RunStore
+import TaskLibrary
+import Texts
+
+extension ImprovementRequest {
+    /// The request with the exact name of the result that it continues, and with that result's model and means.
+    ///
+    /// A run that is named as the model is continued too.
+    func resolvingStart(in environment: RunEnvironment) throws -> ImprovementRequest {
+        var request = self
+        // `last` will soon mean this improvement.
+        request.teacher = try teacher.map { try environment.result(named: $0)?.run?.id ?? $0 }
+        guard let name = try from ?? model.flatMap({ try environment.result(named: $0)?.run?.id }) else { return request }
+        if from != nil && model != nil { throw BadInput("--from names the model; leave --model out") }
+        let result = try Self.result(named: name, in: environment)
+        request.from = result.name
+        request.model = result.run?.manifest.exactModel ?? result.name
+        guard let manifest = result.run?.manifest else { return request }
+        try manifest.checkAnswers(for: "--from")
+        let means: ImprovementMeans = manifest.hasNotes ? .notes : .weights
+        guard by ?? means == means else {
+            let option = manifest.hasNotes ? "--notes FILE" : "--model DIR"
+            throw BadInput(
+                "run \(manifest.runID) improved \(means.rawValue), and so does --from; leave --by out, or export it with \(option)")
+        }
+        request.by = means
+        return request
+    }
+
+    /// The result that is continued; nil if there is none.
+    func start(in environment: RunEnvironment) throws -> TrainedResult? { try from.map { try Self.result(named: $0, in: environment) } }
+
+    private static func result(named name: String, in environment: RunEnvironment) throws -> TrainedResult {
+        guard let result = try environment.result(named: name, prefersRuns: true) else {
+            throw BadInput(
+                "--from: '\(name.shown)' is neither in the store nor a folder of 'export --model'; 'autodidact runs' lists the results, "
+                    + "and --model names any other model")
+        }
+        return result
+    }
+
+    /// The files with the options by which they are read.
+    var task: TaskRequest {
+        var task = TaskRequest(file, verifier: verifier, fields: fields, rubric: rubric)
+        task.test = test
+        task.database = database
+        task.kind = kind
+        task.harness = harness
+        return task
+    }
+}
+
+extension PreparedJob {
+    /// Reads the files of an improvement; rows that its model or its first notes know keep their splits.
+    init(_ request: ImprovementRequest, notebook: Notebook = Notebook(), host: ProgramHost) async throws {
+        let environment = host.environment
+        let start = try request.start(in: environment)
+        let exported = start == nil ? try request.model.flatMap { try environment.result(named: $0) } : nil
+        var reading = try start.map(TaskReading.init(continuing:)) ?? TaskReading(for: [exported])
+        reading.known = reading.known.merging(notebook.knownRows)
+        reading.instruction = request.instruction
+        reading.isAtEndpoint = request.isAtEndpoint
+        reading.seconds = request.seconds
+        if let warning = reading.warning { environment.notify(warning) }
+        if case .exported? = start { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
+        try await self.init(request.task, for: reading, host: host)
+        let lost = Set(try exported?.card()?.job.labels ?? []).subtracting(job.header.labels)
+        guard let first = lost.min() else { return }
+        environment.notify(
+            "warning: the result will never answer \(counted(lost.count, "label")) that this model has learned, such as "
+                + "'\(first.shown)'; to keep them, name the model with --from in place of --model")
+    }
+}

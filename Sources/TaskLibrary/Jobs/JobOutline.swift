@@ -1,0 +1,50 @@
+import Autodidact
+import Texts
+
+/// The job that a file would give, estimated from its first rows without reading the others.
+package struct JobOutline: Sendable {
+    package let header: Job.Header
+    /// The sizes of the measured splits, if no prompt has a twin.
+    package let sizes: (heldOut: Int, sealed: Int)
+
+    /// The fewest rows of a job.
+    package static let fewestRows = JobSplits.fewestRows
+    private static let sampledRows = 50
+
+    /// The outline of a file with so many usable rows.
+    ///
+    /// - Throws: `JobError` if the rows make no job.
+    package init(of file: RowFile, rows count: Int, fields: RowFields, kind: JobKind?, options: JobReader.Options) throws(JobError) {
+        guard count >= JobSplits.fewestRows else { throw JobError("it needs at least \(JobSplits.fewestRows) rows with an answer") }
+        // The caller has read all rows, and reports those that are not well-formed.
+        let rows = file.rows.prefix(Self.sampledRows).compactMap { try? $0.members() }.map(JobFields.init)
+        var header = Job.Header(name: file.name, kind: .shortAnswers, columns: JobColumns())
+        try header.recognise(rows, of: file, fields: fields, kind: kind, hasDatabase: false, options: options)
+        self.header = header
+        sizes = JobSplits.sizes(of: count)
+    }
+}
+
+extension Job.Header {
+    /// Finds the columns and the kind of a file's rows.
+    mutating func recognise(
+        _ rows: [JobFields], of file: RowFile, fields: RowFields, kind given: JobKind?, hasDatabase: Bool, options: JobReader.Options
+    ) throws(JobError) {
+        let own = options.verifier
+        verifier = own?.description
+        columns = try JobColumns(
+            of: rows, in: file.name, fields: options.learned?.columns.completing(fields, in: rows) ?? fields, hasDatabase: hasDatabase,
+            mayLackAnswers: own.map { $0.kind != AnswerVerifier.self } ?? false)
+        // The model has the learned job's system message as its instruction; any other must stay in the rows.
+        if let learned = options.learned { columns.system = learned.columns.system }
+        if let given {
+            kind = given
+            return
+        }
+        kind = try JobKind(
+            of: rows, columns: columns, numbers: file.numbers, hasDatabase: hasDatabase, admitsFreeText: own != nil, file: file.name)
+        // Other kinds give prompts and responses the form that their own verifier reads.
+        let keepsKind = kind == .choices || kind == .labels && columns.answer != nil
+        if own != nil && !keepsKind { kind = .shortAnswers }
+    }
+}
