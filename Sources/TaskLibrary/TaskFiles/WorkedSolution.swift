@@ -29,7 +29,20 @@ enum WorkedSolution {
     }
 
     private static func withoutAnnotations(_ text: String) -> String {
-        text.contains("<<") ? text.replacing(/<<[^<>\n]*=[^<>\n]*>>/, with: "") : text
+        // A regular expression would be parsed anew for each row, which takes longer than reading the row.
+        var rest = Array(text.utf8)[...]
+        var kept: [UInt8] = []
+        while let byte = rest.first {
+            if byte == UInt8(ascii: "<"), rest.starts(with: "<<".utf8) {
+                let body = rest.dropFirst(2).prefix { !"<>\n".utf8.contains($0) }
+                if body.contains(UInt8(ascii: "=")), rest[body.endIndex...].starts(with: ">>".utf8) {
+                    rest = rest[body.endIndex...].dropFirst(2)
+                    continue
+                }
+            }
+            kept.append(rest.removeFirst())
+        }
+        return String(decoding: kept, as: UTF8.self)
     }
 
     /// The number after the last `=` in canonical form; nil if there is none, or if it only begins an expression.
