@@ -46,6 +46,13 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
             form: SnapshotForm(model.transformer, adapter), cores: cores)
     }
 
+    /// A policy with an adapter that `SnapshotForm.adapter(in:of:)` has checked against the model.
+    package init(_ model: ModelDirectory, name: String, conversation: ConversationEncoder, checked adapter: LowRankAdapter?, cores: Cores) {
+        self.init(
+            model, name: name, conversation: conversation, adapter: adapter, form: SnapshotForm(model.transformer, checked: adapter),
+            cores: cores)
+    }
+
     /// A policy that learns one weight for each of some named adapters, at least one; the model and the adapters stay as they are.
     ///
     /// Its `adapter` is their weighted sum, and its snapshots can be read as those of that adapter.

@@ -21,6 +21,9 @@ public struct SnapshotForm: Sendable {
         self.init(transformer, adapter, baseHash: adapter.map { _ in Self.hash(of: transformer) })
     }
 
+    /// The same for an adapter that `adapter(in:of:)` has checked against the model, whose weights are not hashed again.
+    init(_ transformer: Transformer, checked adapter: LowRankAdapter?) { self.init(transformer, adapter, baseHash: adapter?.baseHash) }
+
     /// The form for a mix of adapters of a model.
     init(_ transformer: Transformer, mixing mix: LearnedMix) {
         self.init(transformer, mix.stack.adapter, mix: mix, baseHash: Self.hash(of: transformer))

@@ -59,7 +59,7 @@ package struct ResolvedModel: Sendable {
                 precision: options.precision ?? Precision(testedIn: run.manifest))
             return EmbeddedPolicy(
                 weights.opened.directory, name: run.id, conversation: try weights.conversation(asIn: run.manifest, format: format),
-                adapter: weights.adapter, cores: environment.cores)
+                checked: weights.adapter, cores: environment.cores)
         }
         let precision = try options.precision ?? (options.weights == .changing ? .exact : Precision(testedWithAdapter: options.adapter))
         let opened = try OpenedModel(place, weights: options.weights, precision: precision)
