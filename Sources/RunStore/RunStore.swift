@@ -101,7 +101,9 @@ public struct RunStore: Sendable {
         let root = folder.appendingPathComponent(Self.tasksName)
         guard SystemDisk().exists(root) else { return }
         // A run that is not locked now cannot be committed afterwards, so the locks are read first.
-        let idle = try SystemDisk().contents(of: root).filter { try !$0.hasPrefix(".") && !isLocked($0) }
+        // Only a run leaves a lock file, which keeps a user's own entries safe if the store shares its folder with them.
+        let locks = Set(try SystemDisk().contents(of: folder.appendingPathComponent("locks")))
+        let idle = try SystemDisk().contents(of: root).filter { try locks.contains("\($0).run.lock") && !isLocked($0) }
         let stored = try database.read("list the runs") { db in try String.fetchAll(db, sql: "SELECT id FROM run") }
         for runID in Set(idle).subtracting(stored) { try removeTaskFolder(of: runID) }
     }

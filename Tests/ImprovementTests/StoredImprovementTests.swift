@@ -44,8 +44,16 @@ struct StoredImprovementTests {
     @Test("deleting removes the rows of a run that was killed before its first commit, but not those of a run that is starting")
     func orphans() throws {
         for id in ["killed", "starting"] { try SystemDisk().createDirectory(store.taskFolder(of: id)) }
+        try store.holdingLock(of: "killed") {}
         try store.holdingLock(of: "starting") { _ = try store.delete(named: folder.id, storeOption: "") }
         #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path("store/tasks")) == ["starting"])
+    }
+
+    @Test("deleting leaves a user's own entries in the folder of tasks")
+    func foreignEntries() throws {
+        for name in ["mine", "my rows"] { try SystemDisk().createDirectory(store.taskFolder(of: name)) }
+        _ = try store.delete(named: folder.id, storeOption: "")
+        #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path("store/tasks")).sorted() == ["mine", "my rows"])
     }
 
     @Test("a damaged one is reported in the list, and can be deleted")
