@@ -1,58 +1,32 @@
 import Autodidact
 import Foundation
-import Randomness
-import RunStore
-import TaskLibrary
 import Texts
 
-/// Greedy answers of a policy, as its user will get them: constrained to the task's labels if it has a fixed set.
-struct GreedyAnswers {
-    let family: any TaskFamily
-    let policy: any Policy
-    /// Whether responses may be any text, as they are in `serve` and in exports.
-    var isUnconstrained = false
-    /// How the policy meets the problems; nil for the task's own environments.
-    var usage: PolicyUsage?
-
-    /// The judged answer to each problem.
-    func episodes(on problems: [Problem]) async throws -> [Episode] {
-        let usage = usage ?? PolicyUsage(of: family)
-        let rollouts = Rollouts(
-            policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
-            decoding: isUnconstrained ? Decoding() : Decoding(of: family))
-        let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
-        return try await rollouts.episodes(
-            on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)
-        ).flatMap(\.self)
-    }
-
-    /// The episodes as they are without the constraint to labels.
-    ///
-    /// A token that has more than half of the probability is the greedy one anyway, so only the other episodes are sampled again.
-    func withoutConstraint(_ episodes: [Episode]) async throws -> [Episode] {
-        func isCertain(_ episode: Episode) -> Bool {
-            episode.policyTurns.allSatisfy {
-                $0.logprobs?.count == $0.tokens.count && $0.logprobs?.values.allSatisfy { $0 > log(0.5) } == true
-            }
-        }
-        let free = GreedyAnswers(family: family, policy: policy, isUnconstrained: true)
-        return episodes.filter(isCertain) + (try await free.episodes(on: episodes.filter { !isCertain($0) }.map(\.problem)))
-    }
-
-    /// The problems of a split in the order in which evaluations read them, which is random.
-    func problems(_ split: Split, atMost count: Int) throws -> [Problem] {
-        let settings = EvaluationSettings(problems: count, sealedProblems: count)
-        return try Evaluator(family: family, settings: settings, meter: PhaseMeter(clock: World.system.clock)).problems(split)
-    }
-}
-
-/// The one reading of the test rows, by the improved model and by the base, and the calibration of confidence on held-out rows.
+/// The one reading of the test rows, by the improved model and by its start, and the calibration of confidence on held-out rows.
 struct FinalTest {
-    let family: any TaskFamily
-    let policy: any TrainablePolicy
-    let clock: any WorldClock
-    /// The start of the improvement, if it answers with another instruction or other labels than the improved model.
-    var start: GreedyAnswers?
+    let improved: GreedyAnswers
+    let weightsHash: String
+    let start: Start
+    let budget: Budget
+    var isAtEndpoint = false
+
+    /// The model that the improvement began with.
+    enum Start {
+        /// It equals the improved model.
+        case unchanged
+        /// It answers each block of rows right after the improved model, so a change of the weights behind an API affects both alike.
+        case interleaved(GreedyAnswers)
+        /// It answers last, since `restore` replaces the improved weights.
+        case last(GreedyAnswers, restore: () async throws -> Void)
+    }
+
+    /// The limit that decides how many rows are answered; verdicts never do.
+    enum Budget {
+        /// A few rows are answered even after the deadline.
+        case time(Stopwatch, deadline: Double)
+        /// The meter's ceiling is never exceeded; `call` is the cost of one call without notes.
+        case spending(SpendingMeter, call: Spending)
+    }
 
     /// The episodes of a test.
     struct Measurement {
@@ -64,49 +38,58 @@ struct FinalTest {
         let heldOut: [Episode]
         let calibration: Calibration?
         /// The improved model on the rows of `after`, free to write any text; nil unless the job has labels.
-        var unconstrained: [Episode]?
+        let unconstrained: [Episode]?
         /// The reason for each episode of `after` that got no verdict, and counts as wrong.
-        var unscorable: [String] = []
+        let unscorable: [String]
         /// Whether the model is behind an API, which gives no logprobs and cannot be held to labels.
-        var isAtEndpoint = false
+        let isAtEndpoint: Bool
     }
+
 
     /// The rows that are answered however short the time is.
     private static let fewestRows = 16
 
-    /// Answers as many rows as `seconds` allow.
+    /// Answers as many rows as the budget allows, which under a meter may be none.
     ///
-    /// The number depends on the clock alone, never on the verdicts.
-    func run(of weights: PolicySnapshot, base: PolicySnapshot, known: EvaluationCache, seconds: Double) async throws -> Measurement {
-        let (answers, watch) = (GreedyAnswers(family: family, policy: policy), Stopwatch(clock: clock))
-        try await policy.restore(weights)
-        let tested = try answers.problems(.sealed, atMost: CountLimits.items)
-        let hasLabels = if case .labels = family.responseSpace { true } else { false }
-        let played = try await episodes(
-            on: tested, "testing", until: (hasLabels ? 0.55 : 0.62) * seconds, of: watch, atLeast: Self.fewestRows)
-        let after = played.map(Self.wrongIfUnscorable)
-        let unconstrained = hasLabels ? try await answers.withoutConstraint(after) : nil
+    /// - Parameter known: The evaluations of the gates.
+    func run(known: EvaluationCache) async throws -> Measurement {
+        let family = improved.family
+        let isConstrained = if case .labels = family.responseSpace { !isAtEndpoint } else { false }
+        // Only `apply` states a confidence. It plays no episodes, and endpoints give no logprobs of greedy chat responses.
+        let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint
+        let plan =
+            switch budget {
+            case .time: (testShare: 0.62, calibrationShare: 0.55, calibrationRows: StagePlanner.calibrationRows)
+            case .spending: (testShare: calibrates ? 0.8 : 1, calibrationShare: 1.0, calibrationRows: 100)
+            }
 
-        // Only `apply` states a confidence, and it plays no episodes.
-        let heldOut =
-            family.responseSpace == .ranking || family.harness != nil ? [] : try answers.problems(.heldOut, atMost: CountLimits.items)
-        var calibrating = heldOut.compactMap { known.greedy(of: weights.weightsHash, on: $0) }
-        let missing = heldOut.filter { known.greedy(of: weights.weightsHash, on: $0) == nil }.prefix(
-            max(0, StagePlanner.calibrationRows - calibrating.count))
-        let deadline = watch.seconds + 0.55 * (seconds - watch.seconds)
-        calibrating += try await episodes(
-            on: Array(missing), "calibrating", until: deadline, of: watch, atLeast: calibrating.isEmpty ? Self.fewestRows : 0)
+        let tested = try improved.problems(.sealed, atMost: CountLimits.items)
+        let blocks = try await inBlocks(tested, "testing", share: plan.testShare) { problems in
+            let after = try await improved.episodes(on: problems)
+            var before = after.map(Self.wrongIfUnscorable)
+            if case .interleaved(let answers) = start { before = try await answers.episodes(on: problems) }
+            return (after: after, before: before, unconstrained: isConstrained ? try await improved.withoutConstraint(after) : [])
+        }
+        let played = blocks.flatMap(\.after)
 
-        var before = after
-        if base.weightsHash != weights.weightsHash || start != nil {
-            try await policy.restore(base)
-            before = try await episodes(
-                on: after.map(\.problem), by: start, "testing the base", until: seconds, of: watch, atLeast: Self.fewestRows)
+        let heldOut = calibrates && !played.isEmpty ? try improved.problems(.heldOut, atMost: CountLimits.items) : []
+        var calibrating = heldOut.compactMap { known.greedy(of: weightsHash, on: $0) }
+        let missing = heldOut.filter { known.greedy(of: weightsHash, on: $0) == nil }
+        let wanted = Array(missing.prefix(max(0, plan.calibrationRows - calibrating.count)))
+        calibrating += try await inBlocks(
+            wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
+        ).joined()
+
+        var before = blocks.flatMap(\.before)
+        if case .last(let answers, let restore) = start {
+            try await restore()
+            before = Array(try await inBlocks(played.map(\.problem), "testing the base", share: 1, answers.episodes).joined())
         }
         try family.verifier.confirm()
         return Measurement(
-            after: after, before: before, heldOut: calibrating, calibration: Calibration(of: calibrating), unconstrained: unconstrained,
-            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback))
+            after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating, calibration: Calibration(of: calibrating),
+            unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint)
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
@@ -115,23 +98,46 @@ struct FinalTest {
         return episode.judged(.wrong("no verdict: \(episode.verdict.feedback)"))
     }
 
-    /// Answers problems in their order, in blocks that are expected to end before the deadline.
-    private func episodes(
-        on problems: [Problem], by other: GreedyAnswers? = nil, _ activity: String, until deadline: Double, of watch: Stopwatch,
-        atLeast fewest: Int
-    ) async throws -> [Episode] {
-        let (began, work) = (watch.seconds, LongWork(activity, of: problems.count, "rows", isCountedBelow: false))
-        defer { work.end() }
-        var episodes: [Episode] = []
-        var block = fewest > 0 || began < deadline ? Self.fewestRows : 0
-        while block > 0 && episodes.count < problems.count {
-            episodes += try await (other ?? GreedyAnswers(family: family, policy: policy)).episodes(
-                on: Array(problems[episodes.count...].prefix(block)))
-            work.reach(episodes.count)
-            let affordable = (deadline - watch.seconds) * Double(episodes.count) / max(watch.seconds - began, 1e-9)
-            block = affordable < 4 ? 0 : Int(min(affordable, Double(min(256, 4 * episodes.count))))
+    /// Works on problems in their order, in blocks that are expected to fit into a share of the remaining budget.
+    ///
+    /// - Parameter isRequired: Whether the first block is answered even if no time is left.
+    private func inBlocks<Block>(
+        _ problems: [Problem], _ activity: String, share: Double, isRequired: Bool = true, _ work: ([Problem]) async throws -> Block
+    ) async throws -> [Block] {
+        let progress = LongWork(activity, of: problems.count, "rows", isCountedBelow: false)
+        defer { progress.end() }
+        func blocks(sized size: (_ done: Int) -> Int) async throws -> [Block] {
+            var finished: [Block] = []
+            var done = 0
+            while done < problems.count, case let next = Array(problems[done...].prefix(size(done))), !next.isEmpty {
+                do { finished.append(try await work(next)) } catch is BudgetSpent { break }
+                done += next.count
+                progress.reach(done)
+            }
+            return finished
         }
-        return episodes
+        switch budget {
+        case .time(let watch, let deadline):
+            let began = watch.seconds
+            let seconds = share * (deadline - began)
+            return try await blocks { done in
+                if done == 0 { return isRequired || seconds > 0 ? Self.fewestRows : 0 }
+                let spent = max(watch.seconds - began, 1e-9)
+                let affordable = (seconds - spent) * Double(done) / spent
+                return affordable < 4 ? 0 : Int(min(affordable, Double(min(256, 4 * done))))
+            }
+        case .spending(let meter, let call):
+            let began = meter.spent
+            let ceiling = meter.ceiling
+            if share < 1 { meter.ceiling = began + share * (ceiling - began) }
+            defer { meter.ceiling = ceiling }
+            return try await blocks { done in
+                if done == 0 { return 8 }
+                // Answers that were kept from before a kill cost nothing, and must not make a block too large to finish.
+                let row = (1 / Double(done) * (meter.spent - began)).combined(with: 2 * call, by: max)
+                return max(4, Int(min(32, 0.5 * (meter.ceiling - meter.spent).multiple(of: row))))
+            }
+        }
     }
 }
 

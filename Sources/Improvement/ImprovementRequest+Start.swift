@@ -1,5 +1,6 @@
 // The model and the rows that an improvement starts from.
 
+import Remote
 import Autodidact
 import Composition
 import RunStore
@@ -73,5 +74,39 @@ extension PreparedJob {
         environment.notify(
             "warning: the result will never answer \(counted(lost.count, "label")) that this model has learned, such as "
                 + "'\(first.shown)'; to keep them, name the model with --from in place of --model")
+    }
+
+    /// Reports the notes on the rows, opens the task with so many seconds left, starts its programs, and tries its solutions.
+    func start(maximumTokens: Int, seconds: Double, backend: BackendSettings, host: ProgramHost) async throws -> OpenedTask {
+        for note in notes { host.environment.notify("note: " + note) }
+        let opened = try task(host: host).with(maximumTokens: maximumTokens)
+        opened.setDeadline(inSeconds: seconds, of: host.environment.world.clock)
+        try await host.prepare(judging: opened, backend: backend)
+        try await opened.job.trySolutions(files: files)
+        return opened
+    }
+}
+
+extension JobTask {
+    /// Refuses a job whose own solutions fail their tests or the user's program: then these cannot run here, or rows are read wrongly.
+    func trySolutions(files: JobFiles) async throws {
+        let hasOwnProgram = rowVerifier.card.judge == .program
+        guard job.header.kind == .programs || hasOwnProgram, job.header.harness == nil else { return }
+        var failures: [(row: Job.Row, feedback: String)] = []
+        let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
+        for (problem, row) in solved {
+            let verdict = await verifier.verdict(on: row.shownAnswer, for: problem)
+            if !verdict.isCorrect { failures.append((row, verdict.feedback)) }
+        }
+        guard let first = failures.first, 2 * failures.count > solved.count else { return }
+        if hasOwnProgram {
+            throw BadInput(
+                "\(files.place(of: first.row)): verifier \(rowVerifier.name.shown) rejects the answers of this row and of most others "
+                    + "(\(first.feedback.shown)); fix it, or write responses that it accepts into a column 'solution'")
+        }
+        throw BadInput(
+            "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do "
+                + "\(failures.count - 1) more of the first \(solved.count); "
+                + "'autodidact check \(files.rows.shellWord)' tries all of them")
     }
 }

@@ -47,12 +47,8 @@ final class Improver {
         request.precision = model.precision
 
         let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens)
-        for note in prepared.notes { environment.notify("note: " + note) }
-        let opened = try prepared.task(host: host).with(maximumTokens: limit)
-        opened.setDeadline(inSeconds: request.seconds - spent, of: host.environment.world.clock)
-        try await host.prepare(judging: opened, backend: model.backend)
-        try await opened.job.trySolutions(files: prepared.files)
-        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
+        let opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - spent, backend: model.backend, host: host)
+let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
@@ -72,10 +68,8 @@ final class Improver {
         let (record, host, clock) = (open.record, open.host, open.environment.world.clock)
         self.open = open
         model = try await Self.model(of: record, instruction: record.notedInstruction ?? record.instruction, host: host)
-        open.task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: host.environment.world.clock)
-        try await host.prepare(backend: model.backend)
-        try open.checkHarness()
-        let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
+        try await open.restartPrograms(backend: model.backend)
+let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
         guard isResumed else { return }
         open.watch = Stopwatch(clock: clock, from: record.seconds)
@@ -97,26 +91,18 @@ final class Improver {
         let baselines = open.baselines()
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
-        var ending: String?
-        while ending == nil {
-            if let pending = record.pending {
-                try await run(pending)
-                continue
-            }
-            if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
-            switch planner.next(
-                after: stages.map(\.summary), left: record.request.seconds - open.watch.seconds, gateSpent: evaluationSeconds)
-            {
-            case .success(let plan):
-                open.record.pending = ImprovementRecord.Pending(plan: plan)
-                try open.save()
-            case .failure(let end): ending = end.reason
-            }
-        }
-        return try open.conclude(with: try await test(beside: baselines, ending: ending ?? ""))
+planner.continues = open.start != nil
+        let ending = try await open.runStages(plan: nextStage, run: run)
+        return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }
 
-    // MARK: Stages
+// MARK: Stages
+
+    private func nextStage() throws -> StagePlan {
+        if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
+        let left = record.request.seconds - open.watch.seconds
+        return try planner.next(after: stages.map(\.summary), left: left, gateSpent: evaluationSeconds).get()
+    }
 
     /// The request of the next stage; `counts` are those that a time budget has decided.
     private func request(for plan: StagePlan, counts: [String: Int] = [:]) throws -> RunRequest {
@@ -173,41 +159,25 @@ final class Improver {
     }
 
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
-        let (began, limit, stages) = (open.watch.seconds, record.request.seconds, stages.map(\.summary))
-        let runID = (stages.last(where: \.isPromoted) ?? stages[0]).runID
-        var test = FinalTest(family: open.task.family, policy: model.trained.policy, clock: environment.world.clock)
-        test.start = try await startAsItAnswers()
+        let began = open.watch.seconds
+        let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
+        let weights = try open.store.incumbent(of: runID)
+        let policy = model.trained.policy
+        let improved = GreedyAnswers(family: open.task.family, policy: policy)
+        var start = FinalTest.Start.unchanged
+        if let answers = try await startAsItAnswers() ?? (weights.weightsHash == model.base.weightsHash ? nil : improved) {
+            start = .last(answers) { [base = model.base] in try await policy.restore(base) }
+        }
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
-        let seconds = max(0, min(limit - open.watch.seconds, 0.19 * limit - evaluationSeconds))
-        let measured = try await test.run(
-            of: try open.store.incumbent(of: runID), base: model.base, known: evaluations.cache, seconds: seconds)
-        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        let limit = record.request.seconds
+        let deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
+        try await policy.restore(weights)
+        let test = FinalTest(improved: improved, weightsHash: weights.weightsHash, start: start, budget: .time(open.watch, deadline: deadline))
+        let measured = try await test.run(known: evaluations.cache)
+var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         return result
     }
 }
 
-extension JobTask {
-    /// Refuses a job whose own solutions fail their tests or the user's program: then these cannot run here, or rows are read wrongly.
-    func trySolutions(files: JobFiles) async throws {
-        let hasOwnProgram = rowVerifier.card.judge == .program
-        guard job.header.kind == .programs || hasOwnProgram, job.header.harness == nil else { return }
-        var failures: [(row: Job.Row, feedback: String)] = []
-        let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
-        for (problem, row) in solved {
-            let verdict = await verifier.verdict(on: row.shownAnswer, for: problem)
-            if !verdict.isCorrect { failures.append((row, verdict.feedback)) }
-        }
-        guard let first = failures.first, 2 * failures.count > solved.count else { return }
-        if hasOwnProgram {
-            throw BadInput(
-                "\(files.place(of: first.row)): verifier \(rowVerifier.name.shown) rejects the answers of this row and of most others "
-                    + "(\(first.feedback.shown)); fix it, or write responses that it accepts into a column 'solution'")
-        }
-        throw BadInput(
-            "\(files.place(of: first.row)): the row's solution fails its tests (\(first.feedback.shown)), as do "
-                + "\(failures.count - 1) more of the first \(solved.count); "
-                + "'autodidact check \(files.rows.shellWord)' tries all of them")
-    }
-}

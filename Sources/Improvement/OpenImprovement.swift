@@ -1,3 +1,4 @@
+import Remote
 import Autodidact
 import Composition
 import Foundation
@@ -57,9 +58,11 @@ final class OpenImprovement {
         watch = Stopwatch(clock: host.environment.world.clock, from: record.seconds)
     }
 
-    /// Refuses to continue if the programs of a harness, which must have been started, differ from those of the earlier stages.
-    func checkHarness() throws {
-        guard task.family.harness != nil, let stage = record.stages.last,
+    /// Starts the task's programs again, and refuses to continue if those of a harness differ from those of the earlier stages.
+    func restartPrograms(backend: BackendSettings) async throws {
+        task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: environment.world.clock)
+        try await host.prepare(backend: backend)
+guard task.family.harness != nil, let stage = record.stages.last,
             try store.run(stage.summary.runID).manifest.versions["verifier"] != task.family.verifier.version
         else { return }
         throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")
@@ -87,6 +90,22 @@ final class OpenImprovement {
     }
 
     // MARK: Stages
+
+    /// Runs the pending stage and then each planned one, until either closure throws an `Ending`, whose reason is returned.
+    func runStages(plan: () throws -> StagePlan, run: (ImprovementRecord.Pending) async throws -> Void) async throws -> String {
+        do {
+            while true {
+                let pending = try record.pending ?? ImprovementRecord.Pending(plan: plan())
+                record.pending = pending
+                try save()
+                try await run(pending)
+            }
+        } catch let ending as StagePlanner.Ending {
+            record.pending = nil
+            try save()
+            return ending.reason
+        }
+    }
 
     /// The request of the next stage.
     ///

@@ -73,6 +73,10 @@ struct StagePlanner: Sendable {
 
     /// Whether rows are played as episodes in a harness.
     var isPlayed = false
+/// The training rows with a response that the continued result already had.
+    var rehearsed = 0
+    /// Whether the stages continue a result.
+    var continues = false
     /// The stages of notes that came before.
     var earlier: [ImprovementResult.Stage] = []
     /// The sentence encoder whose classifier labels the rows without an answer; nil if the user asked for none.
@@ -139,10 +143,23 @@ struct StagePlanner: Sendable {
         // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
+        if continues && plan.recipe == SFT.card.slug {
+            // A gate on a few rows cannot prove the gain of new answers, so greedy validation chooses, and the final test proves.
+            plan.settings["gate.confidence"] = "0.51"
+            plan.settings["evaluation.temperature"] = "0"
+            plan.settings["evaluation.samplesPerProblem"] = "1"
+            if !isPlayed { plan.settings["recipe.newShare"] = String(format: "%.2g", newShare) }
+        }
         return .success(plan)
     }
 
-    /// The gate's confidence after these stages; nil for the default.
+    /// The least share of new rows in a continued training: two thirds, but none is drawn more than twenty times as often as an old one.
+    private var newShare: Double {
+        let weight = 20 * Double(given - rehearsed)
+        return min(2.0 / 3, weight / (weight + Double(rehearsed)))
+    }
+
+/// The gate's confidence after these stages; nil for the default.
     ///
     /// The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
     static func confidence(after stages: [ImprovementResult.Stage]) -> String? {
@@ -301,6 +318,6 @@ extension StagePlanner {
             kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
             isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
-            defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil)
+            defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil, rehearsed: train.count { $0.response != nil && $0.isOld == true })
     }
 }

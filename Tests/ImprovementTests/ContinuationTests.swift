@@ -1,3 +1,4 @@
+import Randomness
 import Autodidact
 import Foundation
 import Reports
@@ -8,6 +9,7 @@ import Testing
 
 @testable import Composition
 @testable import Improvement
+@testable import Systems
 
 @Suite("The life of a result")
 struct ContinuationTests {
@@ -112,7 +114,8 @@ struct ContinuationTests {
         let corrected = try await job(["100 + 1,P"], from: id)
         #expect(splits(corrected.job) == splits(learned) && corrected.job.rows.first { $0.prompt == "100 + 1" }?.response == "p")
         #expect(corrected.instruction == "Answer with one of: p, s." && corrected.contradictions.isEmpty)
-        #expect(corrected.notes.last?.hasSuffix("corrects the answer of 1 old row") == true)
+        #expect(corrected.notes.last?.contains("corrects the answer of 1 old row") == true)
+        #expect(corrected.job.rows.filter { $0.isOld != true }.map(\.prompt) == ["100 + 1"])
         let alone = try await job(rows(300..<400, signs: ["-"]), from: scratch.path("better"))
         #expect(alone.job.header.labels == ["d", "p", "s"] && alone.notes.contains { $0.contains("no old rows to rehearse") })
     }
@@ -130,7 +133,29 @@ struct ContinuationTests {
         }
     }
 
-    @Test("the examples of first notes stay training rows, and change no split of their own file")
+    @Test("a rehearsal gives the new rows their share, and each label its part of it")
+    func rehearsal() async throws {
+        let job = try await scratch.job("rows.csv", ["text,category"] + rows(0..<300, signs: ["+", "*", "-"])).job
+        var rehearsal = Rehearsal(job.rows.map(job.problem), newShare: 0.75, key: SeedTree(root: 1)) { $0.reference != "d" }
+        let drawn = rehearsal.next(80)
+        #expect(Dictionary(grouping: drawn, by: \.reference).mapValues(\.count) == ["d": 60, "p": 10, "s": 10])
+        #expect(Set(drawn.map(\.id)).count == 80 && Set((drawn + rehearsal.next(720)).map(\.id)).count == 300)
+    }
+
+    @Test("continued notes learn a new label and keep the old ones")
+    func continuedNotes() async throws {
+        let all = DeskEndpoint.rows.map { "\($0.text),\($0.desk)" }
+        let old = try file("old.csv", all.filter { !$0.hasSuffix("jade") })
+        let new = try file("new.csv", all.filter { $0.hasSuffix("jade") })
+        let result = try await DeskEndpoint().serving { model in
+            var request = ImprovementRequest(file: new, seconds: 86_400)
+            request.from = try await ImprovementRequest(file: old, seconds: 86_400, model: model).run(in: store).id
+            return try await request.run(in: store)
+        }
+        #expect(result.after.accuracy.value == 1 && result.groups?.map(\.before.accuracy.value) == [1, 0, 1, 0], "\(result.text())")
+    }
+
+@Test("the examples of first notes stay training rows, and change no split of their own file")
     func notedRows() async throws {
         let plain = try await scratch.job("rows.csv", ["text,category"] + rows(0..<400)).job
         let notebook = Notebook(plain.answered(.train).map { Note(.example, $0.shownAnswer, topic: $0.prompt) })

@@ -82,7 +82,7 @@ struct ImprovementTests {
         #expect(chances[0] < 0.05 && chances[1] > 0.95 && chances[3] < 1 && zip(chances, chances.dropFirst()).allSatisfy { $0 < $1 })
     }
 
-    @Test("a baseline wins if the interval of its lead excludes zero", arguments: [(5, "wins"), (1, "is ahead"), (0, "does as well")])
+    @Test("a baseline wins if the exact test shows its lead", arguments: [(6, "wins"), (4, "is ahead"), (0, "does as well")])
     func baselines(errors: Int, verdict: String) {
         let right = (0..<24).map { $0 >= errors }, all = Array(repeating: true, count: 24)
         var result = ImprovementResult(after: .init("model", right: right), before: .init("base", right: right, improved: right))
@@ -138,6 +138,11 @@ struct ImprovementTests {
         let request = ImprovementRequest(file: try scratch.write("pairs.jsonl", rows), seconds: 15, model: "seedling")
         let result = try await request.run(in: try scratch.store(), environment: environment())
         #expect(result.kind == "preferences" && result.headline.hasPrefix("Better") && result.calibrationError == nil, "\(result.text())")
+
+        var next = ImprovementRequest(file: try scratch.write("more.jsonl", rows.map { $0.replacing(" + 1", with: " + 0 + 1") }), seconds: 15)
+        next.from = result.id
+        let continued = try await next.run(in: try scratch.store(), environment: environment())
+        #expect(continued.groups?.map(\.name) == ["old rows", "new rows"] && continued.after.accuracy.value > 0.9, "\(continued.text())")
     }
 }
 
@@ -167,7 +172,15 @@ struct StagePlannerTests {
         return stages.map(\.recipe)
     }
 
-    @Test("given answers come first, and a recipe is repeated until the gate refuses it")
+    @Test("few new rows get a smaller share of a continued training", arguments: [(4_000, "0.67"), (50, "0.2"), (0, "0")])
+    func newShare(newRows: Int, share: String) throws {
+        var planner = planner(.labels, given: 4_000 + newRows)
+        planner.rehearsed = 4_000
+        planner.continues = true
+        #expect(try planner.next(after: [], left: 1_200, gateSpent: 0).get().settings["recipe.newShare"] == share)
+    }
+
+@Test("given answers come first, and a recipe is repeated until the gate refuses it")
     func order() throws {
         let promotions = [true, true, false, false, true]
         #expect(try recipes(of: planner(.labels, given: 5_000), promotions: promotions) == ["sft"])

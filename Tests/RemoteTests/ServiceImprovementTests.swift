@@ -50,6 +50,13 @@ struct ServiceImprovementTests {
             request.settings = ["backend.tokenizer=\(folder.path)", "recipe.learningRate=0.1"]
             let result = try await request.run(in: store)
             _ = try await ApplyRequest(run: "last", file: file.path, output: output.path).run(in: store)
+
+            try Data(("text,answer\n" + rows.map { $0.replacing("B,c", with: "B,d") }.joined()).utf8).write(to: file)
+            request.model = nil
+            request.from = result.id
+            request.settings = ["recipe.learningRate=0.1"]
+            let corrected = try await request.run(in: store)
+            #expect(corrected.after.accuracy.value == 1 && corrected.groups?.map(\.before.accuracy.value) == [1, 0], "\(corrected.text())")
             return result
         }
         #expect(result.stages.map(\.recipe) == ["sft"] && result.headline.hasPrefix("Better"), "\(result.text())")

@@ -86,20 +86,22 @@ package struct PreparedJob: Sendable {
 
     /// Marks the rows that the continued result knows, and notes how many of them are rehearsed.
     private mutating func markOldRows(of reading: TaskReading) {
+        let earlier = Dictionary(reading.rehearsed.map { ($0.prompt, $0) }) { first, _ in first }
+        var corrected = 0
         for (index, row) in job.rows.enumerated() {
-            job.rows[index].isOld = reading.known.split(of: job.problem(of: row).question) == nil ? nil : true
+            let isChanged = earlier[row.prompt].map { $0.reference != row.reference } ?? false
+            if isChanged && earlier[row.prompt]?.reference != nil { corrected += 1 }
+            job.rows[index].isOld = isChanged || reading.known.split(of: job.problem(of: row).question) == nil ? nil : true
         }
-        let train = job.answered(.train)
+let train = job.answered(.train)
         let old = train.count { $0.isOld == true }
-        guard old > 0 else {
+        guard old + corrected > 0 else {
             return notes.append(
                 "there are no old rows to rehearse, since neither the store nor \(files.rows) has any; the model may forget what it has "
                     + "learned, so add the old rows to the file if you have them")
         }
         notes.append("\(counted(train.count - old, "new row")) will be learned, and \(old) old ones rehearsed; old rows keep their splits")
-        let earlier = Dictionary(reading.rehearsed.compactMap { row in row.reference.map { (row.prompt, $0) } }) { first, _ in first }
-        let corrected = job.rows.count { row in earlier[row.prompt].map { $0 != row.reference } ?? false }
-        if corrected > 0 { notes.append("\(files.rows) corrects the answer of \(counted(corrected, "old row"))") }
+        if corrected > 0 { notes.append("\(files.rows) corrects the answer of \(counted(corrected, "old row")); such rows count as new") }
     }
 
     /// The user's part of a learned system message, without the parts that `instruct` adds.

@@ -27,9 +27,9 @@ extension ImprovementRequest {
 }
 
 extension SpendingMeter {
-    /// Continues the spending that a file records, and appends every change to it, so that the budget holds across kills.
-    func resume(from file: URL) throws {
-        let earlier = try Self.spent(accordingTo: file), log = try AppendedFile(file.path)
+    /// Continues an earlier spending, and appends every change to a file, so that the budget holds across kills.
+    func record(in file: URL, after earlier: Spending) throws {
+let log = try AppendedFile(file.path)
         // The last line of a killed process may be incomplete, so each line is closed by a mark.
         try resume(after: earlier) { try log.append(Data("\n\($0.seconds) \($0.calls) \($0.tokens) ;".utf8)) }
     }

@@ -59,12 +59,8 @@ final class NoteImprover {
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
         var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
-        for note in prepared.notes { environment.notify("note: " + note) }
-        var opened = try prepared.task(host: host).with(maximumTokens: limit)
-        opened.setDeadline(inSeconds: request.seconds - watch.seconds, of: host.environment.world.clock)
-        try await host.prepare(judging: opened, backend: model.backend)
-        try await opened.job.trySolutions(files: prepared.files)
-        try await model.openTeacher(for: opened, host: host)
+        var opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - watch.seconds, backend: model.backend, host: host)
+try await model.openTeacher(for: opened, host: host)
         var trial = try await model.trial(on: opened.family, meter: meter)
         if trial.isCutOff, request.maximumTokens == nil, isAtEndpoint {
             limit = Self.reasoningTokens
@@ -84,7 +80,7 @@ final class NoteImprover {
             watch: watch)
         if open.hasFirstNotes { try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: open.folder.firstNotesFile) }
         open.record.callCost = trial.cost
-        try meter.resume(from: open.folder.spendingFile)
+        try meter.record(in: open.folder.spendingFile, after: Spending())
         try host.paidAnswers?.open(at: open.folder.answersFile)
         try open.save()
     }
@@ -95,7 +91,7 @@ final class NoteImprover {
         let earlier = try SpendingMeter.spent(accordingTo: folder.spendingFile)
         open.watch = Stopwatch(clock: host.environment.world.clock, from: max(open.watch.seconds, earlier.seconds))
         meter = Self.meter(for: record.request, watch: open.watch, host: host)
-        try meter.resume(from: folder.spendingFile)
+        try meter.record(in: folder.spendingFile, after: earlier)
         if record.request.means == .notes && record.callCost != nil {
             host.environment.notify(
                 "Resuming \(record.id); of \(meter.limit.inWords), \(meter.spent.inWords(within: meter.limit)) are spent.")
@@ -104,10 +100,8 @@ final class NoteImprover {
         var model = try await NoteModel(
             record.exactModel, request: record.request, instruction: record.instruction, notebook: notebook, host: host)
         try host.paidAnswers?.open(at: folder.answersFile)
-        open.task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: host.environment.world.clock)
-        try await host.prepare(backend: model.backend)
-        try open.checkHarness()
-        try await model.openTeacher(for: open.task, host: host)
+        try await open.restartPrograms(backend: model.backend)
+try await model.openTeacher(for: open.task, host: host)
         if record.callCost == nil { open.record.callCost = try await model.trial(on: open.task.family, meter: meter).cost }
         (self.open, self.model) = (open, model)
     }
@@ -140,11 +134,15 @@ final class NoteImprover {
         let notes = try open.store.notebook(of: runID)
         model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
         let first = try open.start?.run.map { try open.store.notebook(of: $0.id) } ?? Notebook(model.base)
-        let test = PairedTest(
-            family: open.task.family, improved: model.policy.with(notes), base: model.policy.with(first), meter: meter,
-            call: open.record.callCost ?? Spending())
-        guard let measured = try await test.run(known: evaluations) else { throw exhausted(before: "the test") }
-        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        let improved = model.policy.with(notes)
+        let start = GreedyAnswers(family: open.task.family, policy: model.policy.with(first))
+        let test = FinalTest(
+            improved: GreedyAnswers(family: open.task.family, policy: improved), weightsHash: improved.snapshot().weightsHash,
+            start: notes == first ? .unchanged : .interleaved(start), budget: .spending(meter, call: open.record.callCost ?? Spending()),
+            isAtEndpoint: improved.isAtEndpoint)
+        let measured = try await test.run(known: evaluations)
+        if measured.after.isEmpty { throw exhausted(before: "the test") }
+var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
         if case let cut = measured.after.count(where: { $0.stopReason == .length }), 10 * cut >= measured.after.count {
             let note = "\(cut) of \(counted(measured.after.count, "test response")) were cut off; --maximum-tokens allows longer ones"
@@ -182,31 +180,22 @@ final class NoteImprover {
         let request = open.record.request, isAlone = request.means == .notes
         let planner = NotePlanner(
             open.job.job, limit: usable, call: open.record.callCost ?? Spending(), settings: model.settings, isAlone: isAlone)
-        while true {
-            if open.record.pending == nil {
-                switch planner.next(after: open.record.stages.map(\.summary), spent: meter.spent) {
-                case .success(let plan): open.record.pending = ImprovementRecord.Pending(plan: plan)
-                case .failure(let end): return end.reason
+        return try await open.runStages {
+            try planner.next(after: open.record.stages.map(\.summary), spent: meter.spent).get()
+        } run: { pending in
+            var plan = pending.plan
+            do { try await run(plan) } catch let error as BudgetSpent {
+                if plan.ceilings?.gate == usable - planner.test {
+                    throw StagePlanner.Ending(reason: "the \(error.resource.rawValue) ran out before the last stage reached its gate")
                 }
-                try open.save()
-            }
-            do {
-                if let plan = open.record.pending?.plan { try await run(plan) }
-            } catch let error as BudgetSpent {
-                // If the gate's first look did not fit, the stage gets all that is left, and replays its paid answers.
-                if var plan = open.record.pending?.plan, plan.ceilings?.gate != usable - planner.test {
-                    plan.ceilings?.gate = usable - planner.test
-                    open.record.pending = ImprovementRecord.Pending(plan: plan)
-                    continue
-                }
-                open.record.pending = nil
-                try open.save()
-                return "the \(error.resource.rawValue) ran out before the last stage reached its gate"
+                // The gate's first look did not fit, so the stage gets all that is left, and replays its paid answers.
+                plan.ceilings?.gate = usable - planner.test
+                open.record.pending = ImprovementRecord.Pending(plan: plan)
             }
         }
     }
 
-    private func request(for plan: StagePlan, counts: [String: Int] = [:]) -> RunRequest {
+private func request(for plan: StagePlan, counts: [String: Int] = [:]) -> RunRequest {
         let (record, parent) = (open.record, open.record.stages.last?.summary.runID)
         // Each stage keeps to its own kind of notes.
         let overrides = model.overrides.filter { plan.settings[$0.key] != "0" }

@@ -15,6 +15,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// The exact two-sided McNemar p-value of that difference.
         public let pValue: Double?
 
+        /// Whether the exact test shows it to be ahead; the interval is too narrow if only a few rows differ.
+        var beatsImprovedModel: Bool { (difference?.value ?? 0) < 0 && (pValue ?? 1) < 0.05 }
+
         /// The score of some verdicts; `improved` holds the improved model's on the same rows, or on more that begin with them.
         package init(_ name: String, right: [Bool], improved: [Bool]? = nil) {
             let count = right.count { $0 }, interval = wilsonInterval(successes: count, of: right.count)
@@ -268,7 +271,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     /// The end of the headline if a continued model has lost on a group of rows, or if its old labels were not tested.
     private var reservation: String {
         let groups = groups ?? []
-        if let lost = groups.first(where: { $0.before.difference?.high ?? 0 < 0 }) { return ", but worse on the \(lost.name)" }
+        if let lost = groups.first(where: \.before.beatsImprovedModel) { return ", but worse on the \(lost.name)" }
         let names = groups.map(\.name)
         return names.contains("new labels") && !names.contains("old labels") ? ", but not tested on the old labels" : ""
     }
@@ -278,7 +281,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         baselines.filter { $0.accuracy.value >= after.accuracy.value && $0.accuracy.value > 0 }.map { baseline in
             let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
             if baseline.accuracy.value == after.accuracy.value { return "The \(baseline.name) does as well as the model: \(figures)." }
-            guard (baseline.difference?.high ?? 0) < 0 else { return "The \(baseline.name) is ahead, but within the noise: \(figures)." }
+            guard baseline.beatsImprovedModel else { return "The \(baseline.name) is ahead, but within the noise: \(figures)." }
             let remedy = budget == nil ? "give the model more time or take a larger one" : "take a larger model or --teacher"
             return "The \(baseline.name) wins: \(figures). Use that, or \(remedy)."
         }

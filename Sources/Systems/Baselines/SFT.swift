@@ -1,3 +1,4 @@
+import TaskLibrary
 public import Autodidact
 import Randomness
 
@@ -18,6 +19,8 @@ public struct SFT: Recipe {
         @Setting(.warmUpSteps, paper: "none") public var warmUpSteps = 10
         @Setting(.decaySteps) public var decaySteps = 0
         @Setting(.stopAfter) public var stopAfter = 0
+@Setting("least share of new rows in a job of 'improve --from', drawn evenly by answer; 0 = shuffle all rows", 0...1)
+        package var newShare = 0.0
 
         public init() {}
 
@@ -40,8 +43,14 @@ public struct SFT: Recipe {
 
     public func improve(in workshop: Workshop) async throws {
         var given = try await workshop.solvedProblems(settings.problems)
+var rehearsal: Rehearsal?
+        if settings.newShare > 0 {
+            let job = workshop.family as? JobTask
+            let problems = given.next(settings.problems).uniqued(on: \.id)
+            rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) { job?.row(of: $0)?.isOld == true }
+        }
         try await workshop.fineTune(by: settings.plan, isOffline: true) { _ in
-            try await workshop.givenAnswers(to: given.next(settings.sequencesPerStep))
+            try await workshop.givenAnswers(to: rehearsal?.next(settings.sequencesPerStep) ?? given.next(settings.sequencesPerStep))
         }
     }
 }

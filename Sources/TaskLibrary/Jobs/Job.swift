@@ -109,7 +109,7 @@ package struct Job: Sendable, Hashable {
         package var split = Split.train
         /// The row as the job's harness gets it; its recorded episode, if any, is then the `response`.
         package var goal: Goal?
-        /// True if the result that the job continues had this row.
+        /// True if the result that the job continues had this row, and its answer is not known to have changed.
         package var isOld: Bool?
         /// The name of the earlier file that a rehearsed row is from; nil for a row of the job's own files.
         package var file: String?
