@@ -117,7 +117,7 @@ extension NotebookSolver {
             var notebook = notebook
             notebook.removeAll { note in
                 let generated = family.isGenerated ? family.problem(asking: note.topic) : nil
-                return note.kind != .system && (evaluated.problem(in: note) != nil || generated?.split ?? .train != .train)
+                return evaluated.problem(in: note) != nil || generated?.split ?? .train != .train
             }
             try write(notebook)
         }
