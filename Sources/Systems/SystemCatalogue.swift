@@ -84,22 +84,30 @@ public enum SystemCatalogue {
     ]
 
     /// The systems of `all`, and those that other modules have added; names are looked up among these.
-    public static var known: [SystemEntry] { entries.withLock { $0 } }
-
-    private static let entries = Mutex(all)
-
-    /// Adds the systems of another module, for the rest of the process; each replaces a known one of its slug.
-    package static func add(_ systems: [SystemEntry]) {
+    public static var known: [SystemEntry] {
         entries.withLock { entries in
-            for system in systems {
+            let additions = pending.withLock { additions -> [@Sendable () -> [SystemEntry]] in
+                defer { additions.removeAll() }
+                return additions
+            }
+            for system in additions.flatMap({ $0() }) {
                 if let place = entries.firstIndex(where: { $0.slug == system.slug }) {
                     entries[place] = system
                 } else {
                     entries.append(system)
                 }
             }
+            return entries
         }
     }
+
+    private static let entries = Mutex(all)
+    private static let pending = Mutex<[@Sendable () -> [SystemEntry]]>([])
+
+    /// Adds the systems of another module, for the rest of the process; each replaces a known one of its slug.
+    ///
+    /// The next use of `known` evaluates the argument, which must therefore not read `known` itself.
+    package static func add(_ systems: @autoclosure @escaping @Sendable () -> [SystemEntry]) { pending.withLock { $0.append(systems) } }
 
     /// The system of a slug; nil if there is none.
     public static func system(named slug: String) -> SystemEntry? { known.first { $0.slug == slug } }
