@@ -219,12 +219,3 @@ private final class HabitMixing: Sendable {
         return host
     }
 }
-
-extension StudyBench {
-    /// A bench for another policy, whose present state is its base; its tokens count in this bench unless `isCounted` is false.
-    fileprivate func over(_ policy: any TrainablePolicy, isCounted: Bool = true) async throws -> StudyBench {
-        StudyBench(
-            policy: policy, base: try await policy.snapshot(), seed: seed, draw: draw, scale: scale, shared: shared,
-            parent: isCounted ? self : nil, events: events)
-    }
-}

@@ -75,14 +75,3 @@ struct JudgementVerifier: Verifier {
         JudgingCase(problem)?.verdict(on: response) ?? .unscorable(reason: "problem \(problem.id) asks for no judgement")
     }
 }
-
-extension ModelJudge {
-    /// The number of cases that it judges rightly when it is asked as a verifier asks it; a missing judgement is wrong.
-    ///
-    /// The work is not metered.
-    /// - Throws: The errors of `answers(about:pay:)`.
-    package func rightJudgements(of cases: [JudgingCase]) async throws -> Int {
-        let outcomes = try await answers(about: cases.map { Subject($0.responses.map(\.text), to: $0.judged.question) })
-        return zip(cases, outcomes).count { asked, outcome in outcome.answer.reading.map(asked.asking(question).isRight) ?? false }
-    }
-}

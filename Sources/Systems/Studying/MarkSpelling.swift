@@ -12,10 +12,15 @@ struct MarkSpelling: WrappingTask {
     private static let demonstrations = 5
 
     /// The prelude that teaches the spelling, but not when to write a mark.
-    static let prelude = Prelude(on: MarkSpelling(), levels: [1, 2]) { scale in
-        let optimizer = OptimizerParameters(learningRate: 1.2e-3)
-        let plan = TrainingPlan(sequencesPerStep: 16, schedule: .cosine(warmUp: 5, floor: 0.05), optimizer: optimizer)
-        return Teacher(answers: scale.pick(4000, quick: 12), by: plan)
+    static let prelude = teaching(MarkSpelling())
+
+    /// A prelude on a task's demonstrations that is long enough to teach unseen bytes.
+    static func teaching(_ task: any TaskFamily) -> Prelude {
+        Prelude(on: task, levels: [1, 2]) { scale in
+            let optimizer = OptimizerParameters(learningRate: 1.2e-3)
+            let plan = TrainingPlan(sequencesPerStep: 16, schedule: .cosine(warmUp: 5, floor: 0.05), optimizer: optimizer)
+            return Teacher(answers: scale.pick(4000, quick: 12), by: plan)
+        }
     }
 
     var base: any TaskFamily { demonstrated }

@@ -9,11 +9,7 @@ struct MarkedArithmetic: WrappingTask {
     private let arithmetic = ArithmeticFamily()
 
     /// The prelude that teaches how to write a mark and go on after it, but not when: right and wrong steps are taken back alike.
-    static let prelude = Prelude(on: MarkedArithmetic(), levels: [1, 2]) { scale in
-        let optimizer = OptimizerParameters(learningRate: 1.2e-3)
-        let plan = TrainingPlan(sequencesPerStep: 16, schedule: .cosine(warmUp: 5, floor: 0.05), optimizer: optimizer)
-        return Teacher(answers: scale.pick(4000, quick: 12), by: plan)
-    }
+    static let prelude = MarkSpelling.teaching(MarkedArithmetic())
 
     var base: any TaskFamily { arithmetic }
 

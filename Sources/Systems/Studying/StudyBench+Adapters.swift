@@ -4,10 +4,14 @@ import Randomness
 extension StudyBench {
     /// A bench that trains a new adapter over this one's policy, which stays as it is; this bench counts its tokens.
     func withNewAdapter(rank: Int) async throws -> StudyBench {
-        let adapter = try await policy.inAdapterForm(rank: rank, key: SeedTree(root: seed)("adapter")).copy()
-        return StudyBench(
-            policy: adapter, base: try await adapter.snapshot(), seed: seed, draw: draw, scale: scale, shared: shared, parent: self,
-            events: events)
+        try await over(policy.inAdapterForm(rank: rank, key: SeedTree(root: seed)("adapter")).copy())
+    }
+
+    /// A bench for another policy, whose present state is its base; its tokens count in this bench unless `isCounted` is false.
+    func over(_ policy: any TrainablePolicy, isCounted: Bool = true) async throws -> StudyBench {
+        StudyBench(
+            policy: policy, base: try await policy.snapshot(), seed: seed, draw: draw, scale: scale, shared: shared,
+            parent: isCounted ? self : nil, events: events)
     }
 
     /// A solver's judged answers, with other draws for each seed; their tokens count as measuring.

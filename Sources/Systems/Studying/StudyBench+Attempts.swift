@@ -1,19 +1,5 @@
 import Autodidact
 
-extension StudyTrack {
-    /// The track with several attempts at each problem, with `measureAttempts` on this many sealed problems at the end.
-    func attempting(_ count: Int, feedback: AttemptFeedback, problems: Int = 200, samples: Int = 2) -> StudyTrack {
-        let task = AttemptsTask(family, count: count, feedback: feedback)
-        return on(task).with { track in
-            track.usage = StudyUsage("\(count) attempts, feedback \(feedback.name)", PolicyUsage(of: task))
-            track.atEnd = { [levels] bench, measurements in
-                try await bench.measureAttempts(
-                    at: task, levels: levels, problems: bench.scale.pick(problems, quick: 6), samples: samples, into: &measurements)
-            }
-        }
-    }
-}
-
 extension StudyBench {
     /// Attempts at temperature 1 on sealed problems, beside new samples at equal tokens; all figures are shares.
     ///
