@@ -164,8 +164,7 @@ public struct GUIReflection: Recipe {
             SamplingRequest(prompt: $1.1.tokens, count: settings.undoSamples, key: workshop.seed("undo", $0))
         }
         var untried = zip(open, try await workshop.continuations(of: requests, options: options(in: workshop))).map { pair, actions in
-            var seen: Set<[TokenID]> = []
-            let undoings = actions.filter { $0.missing == nil && seen.insert($0.tokens).inserted }
+            let undoings = actions.filter { $0.missing == nil }.uniqued(on: \.tokens)
             let (mistake, read) = (pair.0, pair.0.script.moves.map { (turn: $0.turn.masked, stopReason: $0.stopReason) })
             return ([[]] + undoings.map { [(turn: Turn.policy($0), stopReason: $0.stopReason)] })
                 .map { EpisodeScript(problem: mistake.script.problem, moves: read + $0 + mistake.correction) }[...]

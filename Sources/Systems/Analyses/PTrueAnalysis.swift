@@ -93,8 +93,7 @@ private struct ConfidenceSignal {
     /// Each response after the first distinct ones of its group; they are the same for all, so the model reads them once.
     private static func amongOthers(_ group: [Episode]) -> [SelfJudge.Statement] {
         let own = group.map { SelfJudge.Statement($0) }
-        var seen = Set<String>()
-        let shown = own.map(\.text).filter { seen.insert($0).inserted }.prefix(mostShown).joined(separator: "\nor\n")
+        let shown = own.map(\.text).uniqued().prefix(mostShown).joined(separator: "\nor\n")
         return own.map {
             SelfJudge.Statement(context: "\($0.context.withoutOuterSpace)\nPossible answers:\n\(shown)\nProposed answer:\n", text: $0.text)
         }

@@ -40,8 +40,7 @@ struct SelfJudge {
     /// - Parameter name: The name of the step, for progress and notes.
     /// - Throws: `CancellationError`, or any error of the policy.
     mutating func beliefs(in statements: [Statement], for name: String) async throws -> [Statement: Double] {
-        var seen = Set<Statement>()
-        let distinct = statements.filter { seen.insert($0).inserted }
+        let distinct = statements.uniqued()
         if distinct.isEmpty { return [:] }
         bench.announce("\(name): asking \(counted(distinct.count, "question"))")
         let work = LongWork("judging", of: distinct.count, "questions", isCountedBelow: false)

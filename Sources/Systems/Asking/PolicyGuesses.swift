@@ -41,8 +41,7 @@ struct PolicyGuesses: LabelGuesser {
             let likeliest = alike.max { $0.probability < $1.probability }?.text
             let label = choices.isEmpty ? likeliest : choices.first { workshop.answer(in: $0, to: question) == answer }
             guard answer != nil, let label else { return nil as LabelGuess? }
-            var seen: Set<String> = []
-            let mass = alike.filter { seen.insert($0.text).inserted }.reduce(0) { $0 + $1.probability }
+            let mass = alike.uniqued(on: \.text).reduce(0) { $0 + $1.probability }
             return LabelGuess(label, probability: (Double(alike.count) / Double(group.count) + min(1, mass)) / 2)
         }
         return guesses.sorted { ($1.probability, $0.label) < ($0.probability, $1.label) }

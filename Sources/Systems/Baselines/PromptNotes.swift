@@ -144,8 +144,7 @@ public struct PromptNotes: NoteRecipe {
             return notebook
         }
         // The last problems are the least likely to be in the race, and different answers show more.
-        var answers = Set<String>()
-        let varied = examples.reversed().filter { answers.insert($0.text).inserted } + examples
+        let varied = examples.reversed().uniqued(on: \.text) + examples
         guard settings.retrieved == 0 else {
             let shots = min(Self.shots, settings.retrieved)
             return [
@@ -154,8 +153,7 @@ public struct PromptNotes: NoteRecipe {
             ]
         }
         return [2, 1, 4].compactMap { factor in
-            var seen = Set<Note>()
-            let shots = varied.filter { seen.insert($0).inserted }.prefix(factor * Self.shots).map {
+            let shots = varied.uniqued().prefix(factor * Self.shots).map {
                 "Input: \($0.topic)\nAnswer: \($0.text)"
             }
             let noted = notebook([Note(.instruction, (["Examples:"] + shots).joined(separator: "\n\n"))], retrieved: leader.retrieved)

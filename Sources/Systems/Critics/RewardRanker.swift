@@ -117,8 +117,7 @@ extension RewardRanker {
 
     /// The distinct judged responses to each problem, with the problems in an arbitrary order.
     private func different(_ episodes: [Episode]) -> [[Episode]] {
-        var seen: Set<[String]> = []
-        let judged = episodes.filter { $0.verdict.reward != nil && seen.insert([$0.problem.id, $0.canonicalResponse]).inserted }
+        let judged = episodes.filter { $0.verdict.reward != nil }.uniqued { [$0.problem.id, $0.canonicalResponse] }
         return Dictionary(grouping: judged, by: \.problem.id).sorted { $0.key < $1.key }.map(\.value)
     }
 

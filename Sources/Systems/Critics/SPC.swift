@@ -135,8 +135,7 @@ public struct SPC: Recipe {
         let shown = try planted.compactMap { try $0.demonstration(key: workshop.seed("shown")(named: $0.solution.problem.id), for: critic) }
         let generator = try await player(Self.generatorRole, in: workshop) { shown }
         let moves_N = try await source.replies(to: edits, by: generator, samples: settings.moves)
-        var seen: Set<StepFault> = []
-        let changes = moves_N.joined().compactMap(\.change).filter { seen.insert($0).inserted }
+        let changes = moves_N.joined().compactMap(\.change).uniqued()
         let isWrong = Dictionary(uniqueKeysWithValues: zip(changes, try await source.areWrong(changes)))
         let wrong = try await judged(changes.filter { isWrong[$0] == true }, by: critic, in: workshop)
         let accepted = Dictionary(uniqueKeysWithValues: wrong.map { ($0.fault, $0.accepted) })
@@ -165,8 +164,7 @@ public struct SPC: Recipe {
 
     /// The critic's accuracy on one whole response to each problem that has right and wrong ones, either kind in turn; nil without any.
     private func accuracy(of critic: Critic, on groups_P: [[Episode]], in workshop: Workshop) async throws -> JudgeAccuracy? {
-        var seen: Set<Problem.ID> = []
-        let responses = groups_P.filter { seen.insert($0[0].problem.id).inserted }
+        let responses = groups_P.uniqued { $0[0].problem.id }
             .map { CriticExamples.contrasts(in: [$0], perProblem: 1, key: workshop.seed("tested")) }.filter { !$0.isEmpty }
             .enumerated().map { $1[$0 % 2] }
         let said = try await workshop.probability(

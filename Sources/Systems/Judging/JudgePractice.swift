@@ -7,14 +7,6 @@ extension Problem {
     var testsJudge: Bool { SeedTree(root: 0)("tests a judge")(named: id).key.isMultiple(of: 5) }
 }
 
-extension [Problem] {
-    /// The first occurrence of each problem; a file's problems repeat once all have been drawn.
-    var distinct: [Problem] {
-        var seen: Set<Problem.ID> = []
-        return filter { seen.insert($0.id).inserted }
-    }
-}
-
 extension TrainingExample {
     /// A given reply to a question.
     init(answering question: Question, with reply: String, for policy: any Policy) throws {

@@ -46,8 +46,8 @@ package struct JudgedResponses: Sendable, Hashable, Codable {
 
     /// Keeps the first of equal texts.
     package init(_ responses: [KnownResponse], to problem: Problem) {
-        var seen: Set<String> = []
-        (self.problem, self.responses) = (problem, responses.filter { seen.insert($0.text).inserted })
+        self.problem = problem
+        self.responses = responses.uniqued(on: \.text)
     }
 
     /// The right or the wrong responses, in an order that the key decides.

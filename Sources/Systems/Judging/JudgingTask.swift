@@ -137,10 +137,7 @@ private struct Offer {
 
     /// One case of as many problems as allow equally many of each side, in pairs of both sides.
     static func balanced(_ offers: [Offer]) -> [[JudgingCase]] {
-        var seen: Set<Problem.ID> = []
-        let offered = offers.filter { $0.single != [nil, nil] && seen.insert($0.problem.id).inserted }.sorted {
-            $0.problem.id < $1.problem.id
-        }
+        let offered = offers.filter { $0.single != [nil, nil] }.uniqued(on: \.problem.id).sorted { $0.problem.id < $1.problem.id }
         var sides = [0, 1].map { side in offered.filter { $0.single[1 - side] == nil }.compactMap { $0.single[side] } }
         for offer in offered where !offer.single.contains(nil) {
             let side = sides[0].count <= sides[1].count ? 0 : 1

@@ -143,8 +143,7 @@ public struct SelfRationalization: PreferenceRecipe {
             return worst.map { [(best.judgement, $0)] } ?? []
         }
         if chosen.isEmpty { return [] }
-        var seen: Set<String> = []
-        let pairs = rejected.filter { seen.insert($0.episode.response).inserted }.enumerated().map { (chosen[$0 % chosen.count], $1) }
+        let pairs = rejected.uniqued(on: \.episode.response).enumerated().map { (chosen[$0 % chosen.count], $1) }
         return Array(pairs.filter(areApart).prefix(settings.pairsPerProblem))
     }
 

@@ -128,8 +128,7 @@ extension ReSTMCTS {
         let groups_P = try await workshop.practise(
             problems: settings.problems, samplesPerProblem: settings.samplesPerProblem, options: options(in: workshop))
         return groups_P.map { group in
-            var seen: Set<String> = []
-            return group.filter { $0.verdict.reward != nil && seen.insert($0.canonicalResponse).inserted }
+            return group.filter { $0.verdict.reward != nil }.uniqued(on: \.canonicalResponse)
                 .map { (TrainingExample($0), $0.verdict.isCorrect) }
         }
     }

@@ -100,8 +100,7 @@ extension Workshop {
                 WrongAnswer(steps: ResponsePrefix.all(of: $0, by: lines, decode: policy.decode), right: right)
             }
         }
-        var seen: Set<ResponsePrefix> = []
-        let beginnings = wrong_N.flatMap(\.steps).filter { !$0.isWhole && seen.insert($0).inserted }
+        let beginnings = wrong_N.flatMap(\.steps).filter { !$0.isWhole }.uniqued()
         let ways = try await judgedContinuations(of: beginnings, samples: continuations, options: options, key: seed("value"))
         let known = Dictionary(zip(beginnings, ways)) { first, _ in first }
         return wrong_N.map { answer in

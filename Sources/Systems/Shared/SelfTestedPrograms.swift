@@ -75,9 +75,8 @@ struct SelfTestedPrograms: Sendable {
         let groups = try await replies(to: asked, count: count, options: sampling, key: key)
         var tested: [[TestedResponse]] = []
         for (index, group) in groups.enumerated() {
-            var seen: Set<String> = []
             let (task, name) = (tasks[index], names[index])
-            let solutions = group.compactMap { Self.solution(in: $0.text, isCutOff: $0.isCutOff) }.filter { seen.insert($0).inserted }
+            let solutions = group.compactMap { Self.solution(in: $0.text, isCutOff: $0.isCutOff) }.uniqued()
             let requests = try solutions.map { solution in
                 let request =
                     "\(task.question.lastMessage.withoutOuterSpace)\n\n\(solution)\n\n"
@@ -184,11 +183,10 @@ extension SelfTestedPrograms {
 
     /// The first distinct assertions of one line that call a function.
     static func assertions(in reply: String, isCutOff: Bool, calling name: String) -> [String] {
-        var seen: Set<String> = []
         let lines = reply.split(whereSeparator: \.isNewline).dropLast(isCutOff ? 1 : 0).map { String($0).withoutOuterSpace }
         let whole = lines.filter { line in
             line.hasPrefix("assert ") && line.contains(name + "(") && line.count(where: "([{".contains) == line.count(where: ")]}".contains)
         }
-        return Array(whole.filter { seen.insert($0).inserted }.prefix(mostTests))
+        return Array(whole.uniqued().prefix(mostTests))
     }
 }

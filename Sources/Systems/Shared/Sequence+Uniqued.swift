@@ -1,0 +1,17 @@
+import Autodidact
+
+extension Sequence {
+    /// The first element with each key, in order.
+    func uniqued<Key: Hashable>(on key: (Element) -> Key) -> [Element] {
+        var seen: Set<Key> = []
+        return filter { seen.insert(key($0)).inserted }
+    }
+
+    /// The first occurrence of each element, in order.
+    func uniqued() -> [Element] where Element: Hashable { uniqued { $0 } }
+}
+
+extension [Problem] {
+    /// The first occurrence of each problem; a file's problems repeat once all have been drawn.
+    var distinct: [Problem] { uniqued(on: \.id) }
+}
