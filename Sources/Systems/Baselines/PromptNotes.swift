@@ -59,6 +59,8 @@ public struct PromptNotes: NoteRecipe {
     private static let screened = 6
     /// Rounds in a row without a new leader, after which the search gives up.
     private static let patience = 3
+    /// The first line of an instruction that holds fixed examples; stored notes have no other mark for it.
+    private static let examplesHeading = "Examples:\n"
 
     private static let requests: [(kind: Note.Kind, text: String)] = [
         (
@@ -147,16 +149,17 @@ public struct PromptNotes: NoteRecipe {
         let varied = examples.reversed().uniqued(on: \.text) + examples
         guard settings.retrieved == 0 else {
             let shots = min(Self.shots, settings.retrieved)
-            return [
-                notebook(examples, retrieved: settings.retrieved), notebook(Array(varied.prefix(shots)), retrieved: shots),
-                notebook(examples, retrieved: max(1, settings.retrieved / 3)),
-            ]
+            let similar = notebook(examples, retrieved: settings.retrieved)
+            var fewer = similar
+            fewer.retrieved = max(1, settings.retrieved / 3)
+            return [similar, notebook(Array(varied.prefix(shots)), retrieved: shots), fewer]
         }
         return [2, 1, 4].compactMap { factor in
             let shots = varied.uniqued().prefix(factor * Self.shots).map {
                 "Input: \($0.topic)\nAnswer: \($0.text)"
             }
-            let noted = notebook([Note(.instruction, (["Examples:"] + shots).joined(separator: "\n\n"))], retrieved: leader.retrieved)
+            let text = Self.examplesHeading + "\n" + shots.joined(separator: "\n\n")
+            let noted = notebook([Note(.instruction, text)], retrieved: leader.retrieved)
             return noted.standingTokens <= noted.tokenLimit ? noted : nil
         }
     }
@@ -211,7 +214,7 @@ public struct PromptNotes: NoteRecipe {
                 }
             }
             let replaced: [Note.Kind] = kind == .instruction ? [.instruction, .rule] : kind == .plan ? [.plan] : []
-            notebook.removeAll { $0.topic.isEmpty && replaced.contains($0.kind) && !$0.text.hasPrefix("Examples:\n") }
+            notebook.removeAll { $0.topic.isEmpty && replaced.contains($0.kind) && !$0.text.hasPrefix(Self.examplesHeading) }
             for note in notes { notebook.keep(note) }
             if !notes.isEmpty && notebook.standingTokens <= notebook.tokenLimit { candidates.append(notebook) }
         }
