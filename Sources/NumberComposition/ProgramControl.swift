@@ -24,7 +24,7 @@ struct ProgramControl: ControlEnvironment {
             throw NumberError("\(session.name) declares no actions; reply to 'describe' with {\"actions\": 3}, or with [[low, high], …]")
         }
         let text = try await session.reset(row: Self.row(seed: 0), isFirst: true)
-        let count = text.split { $0.isWhitespace || ",[]".contains($0) }.count
+        let count = ColumnScales.items(in: text).count
         columns = ColumnScales(unscaled: (0..<count).map { "observation.\($0)" })
         guard count > 0, text.withoutOuterSpace.first != "{" else { throw Self.fault(of: session, observing: text) }
         _ = try values(in: text)

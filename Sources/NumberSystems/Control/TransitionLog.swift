@@ -173,9 +173,9 @@ struct TransitionTable {
 
     private static func flags(_ role: ColumnRole, in input: FitInput) throws(NumberError) -> [Bool]? {
         if try input.optionalColumns(role).isEmpty { return nil }
-        let column = try input.column(role), values = try input.table.numbers([column]).map { $0[0] }
-        guard let row = values.firstIndex(where: { $0 != 0 && $0 != 1 }) else { return values.map { $0 == 1 } }
-        throw input.table.fault(row: row, column: column, "\(values[row]) is not a flag; write 0, 1, false or true")
+        let column = try input.column(role)
+        let values = try input.table.numbers([column]).map { $0[0] }
+        return try input.flags(values, of: column)
     }
 }
 

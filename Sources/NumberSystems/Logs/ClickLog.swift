@@ -24,9 +24,11 @@ struct ClickLog {
                 "column '\((user == item ? user : clickColumn).shown)' has two roles; name one each for user, item and target")
         }
         try input.requireRows(100)
-        users = try ColumnValues(user, of: input.table)
-        items = try ColumnValues(item, of: input.table)
-        let pairs = zip(try users.numbers(in: input.table), try items.numbers(in: input.table))
+        let userLabels = try input.table.labels(user)
+        let itemLabels = try input.table.labels(item)
+        users = ColumnValues(user, labels: userLabels)
+        items = ColumnValues(item, labels: itemLabels)
+        let pairs = zip(users.numbers(of: userLabels), items.numbers(of: itemLabels))
         views = zip(pairs, try input.binaryOutcomes(clickColumn)).map { ClickView(user: $0.0, item: $0.1, isClicked: $1) }
     }
 

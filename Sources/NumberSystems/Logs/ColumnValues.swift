@@ -5,15 +5,19 @@ struct ColumnValues: Sendable, Codable {
     /// The values.
     let values: [String]
 
-    /// The values of a column without gaps.
-    init(_ column: String, of table: NumberTable) throws(NumberError) {
+    /// The values among a column's labels.
+    init(_ column: String, labels: [String]) {
         var seen: Set<String> = []
-        (self.column, values) = (column, try table.labels(column).filter { seen.insert($0).inserted })
+        self.column = column
+        values = labels.filter { seen.insert($0).inserted }
     }
 
     /// The number of each row's value; `values.count` for an unknown one.
-    func numbers(in table: NumberTable) throws(NumberError) -> [Int] {
+    func numbers(in table: NumberTable) throws(NumberError) -> [Int] { numbers(of: try table.labels(column)) }
+
+    /// The same for labels that were already read.
+    func numbers(of labels: [String]) -> [Int] {
         let number = Dictionary(zip(values, 0...)) { first, _ in first }
-        return try table.labels(column).map { number[$0] ?? values.count }
+        return labels.map { number[$0] ?? values.count }
     }
 }

@@ -17,8 +17,10 @@ extension FitInput {
     }
 
     /// The values of a column of 0 and 1, or `false` and `true`; both must occur.
-    func binaryOutcomes(_ column: String) throws(NumberError) -> [Bool] {
-        let values = try varyingNumbers(column)
+    func binaryOutcomes(_ column: String) throws(NumberError) -> [Bool] { try flags(varyingNumbers(column), of: column) }
+
+    /// The numbers of a column as flags; each must be 0 or 1.
+    func flags(_ values: [Float], of column: String) throws(NumberError) -> [Bool] {
         guard let row = values.firstIndex(where: { $0 != 0 && $0 != 1 }) else { return values.map { $0 == 1 } }
         throw table.fault(row: row, column: column, "\(values[row]) is neither 0 nor 1; write 1 for yes and 0 for no")
     }

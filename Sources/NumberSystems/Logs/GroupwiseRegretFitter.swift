@@ -84,7 +84,7 @@ struct GroupwiseRegretFitter: Fitter {
 
     private static func groups(in columns: [String], of table: NumberTable) throws(NumberError) -> [ColumnValues] {
         var groups: [ColumnValues] = []
-        for column in columns { groups.append(try ColumnValues(column, of: table)) }
+        for column in columns { groups.append(ColumnValues(column, labels: try table.labels(column))) }
         let count = groups.reduce(0) { $0 + $1.values.count }
         guard count > limit, let largest = groups.max(by: { $0.values.count < $1.values.count }) else { return groups }
         throw NumberError(

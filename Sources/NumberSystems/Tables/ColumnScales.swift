@@ -75,7 +75,7 @@ public struct ColumnScales: Sendable, Hashable, Codable {
         if names.isEmpty { return [] }
         let listed = names.joined(separator: ", ").shown
         guard text.withoutOuterSpace.first == "{" else {
-            let values = text.split { $0.isWhitespace || ",[]".contains($0) }.map { Float($0) ?? .nan }
+            let values = Self.items(in: text).map { Float($0) ?? .nan }
             if values.count == count, values.allSatisfy(\.isFinite) { return values }
             throw NumberError("'\(text.shown)' does not hold the model's \(count) input numbers; send \(listed) as a JSON list or object")
         }
@@ -90,6 +90,9 @@ public struct ColumnScales: Sendable, Hashable, Codable {
         }
         return values
     }
+
+    /// The parts of a JSON list, or of a text with spaces or commas between its values.
+    package static func items(in text: String) -> [Substring] { text.split { $0.isWhitespace || ",[]".contains($0) } }
 }
 
 extension JSONNode {
