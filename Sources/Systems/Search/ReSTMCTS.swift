@@ -128,8 +128,7 @@ extension ReSTMCTS {
         let groups_P = try await workshop.practise(
             problems: settings.problems, samplesPerProblem: settings.samplesPerProblem, options: options(in: workshop))
         return groups_P.map { group in
-            return group.filter { $0.verdict.reward != nil }.uniqued(on: \.canonicalResponse)
-                .map { (TrainingExample($0), $0.verdict.isCorrect) }
+            group.filter { $0.verdict.reward != nil }.uniqued(on: \.canonicalResponse).map { (TrainingExample($0), $0.verdict.isCorrect) }
         }
     }
 

@@ -66,6 +66,8 @@ struct ProblemWriter: Sendable {
 
     let settings: WritingSettings
     let workshop: Workshop
+    /// The labelling and judging of this task's written problems.
+    let answers: WrittenAnswers
     /// The model that writes.
     let policy: any Policy
     /// The same if it is a copy that can be trained further; keep it as `role` afterwards.
@@ -73,7 +75,10 @@ struct ProblemWriter: Sendable {
 
     /// A writer that is this model as it is.
     init(_ settings: WritingSettings, in workshop: Workshop, by policy: any Policy) {
-        (self.settings, self.workshop, self.policy) = (settings, workshop, policy)
+        self.settings = settings
+        self.workshop = workshop
+        self.policy = policy
+        answers = WrittenAnswers(in: workshop)
     }
 
     /// The teacher, the policy, or a copy of the base that the run teaches once and then keeps.

@@ -113,9 +113,6 @@ struct WrittenAnswers: Sendable {
 }
 
 extension ProblemWriter {
-    /// The labelling and judging of this task's written problems.
-    var answers: WrittenAnswers { WrittenAnswers(in: workshop) }
-
     /// The problems that get a label from sampled responses; the others are counted as `written/unanswered`.
     ///
     /// - Parameters:
