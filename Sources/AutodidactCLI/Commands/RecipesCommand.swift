@@ -86,8 +86,7 @@ struct RecipesCommand: ParsableCommand {
                 throw BadInput(
                     "there is no system '\(name.shown)'; " + (nearest.map { "did you mean '\($0)'?" } ?? "see 'autodidact recipes --all'"))
             }
-            // A system of numbers says first what its study does not show.
-            let limits = system.family == "Numbers" ? system.study?.card.notes.first.map { $0 + "\n\n" } ?? "" : ""
+            let limits = StudyCard.limits(in: system.study?.card.notes ?? []).map { $0 + "\n\n" } ?? ""
             guard let recipe = system.recipe else {
                 return try console.show(
                     SystemLine(system: system),

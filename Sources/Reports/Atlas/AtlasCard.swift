@@ -32,7 +32,7 @@ public enum AtlasCard {
 
     private static func head(_ record: StudyRecord, _ system: SystemEntry) -> String {
         let paper = system.recipe.map { $0.card.paper + ", " } ?? ""
-        let scope = scope(record).map { $0 + "\n\n" } ?? ""
+        let scope = StudyCard.limits(in: record.notes).map { $0 + "\n\n" } ?? ""
         return """
             <!-- Written by `autodidact study --atlas` from \(record.slug).json and \(system.file). Not edited by hand. -->
 
@@ -44,9 +44,6 @@ public enum AtlasCard {
             **Claim.** \(record.claim)
             """
     }
-
-    /// The first note if it states the limits of the study, which then opens the card.
-    private static func scope(_ record: StudyRecord) -> String? { record.notes.first.flatMap { $0.hasPrefix("Not shown: ") ? $0 : nil } }
 
     private static func run(_ record: StudyRecord, _ system: SystemEntry) -> String {
         let settings = record.recipeArm?.settings ?? [:]
@@ -137,7 +134,7 @@ public enum AtlasCard {
 
     /// The paragraph of a record's notes; empty if it has none.
     private static func notes(_ record: StudyRecord) -> [String] {
-        let notes = record.notes.dropFirst(scope(record) == nil ? 0 : 1)
+        let notes = record.notes.dropFirst(StudyCard.limits(in: record.notes) == nil ? 0 : 1)
         return notes.isEmpty ? [] : ["**Notes.** " + notes.joined(separator: " ")]
     }
 

@@ -88,6 +88,9 @@ public struct StudyCard: Sendable, Hashable, Codable {
                 + "(\(pilot.isOtherDesign ? "of another design; " : "")its verdict: \(pilot.verdict.rawValue))."
         ]
     }
+
+    /// The first of a card's or a record's notes if it states the limits of the study, which then open its description.
+    package static func limits(in notes: [String]) -> String? { notes.first.flatMap { $0.hasPrefix("Not shown: ") ? $0 : nil } }
 }
 
 extension StudyCard {
