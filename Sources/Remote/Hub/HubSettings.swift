@@ -38,7 +38,10 @@ public struct HubSettings: Sendable {
             ["1", "ON", "YES", "TRUE"].contains(variables.compactMap(value).first?.uppercased())
         }
         let token = isOn("HF_HUB_DISABLE_IMPLICIT_TOKEN") ? nil : try Self.token(in: environment)
-        let seconds = value("HF_HUB_DOWNLOAD_TIMEOUT").flatMap { Int($0) } ?? Self.usualPatience
+        let timeout = value("HF_HUB_DOWNLOAD_TIMEOUT") ?? String(Self.usualPatience)
+        guard let seconds = Int(timeout) else {
+            throw .setting(variable: "HF_HUB_DOWNLOAD_TIMEOUT", reason: "is '\(timeout.shown)'; write a whole number of seconds")
+        }
         self.init(
             endpoint: endpoint, isOffline: isOn("HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"), token: token,
             patience: .seconds(min(max(seconds, 1), 86_400)))

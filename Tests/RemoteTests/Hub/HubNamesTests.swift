@@ -53,6 +53,14 @@ struct HubNamesTests {
         #expect(loggedIn.token?.matches("kept") == true)
     }
 
+    @Test("refuse a timeout that is not a number of seconds")
+    func timeout() throws {
+        let settings = try HubSettings(environment: ["HF_HUB_DOWNLOAD_TIMEOUT": "300", "HOME": "/nowhere"])
+        #expect(settings.patience == Duration.seconds(300))
+        let error = #expect(throws: HubError.self) { try HubSettings(environment: ["HF_HUB_DOWNLOAD_TIMEOUT": "5m", "HOME": "/nowhere"]) }
+        #expect(error?.description.contains("HF_HUB_DOWNLOAD_TIMEOUT is '5m'") == true)
+    }
+
     /// The expected names are those of `git hash-object`.
     @Test(
         "of small files are git's",
