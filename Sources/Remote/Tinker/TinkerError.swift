@@ -2,8 +2,8 @@ import Texts
 
 /// An error from a training service, or from the connection to it.
 ///
-/// Each message names the URL, the fault and the remedy. After an `isUncertain` error the model on the service may or may not have been
-/// updated: only `restore` of a saved state makes it usable again.
+/// Each message names the URL, the fault and the remedy. After `uncertain`, `inconsistent` or `staleSampler` the model on the service may
+/// or may not have been updated: only `restore` of a saved state makes it usable again.
 public enum TinkerError: Error, Hashable, Sendable {
     /// The service cannot be reached.
     case unreachable(url: String, reason: String)
@@ -42,14 +42,6 @@ public enum TinkerError: Error, Hashable, Sendable {
     var isAboutRequest: Bool {
         switch self {
         case .failed, .refused(_, 400, _), .refused(_, 422, _): true
-        default: false
-        }
-    }
-
-    /// Whether the model on the service may differ from its last known state.
-    var isUncertain: Bool {
-        switch self {
-        case .uncertain, .inconsistent, .staleSampler: true
         default: false
         }
     }

@@ -181,3 +181,13 @@ struct ExactlyOnceTests {
         #expect(try await scores(resumed) == expected(.skyRL))
     }
 }
+
+extension TinkerError {
+    /// Whether the model on the service may differ from its last known state.
+    var isUncertain: Bool {
+        switch self {
+        case .uncertain, .inconsistent, .staleSampler: true
+        default: false
+        }
+    }
+}

@@ -208,40 +208,6 @@ struct UnloadModel: QueuedCall, Decodable, Hashable {
     struct Outcome: Codable, Sendable, Hashable {}
 }
 
-/// Asks for a model's description.
-struct GetInfo: Call, Decodable, Hashable {
-    static let path = "get_info"
-    var idempotency: Idempotency { .idempotent }
-
-    let modelID: String
-    var type = "get_info"
-
-    enum CodingKeys: String, CodingKey {
-        case modelID = "model_id"
-        case type
-    }
-
-    struct Answer: Codable, Sendable, Hashable {
-        struct ModelData: Codable, Sendable, Hashable {
-            let modelName: String?
-            let tokenizerID: String?
-
-            enum CodingKeys: String, CodingKey {
-                case modelName = "model_name"
-                case tokenizerID = "tokenizer_id"
-            }
-        }
-
-        let modelID: String
-        let modelData: ModelData
-
-        enum CodingKeys: String, CodingKey {
-            case modelID = "model_id"
-            case modelData = "model_data"
-        }
-    }
-}
-
 /// Saves weights in the export format, under an unused name.
 ///
 /// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and the weights that it saves for its sampler can be fetched instead.

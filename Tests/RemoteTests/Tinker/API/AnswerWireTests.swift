@@ -14,7 +14,7 @@ struct AnswerWireTests {
         #expect(try WireJSON.read(APIFuture.self, created) == APIFuture(requestID: "4", modelID: "model_1"))
     }
 
-    @Test("sessions, capabilities and models are read, whatever else is said of them")
+    @Test("sessions and capabilities are read, whatever else is said of them")
     func descriptions() throws {
         let session = #"{"type":"create_session","info_message":null,"warning_message":"soon over","session_id":"s"}"#
         let opened = try WireJSON.read(CreateSession.Answer.self, session)
@@ -23,10 +23,6 @@ struct AnswerWireTests {
         #expect(skyRL.supportedModels == [.init(modelName: "b", maxContextLength: nil)])
         let hosted = try WireJSON.read(ServerCapabilities.self, #"{"supported_models":[{"model_name":"b","max_context_length":32768}]}"#)
         #expect(hosted.supportedModels.first?.maxContextLength == 32_768)
-        let info = #"""
-            {"model_id":"m","status":"created","model_data":{"base_model":"b","lora_config":{"rank":8,"seed":null},"model_name":"b"}}
-            """#
-        #expect(try WireJSON.read(GetInfo.Answer.self, info).modelData.modelName == "b")
     }
 
     @Test("a pass gives a logprob for each position, null for what is not finite")

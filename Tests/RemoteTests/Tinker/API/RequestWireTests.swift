@@ -22,7 +22,6 @@ struct RequestWireTests {
                  "type":"create_model"}
                 """#)
         try WireJSON.check(UnloadModel(modelID: "model_1"), is: #"{"model_id":"model_1","type":"unload_model"}"#)
-        try WireJSON.check(GetInfo(modelID: "model_1"), is: #"{"model_id":"model_1","type":"get_info"}"#)
     }
 
     private var datum: Datum {
