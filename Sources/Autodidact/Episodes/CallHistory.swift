@@ -36,7 +36,7 @@ struct CallHistory: Sendable {
         guard let earlier = repeated.max(by: { ($0.conversation.turns.count, $0.step) < ($1.conversation.turns.count, $1.step) }),
             let bridge = try Self.bridge(to: conversation, after: earlier, of: policy)
         else {
-            let tokens = try conversation.unlessPlain.map(policy.prompt(of:)) ?? policy.prompt(for: conversation.turns[0].text)
+            let tokens = try policy.prompt(continuing: conversation)
             return .environment(tokens, call: RecordedCall(link: steps == 0 ? .first : .encoded, conversation: conversation))
         }
         guard earlier.step == steps - 1 else {

@@ -103,12 +103,7 @@ extension RoundSchedule.Pool: LosslessStringConvertible, Codable {
 
     /// Decodes the text form.
     public init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        guard let value = Self(try container.decode(String.self)) else {
-            throw DecodingError.dataCorruptedError(
-                in: container, debugDescription: "this-round, accumulated or window:N with N from 1 up")
-        }
-        self = value
+        self = try decoder.decodeText(allowed: "this-round, accumulated or window:N with N from 1 up") { Self($0) }
     }
 
     /// The earlier generations whose episodes belong to the pool in generation `number`.

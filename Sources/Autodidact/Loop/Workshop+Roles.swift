@@ -61,8 +61,7 @@ extension Workshop {
             samplesPerProblem: samplesPerProblem, options: options)
         for episode in groups.joined() where episode.verdict.reward != nil { record("teacher/correct", episode.verdict.isCorrect ? 1 : 0) }
         return try groups.map { group in
-            var seen: Set<String> = []
-            return try group.filter { $0.verdict.isCorrect && $0.isComplete && seen.insert($0.canonicalResponse).inserted }.map { right in
+            try group.filter { $0.verdict.isCorrect && $0.isComplete }.uniqued(on: \.canonicalResponse).map { right in
                 let (question, text) = (right.problem.question, right.canonicalResponse)
                 return Episode(
                     problem: right.problem,

@@ -6,8 +6,7 @@ extension MetricCard {
             everyRun, served, scored, supervised, policyGradient, clipped, penalty, pairs, selection, ownReward, attempts, search,
             certainty, critics, processCritics, unread, trainingData, unlearned, givenPreferences, harnessed, noted, selfMade,
         ]
-        var known: Set<String> = []
-        return parts.joined().filter { known.insert($0.name).inserted }
+        return parts.joined().uniqued(on: \.name)
     }()
 
     /// The metrics of every run: sampling, episode monitors and training.

@@ -82,7 +82,7 @@ extension Workshop {
     /// - Throws: `NotesError`, `BudgetSpent`, or the errors of `continuations(of:options:by:)`.
     public func replies(to conversations: [AskedConversation], options: SamplingOptions, key: SeedTree) async throws -> [String?] {
         let writer = try teacher ?? noted.model
-        let prompts = try conversations.map { try $0.unlessPlain.map(writer.prompt(of:)) ?? writer.prompt(for: $0.turns[0].text) }
+        let prompts = try conversations.map { try writer.prompt(continuing: $0) }
         let fitting = prompts.indices.filter { prompts[$0].count < writer.contextLength }
         let requests = fitting.map { SamplingRequest(prompt: prompts[$0], count: 1, key: key("reply", $0)) }
         var replies = [String?](repeating: nil, count: prompts.count)

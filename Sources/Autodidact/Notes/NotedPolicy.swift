@@ -73,8 +73,7 @@ public final class NotedPolicy: TrainablePolicy, ConstrainedPolicy {
     public func prompt(of conversation: AskedConversation) throws -> [TokenID] {
         var notes = notebook.notes(for: conversation.lastQuestion, hidesOwn: hidesOwn)
         while true {
-            let noted = conversation.adding(notes)
-            let tokens = try noted.unlessPlain.map(model.prompt(of:)) ?? model.prompt(for: noted.turns[0].text)
+            let tokens = try model.prompt(continuing: conversation.adding(notes))
             guard tokens.count > contextLength - min(contextLength / 4, 512), let last = notes.lastIndex(where: { $0.kind != .system })
             else { return tokens }
             notes.remove(at: last)

@@ -65,11 +65,6 @@ extension LossNormalization: Codable {
 
     /// Decodes the text form.
     public init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        guard let value = Self(try container.decode(String.self)) else {
-            throw DecodingError.dataCorruptedError(
-                in: container, debugDescription: "tokens, sequences, sequence-mean or constant:N with N from 1 up")
-        }
-        self = value
+        self = try decoder.decodeText(allowed: "tokens, sequences, sequence-mean or constant:N with N from 1 up") { Self($0) }
     }
 }

@@ -101,6 +101,11 @@ extension Policy {
         try question.conversation.map(prompt(of:)) ?? prompt(for: question.prompt)
     }
 
+    /// The tokens of a conversation; a single user message is encoded as a plain prompt, as in a question.
+    package func prompt(continuing conversation: AskedConversation) throws -> [TokenID] {
+        try conversation.unlessPlain.map(prompt(of:)) ?? prompt(for: conversation.turns[0].text)
+    }
+
     /// The tokens of a given answer to a question; if the question offers tools, its calls are written in the model's own syntax.
     ///
     /// - Throws: `ConversationRefusal`, or the errors of `encode`.

@@ -27,8 +27,7 @@ public struct CriticExamples: Sendable {
 
     /// The distinct responses with one verdict, in an order determined by the key.
     private static func different(_ group: [Episode], areCorrect: Bool, key: SeedTree) -> [Episode] {
-        var seen: Set<String> = []
-        return group.filter { $0.verdict.reward != nil && $0.verdict.isCorrect == areCorrect && seen.insert($0.canonicalResponse).inserted }
+        group.filter { $0.verdict.reward != nil && $0.verdict.isCorrect == areCorrect }.uniqued(on: \.canonicalResponse)
             .map { (order: key(named: $0.problem.id)(named: $0.canonicalResponse).key, episode: $0) }
             .sorted { ($0.order, $0.episode.canonicalResponse) < ($1.order, $1.episode.canonicalResponse) }
             .map(\.episode)

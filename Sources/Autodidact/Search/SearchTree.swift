@@ -380,10 +380,9 @@ extension SearchTree {
     public func imitable(
         bar: Double, count: Int, includingRollouts: Bool = true, name: (State) -> String
     ) -> [SearchTerminal<State>] {
-        var seen: Set<String> = []
         let ends = terminals(includingRollouts: includingRollouts).filter { $0.score >= bar }
         let ranked = ends.enumerated().sorted { ($1.element.score, $0.offset) < ($0.element.score, $1.offset) }
-        return Array(ranked.map(\.element).filter { seen.insert(name($0.state)).inserted }.prefix(count))
+        return Array(ranked.map(\.element).uniqued { name($0.state) }.prefix(count))
     }
 }
 

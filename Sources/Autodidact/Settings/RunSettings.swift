@@ -140,11 +140,7 @@ public enum RunPrecision: String, Sendable, Hashable, Codable, CaseIterable {
 
     /// Decodes a name; the error for another one lists the allowed names.
     public init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        guard let known = Self(rawValue: try container.decode(String.self)) else {
-            throw DecodingError.dataCorruptedError(in: container, debugDescription: Self.allCases.map(\.rawValue).joined(separator: ", "))
-        }
-        self = known
+        self = try decoder.decodeText(allowed: Self.allCases.map(\.rawValue).joined(separator: ", ")) { Self(rawValue: $0) }
     }
 }
 

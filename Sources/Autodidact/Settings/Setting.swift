@@ -117,6 +117,15 @@ extension ClosedRange where Bound: Numeric {
     }
 }
 
+extension Decoder {
+    /// Decodes a setting from its text form; if `parse` returns nil, the error names the `allowed` forms.
+    func decodeText<Value>(allowed: String, parse: (String) -> Value?) throws -> Value {
+        let container = try singleValueContainer()
+        if let value = parse(try container.decode(String.self)) { return value }
+        throw DecodingError.dataCorruptedError(in: container, debugDescription: allowed)
+    }
+}
+
 /// Conversion between typed settings and their JSON tree.
 enum SettingsCoding {
     /// The tree that a value encodes to; its root must be an object.

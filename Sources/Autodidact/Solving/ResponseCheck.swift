@@ -176,8 +176,7 @@ extension ModelJudge {
             }
         }
         if decides { throw JudgeComparesTwo(judge: name) }
-        var seen: Set<Subject> = []
-        let distinct = Dictionary(grouping: single.filter { seen.insert($0).inserted }, by: \.question)
+        let distinct = Dictionary(grouping: single.uniqued(), by: \.question)
         let pairs_N = single.map { own in
             distinct[own.question, default: []].filter { $0 != own }.map { Subject(own.responses + $0.responses, to: own.question) }
         }

@@ -33,7 +33,7 @@ package struct Inquiry: Sendable, Hashable, Codable {
     package var system: [String] { conversation.turns.filter { $0.speaker == .system }.map(\.text) }
 
     /// The user's last message.
-    package var question: String { conversation.turns.last { $0.speaker == .user }?.text ?? "" }
+    package var question: String { conversation.lastQuestion }
 
     /// Whether it is one message of the user, after at most one system message.
     package var isSingleTurn: Bool { [[.user], [.system, .user]].contains(conversation.turns.map(\.speaker)) }

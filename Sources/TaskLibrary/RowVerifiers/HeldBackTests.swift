@@ -54,13 +54,11 @@ package struct HeldBackTests: WrappingTask {
 
     /// The problem with the earlier half of its assertions of one line in its prompt; unchanged if the prompt shows other tests.
     private static func showingHalf(of tests: ProgramTests, in problem: Problem) -> Problem {
-        var seen: Set<String> = []
         let lines = tests.tests.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) && !$0.hasPrefix("#") }
         let statements = Set(ShownTests(in: Question(asking: tests.tests)).tests.map(\.text))
         // An assertion that may depend on other statements cannot be added to a prompt.
         let standAlone = tests.prelude.isEmpty && lines.allSatisfy { $0.hasPrefix("assert") }
-        let assertions = lines.map { String($0).withoutOuterSpace }
-            .filter { (standAlone || statements.contains($0)) && seen.insert($0).inserted }
+        let assertions = lines.map { String($0).withoutOuterSpace }.filter { standAlone || statements.contains($0) }.uniqued()
         let (shown, held) = (assertions.prefix((assertions.count + 1) / 2), assertions.suffix(assertions.count / 2))
         if held.isEmpty { return problem }
         if assertions.allSatisfy(problem.prompt.contains) { return problem.changingLastMessage { removing(held, from: $0) } }

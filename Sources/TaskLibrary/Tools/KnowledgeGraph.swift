@@ -44,8 +44,9 @@ public struct KnowledgeGraph: Toolbox {
 
     /// Indexes triples.
     public init(triples given: [Triple]) {
-        let triples = Self.distinct(given)
-        (self.triples, entities) = (triples, Self.distinct(triples.flatMap { [$0.subject, $0.object] }))
+        let triples = given.uniqued()
+        self.triples = triples
+        entities = triples.flatMap { [$0.subject, $0.object] }.uniqued()
         outgoing = Dictionary(grouping: triples.indices) { triples[$0].subject }
         incoming = Dictionary(grouping: triples.indices) { triples[$0].object }
         (spellings, names) = (Dictionary(entities.map { ($0.lowercased(), $0) }) { first, _ in first }, BM25Index(entities))
@@ -81,7 +82,8 @@ public struct KnowledgeGraph: Toolbox {
             let similar = names.best(5, for: name).map { entities[$0] }.joined(separator: ", ")
             return .error("there is no entity '\(name.shown)'" + (similar.isEmpty ? "" : "; similar names: \(similar)"))
         }
-        let facts = triples(about: entity), relations = Self.distinct(facts.map(\.relation))
+        let facts = triples(about: entity)
+        let relations = facts.map(\.relation).uniqued()
         if call.name == "relations" { return Self.lines(relations) }
         guard let relation = call.string("relation")?.withoutOuterSpace, !relation.isEmpty else { return Self.lines(facts.map(\.text)) }
         let chosen = facts.filter { $0.relation.lowercased() == relation.lowercased() }
@@ -91,10 +93,5 @@ public struct KnowledgeGraph: Toolbox {
 
     private static func lines(_ all: [String]) -> ToolResult {
         .output((all.prefix(mostLines) + (all.count > mostLines ? ["[\(all.count - mostLines) more]"] : [])).joined(separator: "\n"))
-    }
-
-    private static func distinct<Element: Hashable>(_ all: [Element]) -> [Element] {
-        var seen = Set<Element>()
-        return all.filter { seen.insert($0).inserted }
     }
 }
