@@ -1,5 +1,4 @@
 import Randomness
-import Texts
 
 // Episodes of other policies and of other usages than the run's, such as those of a teacher, a critic or an opponent.
 extension Workshop {
@@ -28,7 +27,6 @@ extension Workshop {
         options: SamplingOptions
     ) async throws -> [[Episode]] {
         for problem in problems { try heldOut.check(problem.question) }
-        let (played, total) = (usage ?? PolicyUsage(of: family), problems.count * samplesPerProblem)
         let origins = problems.map { problem in
             let visit = roleVisits[[role, problem.id], default: 0]
             roleVisits[[role, problem.id]] = visit + 1
@@ -36,12 +34,11 @@ extension Workshop {
         }
         // Holding responses to a list of labels needs logprobs.
         let isRestricted = holdsToTask && (player ?? learner).capabilities.contains(.logprobs)
-        let rollouts = Rollouts(
-            policy: player ?? learner, environment: played.environment, maximumTurns: played.maximumTurns, meter: meter,
-            decoding: isRestricted ? Decoding(of: family) : Decoding(), watch: watch(over: total).note)
-        let work = LongWork("sampling as \(role)", of: total, "responses", isCountedBelow: played.maximumTurns == 1)
-        defer { work.end() }
-        return try await rollouts.episodes(on: problems, origins: origins, count: samplesPerProblem, options: options) { groups in
+        return try await play(
+            "sampling as \(role)", by: player ?? learner, usage: usage ?? PolicyUsage(of: family),
+            decoding: isRestricted ? Decoding(of: family) : Decoding(), watch: watch(over: problems.count * samplesPerProblem),
+            on: problems, origins: origins, count: samplesPerProblem, options: options
+        ) { groups in
             try family.verifier.confirm()
             tally.addContinuations(of: groups)
             try tally.count(groups.joined().map(\.verdict))

@@ -205,15 +205,37 @@ public actor Workshop {
         for problem in problems { try heldOut.check(problem.question) }
         let origins = problems.map(origin)
         let watch = watch(over: problems.count * samplesPerProblem)
-        let rollouts = Rollouts(
-            policy: learner, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter, decoding: Decoding(of: family),
-            watch: watch.note)
-        let work = LongWork("sampling", of: problems.count * samplesPerProblem, "responses", isCountedBelow: usage.maximumTurns == 1)
-        defer { work.end() }
-        return try await rollouts.episodes(on: problems, origins: origins, count: samplesPerProblem, options: options) { groups in
+        return try await play(
+            "sampling", by: learner, usage: usage, decoding: Decoding(of: family), watch: watch, on: problems, origins: origins,
+            count: samplesPerProblem, options: options
+        ) { groups in
             try family.verifier.confirm()
             try tally.add(groups, options: options)
             tellSampling()
+        }
+    }
+
+    /// Plays `count` episodes on each problem as a `LongWork` named `activity`, and calls `progress` with each chunk of them.
+    func play(
+        _ activity: String, by player: any Policy, usage: PolicyUsage, decoding: Decoding, watch: VerdictWatch? = nil,
+        on problems: [Problem], origins: [RolloutOrigin], count: Int, options: SamplingOptions,
+        progress: ([[Episode]]) throws -> Void = { _ in }
+    ) async throws -> [[Episode]] {
+        // Samplers count turns, so an episode of several turns is counted at its verdict.
+        let isSingleTurn = usage.maximumTurns == 1
+        let work = LongWork(activity, of: problems.count * count, "responses", isCountedBelow: isSingleTurn)
+        defer { work.end() }
+        let rollouts = Rollouts(
+            policy: player, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter, decoding: decoding
+        ) { verdict in
+            if !isSingleTurn { work.advance() }
+            try watch?.note(verdict)
+        }
+        var done = 0
+        return try await rollouts.episodes(on: problems, origins: origins, count: count, options: options) { groups in
+            done += groups.count * count
+            work.reach(done)
+            try progress(groups)
         }
     }
 

@@ -59,14 +59,10 @@ extension Workshop {
     /// - Throws: `NotesError`, `BudgetSpent`, or the errors of `rollouts(on:samplesPerProblem:options:)`.
     public func attempts(with notebook: Notebook, on problems: [Problem]) async throws -> [Episode] {
         for problem in problems { try heldOut.check(problem.question) }
-        let (usage, options) = (PolicyUsage(of: family), sampling(temperature: 0))
-        let rollouts = Rollouts(
-            policy: try noted.with(notebook, hidesOwn: true), environment: usage.environment, maximumTurns: usage.maximumTurns,
-            meter: meter, decoding: Decoding(of: family))
-        let work = LongWork("trying notes", of: problems.count, "responses", isCountedBelow: usage.maximumTurns == 1)
-        defer { work.end() }
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: seed("trial")(named: $0.id)) }
-        let groups = try await rollouts.episodes(on: problems, origins: origins, count: 1, options: options)
+        let groups = try await play(
+            "trying notes", by: noted.with(notebook, hidesOwn: true), usage: PolicyUsage(of: family), decoding: Decoding(of: family),
+            on: problems, origins: origins, count: 1, options: sampling(temperature: 0))
         try family.verifier.confirm()
         tally.addContinuations(of: groups)
         let episodes = groups.joined().map { $0.verdict.reasonOfMissing == nil ? $0 : $0.judged(.wrong($0.verdict.feedback)) }

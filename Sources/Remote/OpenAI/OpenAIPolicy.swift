@@ -1,5 +1,6 @@
 public import Autodidact
 import Randomness
+import Texts
 
 /// The options for requests to an OpenAI-compatible endpoint.
 public struct OpenAIOptions: Sendable, Hashable, Codable {
@@ -172,8 +173,11 @@ extension OpenAIPolicy {
     public func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
         try check(options)
         let shares = try requests.enumerated().flatMap { try self.shares(of: $1, at: $0, options) }
+        let work = WorkBoard.current?.underWay
         let answers = try await TinkerConnection.inTurn(shares, open: self.options.connections, finishes: true) { share in
-            (share.place, try await completions(of: share.request, options))
+            let sampled = try await completions(of: share.request, options)
+            work?.advance(by: sampled.count)
+            return (share.place, sampled)
         }
         var groups = [[Completion]](repeating: [], count: requests.count)
         for (place, completions) in answers { groups[place] += completions }

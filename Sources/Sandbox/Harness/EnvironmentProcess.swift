@@ -28,7 +28,9 @@ final class EnvironmentProcess: Sendable {
 
     /// The environment's properties.
     func describe() async throws(EnvironmentFault) -> EnvironmentDescription {
-        try await reply(to: "describe", within: max(patience, Self.startLimit), EnvironmentDescription.init(_:))
+        let work = LongWork("starting the environment", of: 0)
+        defer { work.end() }
+        return try await reply(to: "describe", within: max(patience, Self.startLimit), EnvironmentDescription.init(_:))
     }
 
     /// Begins an episode on a row, which is one line of JSON.

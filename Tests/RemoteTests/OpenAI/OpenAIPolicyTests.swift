@@ -2,6 +2,7 @@ import Autodidact
 import Randomness
 import TestSupport
 import Testing
+import Texts
 
 @testable import Remote
 
@@ -33,6 +34,19 @@ struct OpenAIPolicyTests {
             Issue.record("\(String(describing: error))")
             return
         }
+    }
+
+    @Test("counts its responses in the work that is under way")
+    func progress() async throws {
+        let world = EndpointWorld()
+        let policy = try await world.policy(OpenAIOptions(form: .chat))
+        let asked = requests(policy, ["ab", "cd"])
+        let done: Double = try await WorkBoard.$current.withValue(WorkBoard()) {
+            let work = LongWork("sampling", of: 10, "responses")
+            _ = try await policy.sample(asked, options: SamplingOptions(maximumTokens: 6))
+            return work.done
+        }
+        #expect(done == 6)
     }
 
     @Test("says what the model says, and how probable it was")
