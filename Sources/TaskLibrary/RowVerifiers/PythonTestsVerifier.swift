@@ -19,7 +19,7 @@ public struct PythonTestsVerifier: Verifier, RowVerifier {
         names: ["python-tests"], summary: "python-tests (the response is a Python program that passes the row's tests)",
         reference: "set of tests", solution: "solution",
         acceptsNothing: "the tests accept a function that always returns None; assert the values that it must return",
-        check: "runs the solutions that rows state; if none does, write one into a row's field 'solution' first")
+        check: "runs the solutions that rows state; if none does, write one into a row's field 'solution' first", startsProcesses: true)
 
     /// The verifier that runs programs there.
     public init(_ runner: any ProgramRunner) {

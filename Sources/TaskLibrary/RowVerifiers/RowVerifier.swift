@@ -64,6 +64,8 @@ public struct RowVerifierCard: Sendable {
     public var acceptsNothing = ""
     /// The test that `autodidact check` makes of it.
     public let check: String
+    /// Whether its rules start a process for each verdict.
+    package var startsProcesses = false
 
     /// The source of the verdicts, which determines how reliable they are.
     public enum Judge: Sendable {
