@@ -7,10 +7,11 @@ extension AnalysisReport {
     /// The report as text: a table for each section, the reasons for missing figures, the notes and the conclusion.
     func text(color: TerminalColor) -> String {
         let sizes = counted(n, "held-out problem") + (k.map { ", \(counted($0, "sample")) of each" } ?? "")
-        let tables = figures.distinct(\.section).map { section in figures.filter { $0.section == section }.text(color: color) }
-        let gaps = figures.compactMap(\.missing).distinct(\.self).map { reason in
+        let tables = figures.map(\.section).uniqued().map { section in figures.filter { $0.section == section }.text(color: color) }
+        let gaps = figures.compactMap(\.missing).uniqued().map { reason in
             let lacking = figures.filter { $0.missing == reason }
-            let (quantities, subjects) = (lacking.distinct(\.quantity), lacking.distinct(\.subject))
+            let quantities = lacking.map(\.quantity).uniqued()
+            let subjects = lacking.map(\.subject).uniqued()
             return "– \(quantities.joined(separator: ", ")) (\(subjects.joined(separator: ", "))): \(reason)"
         }
         let legend =
@@ -45,8 +46,8 @@ extension AnalysisReport {
 extension [AnalysisFigure] {
     /// The table of one section; a figure on fewer problems than its row states its own number.
     fileprivate func text(color: TerminalColor) -> String {
-        let quantities = distinct(\.quantity)
-        let rows = distinct(\.subject).map { subject in
+        let quantities = map(\.quantity).uniqued()
+        let rows = map(\.subject).uniqued().map { subject in
             let own = filter { $0.subject == subject }, n = own.map(\.n).max() ?? 0
             let cells = quantities.map { quantity in
                 own.first { $0.quantity == quantity }.map { $0.text + ($0.n < n && $0.estimate != nil ? ", n = \($0.n)" : "") } ?? ""
@@ -69,13 +70,5 @@ extension AnalysisFigure {
             case .count: Figures.count(estimate.value)
             }
         return value + (pValue.map { ", " + Figures.pEquals($0) } ?? "")
-    }
-}
-
-extension Array {
-    /// The distinct texts of the elements, in the order of their first appearance.
-    fileprivate func distinct(_ text: (Element) -> String) -> [String] {
-        var seen = Set<String>()
-        return map(text).filter { seen.insert($0).inserted }
     }
 }
