@@ -75,7 +75,7 @@ struct JudgingRunTests {
         let written = try scratch.text("judge/" + JudgeCard.fileName)
         try scratch.write("judge/" + JudgeCard.fileName, [#"{"predictsFeedback": true,"# + written.dropFirst()])
         #expect(await refusal { try await judged.withFamily(environment: environment) { _ in } }.contains("cannot judge answers"))
-        for (text, message) in [(#"{"format": 2}"#, "use a newer release"), (#"{"format": 1}"#, "export the judge again")] {
+        for (text, message) in [(#"{"format": 2}"#, "use a newer release"), (#"{"format": 1}"#, "export the model again")] {
             try scratch.write("judge/" + JudgeCard.fileName, [text])
             #expect(await refusal { try await judged.withFamily(environment: environment) { _ in } }.contains(message))
         }

@@ -9,7 +9,7 @@ import Tensors
 import Texts
 
 /// The description of a trained judge that its exported folder carries: its question, its system message and its measured accuracy.
-public struct JudgeCard: Sendable, Hashable, Codable {
+public struct JudgeCard: Sendable, Hashable, Codable, VersionedFile {
     /// The version of the file's format.
     public let format: Int
     /// The run that trained the judge.
@@ -28,8 +28,7 @@ public struct JudgeCard: Sendable, Hashable, Codable {
 
     /// The name of the file in a model's folder.
     public static let fileName = "autodidact-judge.json"
-    private static let currentFormat = 1
-    private static let mostBytes = 1 << 20
+    static let currentFormat = 1
 
     /// The card of a run's incumbent, or of one of its companions; nil if that is no judge.
     package init?(of run: RunOverview, companion: Companion? = nil, in store: RunStore) throws {
@@ -51,28 +50,16 @@ public struct JudgeCard: Sendable, Hashable, Codable {
     ///
     /// - Throws: `BadInput` if the file is damaged or has a newer format.
     package static func read(in folder: URL) throws -> JudgeCard? {
-        struct Header: Decodable { let format: Int }
-        let path = folder.appendingPathComponent(fileName).path
-        guard FileManager.default.fileExists(atPath: path) else { return nil }
-        let data = Data(try InputFile(path, kind: "judge's card").text(most: mostBytes).utf8)
-        let damaged = BadInput("\(path.shown) does not describe a judge; export the judge again")
-        do {
-            let format = try JSONDecoder().decode(Header.self, from: data).format
-            guard format == currentFormat else {
-                throw BadInput("\(path.shown) has format \(format), and this program reads \(currentFormat); use a newer release")
-            }
-            let card = try JSONDecoder().decode(JudgeCard.self, from: data)
-            guard (0...CountLimits.repetitions).contains(card.question.reasonTokens) else { throw damaged }
-            return card
-        } catch is DecodingError {
-            throw damaged
-        }
+        guard let card = try load(from: folder) else { return nil }
+        guard (0...CountLimits.repetitions).contains(card.question.reasonTokens) else { throw damage(in: folder) }
+        return card
     }
 
     /// Writes the file into a folder of weights, and adds a section to the model card there.
     package func write(in folder: URL) throws {
-        let (disk, readme) = (SystemDisk(), folder.appendingPathComponent(ModelCardFile.fileName))
-        try disk.writeAtomically(Data((try jsonText(self) + "\n").utf8), to: folder.appendingPathComponent(Self.fileName))
+        try save(in: folder)
+        let disk = SystemDisk()
+        let readme = folder.appendingPathComponent(ModelCardFile.fileName)
         try disk.writeAtomically(try disk.read(readme) + Data("\n\(section)\n".utf8), to: readme)
     }
 

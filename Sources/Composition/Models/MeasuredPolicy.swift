@@ -49,7 +49,9 @@ package struct MeasuredPolicy: Sendable {
         var snapshot: PolicySnapshot?
         if case .stored(let run, let store)? = model.result {
             if run.manifest.hasNotes { notebook = try notebook ?? store.notebook(of: run.id) }
-            if try run.manifest.isTrainedElsewhere || run.manifest.modelPlugin() != nil { snapshot = try store.incumbent(of: run.id) }
+            if try run.manifest.isTrainedElsewhere || run.manifest.modelPlugin() != nil {
+                snapshot = try options.critic.map(store.snapshot) ?? store.incumbent(of: run.id)
+            }
             if run.manifest.isTrainedElsewhere {
                 let recorded = try ResolvedSettings(of: run.manifest).backend
                 settings.rank = recorded.rank
@@ -57,7 +59,7 @@ package struct MeasuredPolicy: Sendable {
                 if settings.tokenizer.isEmpty { settings.tokenizer = recorded.tokenizer }
             }
         }
-        var hash = model.run?.weightsHash
+        var hash = options.critic?.weightsHash ?? model.run?.weightsHash
         let opened: any Policy
         var budget: EvaluationBudget?
         switch model.base {

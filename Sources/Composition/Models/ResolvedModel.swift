@@ -4,6 +4,7 @@ import Foundation
 package import LanguageModel
 import Reports
 package import RunStore
+import TaskLibrary
 package import Tensors
 
 /// The meaning of a model's name in any command: a named model, a folder, an address, a run, an improvement or `last`.
@@ -17,6 +18,8 @@ package struct ResolvedModel: Sendable {
     package struct Options: Sendable {
         /// The conversation format; `auto` follows a run's own, else the chat template.
         package var conversation: String
+        /// False if `auto` means the chat template for a run too.
+        package var keepsRunFormat = true
         /// The folder of a PEFT adapter, for a local model.
         package var adapter: String?
         package var weights = WeightUse.frozen
@@ -26,6 +29,8 @@ package struct ResolvedModel: Sendable {
         package var jobInstruction: String?
         /// Notes in place of a run's own.
         package var notebook: Notebook?
+        /// A critic of the run, whose weights are read in place of the incumbent's.
+        var critic: Companion?
 
         package init(conversation: String = ConversationFormat.automatic) { self.conversation = conversation }
     }
@@ -35,6 +40,20 @@ package struct ResolvedModel: Sendable {
     /// A name that never resolves to another model.
     package var exactName: String { run?.id ?? base.exactName }
 
+    /// The files of the base model.
+    ///
+    /// - Throws: `BadInput` if it is remote.
+    package func localPlace() throws(BadInput) -> ModelShelf.Place {
+        if case .here(let place) = base { return place }
+        throw BadInput("model '\(base.name)' is remote, and this command needs local weights; name 'seedling' or a directory")
+    }
+
+    /// Counts the held-out and sealed rows of a task that the model was trained on.
+    package func trainedRows(heldOutIn task: OpenedTask) throws -> Int {
+        guard let table = task.rowTask?.table, let known = try result?.knownRows() else { return 0 }
+        return table.problems.count { $0.problem.split != .train && known.split(of: $0.problem.question) == .train }
+    }
+
     /// The card of a trained judge; nil for other models.
     package func judgeCard() throws -> JudgeCard? {
         if case .stored(let run, let store)? = result { return try JudgeCard(of: run, in: store) }
@@ -43,19 +62,19 @@ package struct ResolvedModel: Sendable {
     }
 
     /// The conversation format under these options.
-    func conversation(_ options: Options) throws -> String {
-        guard let run, options.conversation == ConversationFormat.automatic else { return options.conversation }
+    package func conversation(_ options: Options) throws -> String {
+        guard let run, options.keepsRunFormat, options.conversation == ConversationFormat.automatic else { return options.conversation }
         return try RecordedAsking(of: run.manifest).format
     }
 
     /// Reads the weights of a local model; those of a run are prompted as in the run, and its notes are left out.
     package func localPolicy(_ options: Options = Options(), environment: RunEnvironment) throws -> EmbeddedPolicy {
-        guard case .here(let place) = base else { preconditionFailure("only a local model has weights to read") }
+        let place = try localPlace()
         let format = try conversation(options)
         if case .stored(let run, let store)? = result, !run.manifest.hasNotes {
             if options.adapter != nil { throw BadInput("--adapter needs the model that it belongs to, and '\(run.id)' is a run") }
             let weights = try StoredWeights(
-                of: run, in: store, on: try environment.shelf(), weights: options.weights,
+                of: run, companion: options.critic, in: store, on: try environment.shelf(), weights: options.weights,
                 precision: options.precision ?? Precision(testedIn: run.manifest))
             return EmbeddedPolicy(
                 weights.opened.directory, name: run.id, conversation: try weights.conversation(asIn: run.manifest, format: format),
@@ -81,10 +100,12 @@ extension RunEnvironment {
     package func result(named name: String, prefersRuns: Bool = false) throws -> TrainedResult? {
         if name.isEmpty || ModelName.isRemote(name) { return nil }
         let folder = try shelf().models.first { $0.name == name }?.folder ?? URL(fileURLWithPath: name).standardizedFileURL
-        let mayBeRun = !name.contains("/") && (prefersRuns || !SystemDisk().exists(folder))
-        var store: RunStore?
+        let isModel = SystemDisk().exists(folder)
+        let mayBeRun = !name.contains("/") && (prefersRuns || !isModel)
         // The id of a run that a command has made begins with its time; a missing store does not explain any other name.
-        do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where name != "last" && name.first?.isNumber != true {}
+        let needsStore = !isModel && (name == "last" || name.first?.isNumber == true)
+        var store: RunStore?
+        do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where !needsStore {}
         guard let store, try store.has(name) else { return TrainedResult(exportedTo: folder) }
         return .stored(try store.finishedResult(named: name), store)
     }
@@ -94,18 +115,14 @@ extension RunEnvironment {
     /// - Parameter option: The option that errors name; nil for `--model`.
     package func resolve(_ name: String, for option: String? = nil, prefersRuns: Bool = false) async throws -> ResolvedModel {
         let result = try result(named: name, prefersRuns: prefersRuns)
-        let base = result?.run?.manifest.exactModel ?? name
-        let shelf = try await shelf(with: [base])
-        do {
-            return ResolvedModel(base: try ModelName(base, on: shelf), result: result)
-        } catch {
-            throw option.map { BadInput("\($0): \(error)") } ?? error
-        }
+        try await shelf().fetch([result?.run?.manifest.exactModel ?? name], environment: self)
+        do { return try resolved(name, as: result) } catch { throw option.map { BadInput("\($0): \(error)") } ?? error }
     }
 
-    /// Resolves the name of a model that has been downloaded.
-    func resolveFetched(_ name: String) throws -> ResolvedModel {
-        let result = try result(named: name)
-        return ResolvedModel(base: try ModelName(result?.run?.manifest.exactModel ?? name, on: try shelf()), result: result)
+    /// The same without a download.
+    package func resolveFetched(_ name: String) throws -> ResolvedModel { try resolved(name, as: try result(named: name)) }
+
+    private func resolved(_ name: String, as result: TrainedResult?) throws(BadInput) -> ResolvedModel {
+        ResolvedModel(base: try ModelName(result?.run?.manifest.exactModel ?? name, on: try shelf()), result: result)
     }
 }

@@ -16,23 +16,23 @@ struct OpenedCritic {
 
     /// Opens the judge or the critic of the run of this name if there is one, else the model.
     init(_ name: String, host: ProgramHost, store openStore: () throws -> RunStore?) async throws {
-        let environment = host.environment
-        if !name.contains("/"), let store = try openStore(), let run = try store.run(ifNamed: name) {
+        let store = name.contains("/") ? nil : try openStore()
+        let environment = host.environment.with(store)
+        let model = try await environment.resolve(name, for: "--critic", prefersRuns: true)
+        if case .stored(let run, let store)? = model.result {
             let kept = try run.manifest.judging == nil ? try store.companion(Companion.criticRole, of: run) : nil
-            let snapshot = try kept.map(store.snapshot) ?? store.incumbent(of: run.id)
-            let trained = try await TrainedPolicy.of(run, holding: snapshot, host: host).policy
             let card = try JudgeCard(of: run, companion: kept, in: store)
             try card?.checkJudgesAnswers()
-            policy = card.map { ModelJudge(trained, asking: $0.question) } ?? trained
-            (rating, identity) = (card?.question.rating ?? .verdict, snapshot.weightsHash)
+            var options = ResolvedModel.Options()
+            options.critic = kept
+            let opened = try await MeasuredPolicy(model, options, settings: try ResolvedSettings(of: run.manifest).backend, host: host)
+            policy = card.map { ModelJudge(opened.policy, asking: $0.question) } ?? opened.policy
+            rating = card?.question.rating ?? .verdict
+            identity = opened.weightsHash
             environment.notify(
                 "note: rating by the \(kept?.role ?? "judge") of run \(run.id), which was trained on task '\(run.manifest.task)'"
                     + (card.map { "; it " + $0.summary } ?? ""))
             return
-        }
-        let model: ResolvedModel
-        do { model = try await environment.resolve(name) } catch let error as BadInput {
-            throw BadInput("--critic names no run, and \(error)")
         }
         guard case .here(let place) = model.base else {
             throw BadInput("--critic: '\(model.base.name)' is remote; name a run or a local model")
