@@ -17,7 +17,7 @@ extension ServeRequest {
         try checkWeights(for: resolved)
         let task: OpenedTask?
         if let named = solverTask ?? learning.flatMap({ $0.task.name == nil ? nil : $0.task }) {
-            let served = try source.run.flatMap { try host.environment.result(named: $0.runID) }
+            let served = source.resolved.result ?? source.trainedWeights
             task = try await host.task(named, for: try TaskReading(for: [served])).with(maximumTokens: named.maximumTokens ?? 0)
         } else if let manifest = source.run, learning == nil || resolved.usesTask {
             task = try OpenedTask(of: manifest, in: try openStore(), programs: host)

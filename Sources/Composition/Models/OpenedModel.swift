@@ -48,7 +48,8 @@ package struct OpenedModel: Sendable {
         try self.init(place, directory)
     }
 
-    private init(_ place: ModelShelf.Place, _ directory: ModelDirectory) throws {
+    /// A model whose files have been read.
+    package init(_ place: ModelShelf.Place, _ directory: ModelDirectory) throws {
         (self.place, self.directory) = (place, directory)
         taughtTasks = try ModelCardFile.tasks(in: place.folder)
     }

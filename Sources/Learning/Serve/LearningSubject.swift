@@ -36,7 +36,7 @@ struct LearningSubject {
         case .local(let opened):
             let limits = try request.limits.engineLimits(for: opened, cores: cores), weights = plan.method.writesNotes ? first : serving
             let folders = ServedFolders(
-                in: runs.folder, first: (opened, first), conversation: format, shelf: try environment.shelf(),
+                in: runs.folder, first: (opened, first), conversation: format, environment: environment,
                 makeEngine: { $0.engine(limits, cores: cores, weights: "fp_" + $1.prefix(16)) })
             let served = try folders.model(of: weights), engine = EngineSwitch(try folders.engine(over: served, weights))
             folders.attach(engine, serving: weights)

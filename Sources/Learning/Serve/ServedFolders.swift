@@ -14,7 +14,7 @@ final class ServedFolders: Sendable {
     static let folderName = "served"
 
     private let folder: URL
-    private let shelf: ModelShelf
+    private let environment: RunEnvironment
     private let conversation: String?
     private let makeEngine: Engine
     /// The model that was served first, with the hash of its weights.
@@ -22,11 +22,14 @@ final class ServedFolders: Sendable {
     private let state = Mutex<(engine: EngineSwitch?, weights: String)>((nil, ""))
 
     init(
-        in store: URL, first: (model: ServedModel, weights: String), conversation: String?, shelf: ModelShelf,
+        in store: URL, first: (model: ServedModel, weights: String), conversation: String?, environment: RunEnvironment,
         makeEngine: @escaping Engine
     ) {
         folder = store.appendingPathComponent(Self.folderName)
-        (self.first, self.conversation, self.shelf, self.makeEngine) = (first, conversation, shelf, makeEngine)
+        self.first = first
+        self.conversation = conversation
+        self.environment = environment
+        self.makeEngine = makeEngine
     }
 
     /// The name under which a run opens the model that is served now.
@@ -53,7 +56,8 @@ final class ServedFolders: Sendable {
     /// Returns the model whose weights have this hash.
     func model(of weights: String) throws -> ServedModel {
         if weights == first.weights { return first.model }
-        var model = try ServedModel(place(of: weights).path, adapterFolder: nil, conversation: conversation, on: shelf, weights: .frozen)
+        let options = ResolvedModel.Options(conversation: conversation ?? ConversationFormat.automatic)
+        var model = try ServedModel(try environment.resolveFetched(place(of: weights).path), options, environment: environment)
         (model.name, model.longName) = (first.model.name, first.model.longName)
         model.conversation = model.conversation.instructed(first.model.conversation.instruction ?? "")
         return model
@@ -78,7 +82,7 @@ final class ServedFolders: Sendable {
     func add(_ run: RunOverview, from store: RunStore) throws {
         let place = place(of: run.weightsHash)
         if isThere(place) { return }
-        let stored = try StoredWeights(of: run, in: store, on: shelf)
+        let stored = try StoredWeights(of: run, in: store, on: try environment.shelf())
         try write(to: place, from: stored.opened.place.folder, stored.saveModel)
     }
 

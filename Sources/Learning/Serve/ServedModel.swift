@@ -14,7 +14,7 @@ struct ServedModel {
     var conversation: ConversationEncoder
     let adapter: LowRankAdapter?
     /// The adapters that requests may choose.
-    private(set) var namedAdapters: [AdapterLibrary.Entry] = []
+    let namedAdapters: [AdapterLibrary.Entry]
     /// The default name for clients.
     var name: String
     /// Its full name on the hub; nil for other models, and with an adapter.
@@ -23,8 +23,8 @@ struct ServedModel {
     let fingerprint: String?
     /// Facts about its run that the server's owner should know.
     var notes: [String] = []
-    /// The run whose incumbent it is; nil for a model.
-    private(set) var run: RunManifest?
+    /// The run or the export that records the rows of its weights; nil if there is none.
+    let result: TrainedResult?
     /// Whether it was taught the marks of `Retraction`, by its run or by the card in its folder.
     let retracts: Bool
     /// The folder that its files came from.
@@ -43,62 +43,47 @@ struct ServedModel {
             directory, conversation: conversation, adapter: adapter, weights: weights ?? fingerprint, limits: limits, cores: cores)
     }
 
-    /// Opens a model by name or path, with an optional adapter for all requests, or named ones.
-    init(
-        _ name: String, adapterFolder path: String?, conversation format: String?, on shelf: ModelShelf, weights use: WeightUse,
-        precision: Precision = .exact, named: [NamedAdapter] = []
-    ) throws {
-        let opened = try OpenedModel(name, on: shelf, weights: use, precision: precision)
-        directory = opened.directory
-        conversation = try opened.conversation(format ?? ConversationFormat.automatic, adapterFolder: path)
-        adapter = try path.map {
-            try LowRankAdapter(
-                directory: URL(fileURLWithPath: $0).standardizedFileURL, of: opened.directory.transformer, named: opened.place.folder.path)
-        }
-        namedAdapters = try AdapterLibrary.Entry.all(named, of: opened, format: format ?? ConversationFormat.automatic)
-        longName = path == nil ? opened.place.snapshot?.repository : nil
-        self.name = URL(fileURLWithPath: path ?? opened.place.snapshot?.repository ?? opened.name).lastPathComponent
-        fingerprint = nil
-        retracts = try [opened.place.folder, path.map { URL(fileURLWithPath: $0) }].compactMap(\.self).contains {
-            try ModelCardFile.statesRetraction(in: $0)
-        }
-        (origin, trainedAs) = (opened.place.folder, path == nil ? opened.place.exactName : nil)
-        let place = opened.place
-        save = { folder in
-            let (fresh, adapter) = (try OpenedModel(place).directory, path.map { URL(fileURLWithPath: $0).standardizedFileURL })
-            if let adapter { try LowRankAdapter(directory: adapter, of: fresh.transformer).merge(into: fresh.transformer) }
-            try fresh.save(to: folder)
-            if let adapter { try ChatTemplate.load(from: adapter)?.save(to: folder) }
-        }
-    }
-
-    /// Opens the incumbent of a run, prompted as in the run unless another format is named.
+    /// Opens a local model with an optional adapter for all requests, or named ones; of a run that wrote notes, its model.
     ///
     /// An adapter is not merged, so that the weights are exactly those that were measured.
-    init(
-        incumbentOf run: RunOverview, in store: RunStore, storeOption: String, conversation format: String?, on shelf: ModelShelf,
-        weights use: WeightUse, precision: Precision
-    ) throws {
-        if run.manifest.isTrainedElsewhere {
-            throw BadInput(
-                "run \(run.id) was trained at a service, which keeps its weights; fetch them with "
-                    + "'autodidact export \(run.id)\(storeOption) --model DIR', and serve that folder: 'autodidact serve --model DIR'")
+    init(_ model: ResolvedModel, _ options: ResolvedModel.Options, named: [NamedAdapter] = [], environment: RunEnvironment) throws {
+        let place = try model.localPlace()
+        let policy = try model.localPolicy(options, environment: environment)
+        let adapterFolder = options.adapter.map { URL(fileURLWithPath: $0).standardizedFileURL }
+        let folders: [URL] = [adapterFolder, place.folder].compactMap(\.self)
+        let statesRetraction = try folders.contains { try ModelCardFile.statesRetraction(in: $0) }
+        directory = policy.model
+        conversation = policy.conversation
+        adapter = policy.adapter
+        namedAdapters = try AdapterLibrary.Entry.all(named, of: try OpenedModel(place, policy.model), format: options.conversation)
+        origin = place.folder
+        guard case .stored(let run, let store)? = model.result, !run.manifest.hasNotes else {
+            name = URL(fileURLWithPath: options.adapter ?? place.snapshot?.repository ?? place.name).lastPathComponent
+            longName = adapterFolder == nil ? place.snapshot?.repository : nil
+            fingerprint = nil
+            result = try folders.compactMap { try environment.result(named: $0.path) }.first
+            retracts = statesRetraction
+            trainedAs = adapterFolder == nil ? place.exactName : nil
+            save = { folder in
+                let fresh = try OpenedModel(place).directory
+                if let adapterFolder { try LowRankAdapter(directory: adapterFolder, of: fresh.transformer).merge(into: fresh.transformer) }
+                try fresh.save(to: folder)
+                if let adapterFolder { try ChatTemplate.load(from: adapterFolder)?.save(to: folder) }
+            }
+            return
         }
-        let weights = try StoredWeights(of: run, in: store, on: shelf, weights: use, precision: precision)
-        (directory, adapter) = (weights.opened.directory, weights.adapter)
-        conversation = try weights.conversation(asIn: run.manifest, format: format)
+        let isBase = try store.lineage(of: run.id).baseHash == run.weightsHash
         name = run.id
         fingerprint = "fp_" + run.weightsHash.prefix(16)
-        (origin, trainedAs) = (weights.opened.place.folder, nil)
-        save = { try StoredWeights(of: run, in: store, on: shelf).saveModel(to: $0) }
-        let isBase = try store.lineage(of: run.id).baseHash == run.weightsHash
-        retracts = try run.manifest.retracts(isBase: isBase) || ModelCardFile.statesRetraction(in: weights.opened.place.folder)
+        result = model.result
+        retracts = run.manifest.retracts(isBase: isBase) || statesRetraction
+        trainedAs = nil
+        save = { try StoredWeights(of: run, in: store, on: try environment.shelf()).saveModel(to: $0) }
         if isBase {
             let weights = run.manifest.parentRun.map { "these are the weights of its parent run \($0)" }
             notes = ["no generation of run \(run.id) is promoted; " + (weights ?? "this is model '\(run.manifest.model)' as it was")]
         }
         notes += run.caveats
-        self.run = run.manifest
         if let note = computed.note(answeringFor: run.manifest) { notes.append(note) }
     }
 
