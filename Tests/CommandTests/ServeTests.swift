@@ -80,6 +80,7 @@ extension CommandLineTests {
                 (["last", "--model", "seedling"], "name one"), (["--adapter", "x"], "--model"), ([], "run"),
                 (["--model", "seedling", "--conversation", "x"], "plain"), (["--model", "seedling", "--token-file", "absent"], "absent"),
                 (["--model", "seedling", "--drain=-1"], "0"), (["--model", "seedling", "--sequences", "0"], "1"),
+                (["--model", "seedling", "--host", "127.0.0.1"], "--listen 127.0.0.1:8000"),
             ] as [([String], String)])
         func refused(arguments: [String], word: String) async throws {
             try await Workplace.with { place in

@@ -67,10 +67,14 @@ struct CommandLineWords {
         word.hasPrefix("-") && word.dropFirst().first.map { $0.isASCII && $0.isNumber } == true
     }
 
-    /// Refuses an unknown command, and a single-valued option that is repeated.
+    /// Refuses an unknown command, `serve --host`, and a single-valued option that is repeated.
     func check() throws {
         if let unknown { throw unknown }
         let options = rest.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
+        // Other servers have this option, and the parser would take its value for the name of a run.
+        if commands == ["serve"] && options.contains("--host") {
+            throw BadInput("unknown option '--host'; name host and port together, as in '--listen 127.0.0.1:8000'")
+        }
         let given = Dictionary(options.map { ($0, 1) }, uniquingKeysWith: +)
         let repeated = given.filter { $0.value > 1 }
         guard !repeated.isEmpty else { return }

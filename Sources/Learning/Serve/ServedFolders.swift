@@ -20,6 +20,8 @@ final class ServedFolders: Sendable {
     /// The model that was served first, with the hash of its weights.
     private let first: (model: ServedModel, weights: String)
     private let state = Mutex<(engine: EngineSwitch?, weights: String)>((nil, ""))
+    /// The reasons for which the chat format has refused lessons; each is reported once.
+    private let refusals = Mutex<Set<String>>([])
 
     init(
         in store: URL, first: (model: ServedModel, weights: String), conversation: String?, environment: RunEnvironment,
@@ -48,9 +50,18 @@ final class ServedFolders: Sendable {
     /// An imported entry has never been served, and one that does not fit would make every run fail.
     func fits(_ lesson: ConversationLesson) -> Bool {
         var whole = lesson.conversation
-        guard let last = whole.turns.indices.last, let engine = state.withLock({ $0.engine }) else { return false }
+        guard let engine = state.withLock({ $0.engine }) else { preconditionFailure("the engine is attached before the first round") }
+        guard let last = whole.turns.indices.last else { return false }
         whole.turns[last].text += " " + lesson.answer
-        return (try? engine.prompt(of: whole).count).map { $0 < first.model.directory.transformer.architecture.contextLength } ?? false
+        do {
+            return try engine.prompt(of: whole).count < first.model.directory.transformer.architecture.contextLength
+        } catch {
+            let reason = errorMessage(for: error)
+            if refusals.withLock({ $0.insert(reason).inserted }) {
+                environment.notify("note: lessons that the model's chat format refuses are not learned: \(reason)")
+            }
+            return false
+        }
     }
 
     /// Returns the model whose weights have this hash.
