@@ -111,7 +111,8 @@ struct ServeCommand: AsyncParsableCommand {
         request.adapters = adapters.compactMap(NamedAdapter.init(parsing:))
         request.attempts = attempts.request(check: self.solver.attemptCheck)
         if isSolved && !learning.isOn {
-            (request.solverTask, request.isUnconfined) = (learning.task.map(learning.own.request), learning.programs.isUnconfined)
+            request.solverTask = learning.task == nil ? nil : learning.taskRequest
+            request.isUnconfined = learning.programs.isUnconfined
         }
         return request
     }

@@ -28,6 +28,7 @@ struct LearningOptions: ParsableArguments {
     var task: String?
 
     @OptionGroup var own: OwnTaskOptions
+    @OptionGroup var job: JobOptions
 
     @OptionGroup var programs: ProgramOptions
 
@@ -74,6 +75,8 @@ struct LearningOptions: ParsableArguments {
 
     private static let defaults = LearningRequest()
 
+    var taskRequest: TaskRequest { job.adding(to: own.request(task)) }
+
     func validate() throws {
         try WholeNumber.check(LearningRequest.ranges(lessonsPerRound: after, window: window, calls: calls))
     }
@@ -90,12 +93,13 @@ struct LearningOptions: ParsableArguments {
                 ("--unsafe-exec", programs.isUnconfined && !hasSolver),
                 ("--private-memory", isPrivate), ("--learn-by", method != nil), ("--learn-calls", calls != nil),
             ]
-            guard let option = given.first(where: \.1)?.0 ?? (hasSolver && task != nil ? nil : own.firstGiven) else { return nil }
+            let ofTask = hasSolver && task != nil ? nil : own.firstGiven ?? job.firstGiven
+            guard let option = given.first(where: \.1)?.0 ?? ofTask else { return nil }
             throw BadInput("\(option) would have no effect without --learn")
         }
         guard let program = Bundle.main.executableURL else { throw WorkFailed("cannot find the path of this program") }
         var request = LearningRequest(
-            task: own.request(task), retain: retain, lessonsPerRound: after ?? Self.defaults.lessonsPerRound,
+            task: taskRequest, retain: retain, lessonsPerRound: after ?? Self.defaults.lessonsPerRound,
             window: window ?? Self.defaults.window, usesMemory: !isWithoutMemory, settings: assignments,
             isUnconfined: programs.isUnconfined, runner: .childProcess(program))
         (request.isPrivate, request.method, request.calls) = (isPrivate, method, calls)

@@ -31,14 +31,14 @@ struct LearningServer: Sendable {
         let environment = programs.environment
         let clock = environment.world.clock
         notify = environment.notify
-        let task = learning.task.name == nil ? nil : try OpenedTask(learning.task, programs: programs)
+        let task = try await Self.task(learning.task, for: source, host: programs)
         try await programs.prepare(judging: task)
         if let note = task?.note { notify(note) }
         // A server that rewrites requests starts no rounds, but still serves, rolls back and purges the results of earlier ones.
         let runsRounds = learning.method != .rewrites
         var learning = learning
         if !runsRounds { learning.method = source.usualMethod }
-        let (plan, format) = try Self.plan(learning, for: source, of: request)
+        let (plan, format) = try Self.plan(learning, for: source, of: request, isJob: task?.prepared != nil)
         let run = try plan.check(for: task, programs: programs)
         if let endpoint = source.endpoint { try run.check(.endpoint(endpoint.address)) }
         if task != nil {
@@ -126,24 +126,40 @@ struct LearningServer: Sendable {
         }
     }
 
+    /// Opens the task with the splits that the rounds will give it; nil if the lessons are the task.
+    private static func task(_ request: TaskRequest, for source: OpenedSource, host: ProgramHost) async throws -> OpenedTask? {
+        guard let name = request.name else { return nil }
+        let task = try await host.task(request, for: try TaskReading(for: [source.trainedWeights]))
+        // A round gets notes as a file, which records no rows.
+        if source.notebook != nil, case let seen = try source.resolved.trainedRows(heldOutIn: task), seen > 0 {
+            host.environment.notify(
+                "warning: the rounds test on \(counted(seen, "row")) of \(name) that the served notes were learned from; name the task "
+                    + "of their run, or a file of new rows")
+        }
+        return task
+    }
+
     /// The plan of the rounds, and the conversation format if it is not the one that the model's folder implies.
-    private static func plan(_ learning: LearningRequest, for source: OpenedSource, of request: ServeRequest) throws -> (
+    private static func plan(_ learning: LearningRequest, for source: OpenedSource, of request: ServeRequest, isJob: Bool) throws -> (
         LearningPlan, String?
     ) {
+        // A run would add the instruction of a recognised job, which the requests to this server do not get.
+        let blank: String? = isJob ? "" : nil
         switch source.backend {
         case .endpoint(let endpoint):
             return (
                 LearningPlan(
-                    learning, conversation: endpoint.conversation, instruction: nil, taught: [], defaults: request.backendSettings), nil
+                    learning, conversation: endpoint.conversation, instruction: blank, taught: [], defaults: request.backendSettings), nil
             )
         case .local(let model):
             // A served run may have its own conversation format, which further training must keep.
             let usual = model.directory.chatTemplate == nil ? ConversationFormat.plain.name : ConversationFormat.ownTemplate
             let format = request.conversation ?? (model.conversation.format.name == usual ? nil : model.conversation.format.name)
             // Notes leave the weights' skills as they are, and hold the instruction themselves.
-            if source.notebook != nil { return (LearningPlan(learning, conversation: format, instruction: nil, taught: []), format) }
+            if source.notebook != nil { return (LearningPlan(learning, conversation: format, instruction: blank, taught: []), format) }
             let taught = try ModelCardFile.tasks(in: model.origin)
-            return (LearningPlan(learning, conversation: format, instruction: model.conversation.instruction, taught: taught), format)
+            let instruction = model.conversation.instruction ?? blank
+            return (LearningPlan(learning, conversation: format, instruction: instruction, taught: taught), format)
         }
     }
 }

@@ -38,9 +38,12 @@ final class ServedFolders: Sendable {
     var current: String {
         get throws {
             let weights = state.withLock { $0.weights }, place = place(of: weights)
-            guard weights == first.weights else { return place.path }
-            if let name = first.model.trainedAs { return name }
-            if !isThere(place) { try write(to: place, from: first.model.origin, first.model.save) }
+            if weights == first.weights {
+                if let name = first.model.trainedAs { return name }
+                if !isThere(place) { try write(to: place, from: first.model.origin, first.model.save) }
+            }
+            // Without the digests, a round would hold out rows that the first model was trained on.
+            if try environment.result(named: place.path) == nil { try first.model.result?.describe(in: place, isCompanion: true) }
             return place.path
         }
     }
@@ -90,11 +93,16 @@ final class ServedFolders: Sendable {
     }
 
     /// Writes the incumbent of a run into a folder, for `serve`.
-    func add(_ run: RunOverview, from store: RunStore) throws {
+    ///
+    /// - Parameter recordsRows: Whether the folder gets the digests of the run's rows; lessons alone keep their splits without them.
+    func add(_ run: RunOverview, from store: RunStore, recordsRows: Bool) throws {
         let place = place(of: run.weightsHash)
         if isThere(place) { return }
         let stored = try StoredWeights(of: run, in: store, on: try environment.shelf())
-        try write(to: place, from: stored.opened.place.folder, stored.saveModel)
+        try write(to: place, from: stored.opened.place.folder) { part in
+            try stored.saveModel(to: part)
+            if recordsRows { try TrainedResult.stored(run, store).describe(in: part, isCompanion: true) }
+        }
     }
 
     /// Writes a model to a temporary folder and renames that.

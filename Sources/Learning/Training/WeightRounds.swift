@@ -59,7 +59,7 @@ struct WeightRounds: LearningRounds {
 
     mutating func conclude(_ round: LearningRound, promoted: RunOverview?, in store: UseStore) throws -> String? {
         failedWith = 0
-        if let promoted { try served.add(promoted, from: runs) }
+        if let promoted { try served.add(promoted, from: runs, recordsRows: plan.request.task.name != nil) }
         return promoted?.weightsHash
     }
 
