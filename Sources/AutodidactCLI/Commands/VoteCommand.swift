@@ -70,12 +70,12 @@ struct VoteCommand: AsyncParsableCommand {
         (request.conversation, request.settings, request.resumes) = (conversation, elsewhere.assignments, resumption.resume)
         var outcome = try await request.run(
             environment: RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, store: store))
-        outcome.next = output.map(next)
+        if let output { outcome.next = next(output, promptField: rows.prompt ?? outcome.recognisedColumn) }
         try console.show(outcome, text: outcome.text(color: console.color))
     }
 
     /// The command that trains on the labels; a model at an endpoint cannot be trained, so `DIR` takes its place.
-    private func next(_ output: String) -> String {
+    private func next(_ output: String, promptField: String?) -> String {
         var learner = " --model DIR"
         if model?.hasPrefix(OpenAIAddress.prefix) != true {
             let settings = elsewhere.assignments.map { " " + $0.shellWord }.joined()
@@ -84,7 +84,7 @@ struct VoteCommand: AsyncParsableCommand {
                 + CommandPlaces.option("--conversation", conversation == ConversationFormat.automatic ? nil : conversation)
                 + (settings.isEmpty ? "" : " --set" + settings)
         }
-        let fields = [("--prompt-field", rows.prompt), ("--choices-field", rows.choices), ("--level-field", rows.level)]
+        let fields = [("--prompt-field", promptField), ("--choices-field", rows.choices), ("--level-field", rows.level)]
         return "autodidact run grpo --task \(output.shellWord) --verifier \(by)"
             + fields.map { CommandPlaces.option($0.0, $0.1) }.joined()
             + CommandPlaces.option("--maximum-tokens", maximumTokens.map(String.init)) + learner + models.repeated

@@ -16,6 +16,8 @@ package struct TaskVote: Sendable {
     /// The least share of the samples that makes an answer a label.
     package let leastAgreement: Double
     package let vote: MajorityVote
+    /// The column of the prompts if it was recognised; nil if it was named or has the name that task files use.
+    let recognisedColumn: String?
     private let fields: RowFields
 
     package static let defaultSamples = 16
@@ -28,8 +30,15 @@ package struct TaskVote: Sendable {
         _ path: String, rule: AnswerRule, fields: RowFields, samples: Int = defaultSamples, agreement: Double = defaultAgreement,
         maximumTokens: Int?
     ) throws {
-        (self.path, self.rule, self.fields, leastAgreement) = (path, rule, fields, agreement)
-        file = try PromptFile(try OpenedTask.bytes(of: path), file: path, fields: fields, rule: rule)
+        let rows = try RowFile(try OpenedTask.bytes(of: path), named: path, fields: fields)
+        let column = fields.prompt == nil ? Self.promptColumn(of: rows, besides: fields.answer) : nil
+        self.path = path
+        self.rule = rule
+        self.fields = RowFields(
+            prompt: fields.prompt ?? column, answer: fields.answer, setup: fields.setup, choices: fields.choices, level: fields.level)
+        leastAgreement = agreement
+        recognisedColumn = column
+        file = try PromptFile(rows, fields: self.fields, rule: rule)
         vote = MajorityVote(samples: samples, maximumTokens: maximumTokens ?? JSONLTask.defaultMaximumTokens)
     }
 
@@ -65,6 +74,7 @@ package struct TaskVote: Sendable {
     ) async throws -> VoteOutcome {
         // The labelled file may be shared, so it names a local model without its path; a remote model keeps its address.
         let voter = ModelName.isRemote(policy.name) ? policy.name : shortName(policy.name)
+        if let recognisedColumn { environment.notify("note: the prompts are taken from column '\(recognisedColumn.shown)'") }
         let view = environment.display(titled: "\(voter) votes on \(path)")
         defer { view.close() }
         let total = file.rows.count * vote.samples
@@ -104,6 +114,23 @@ package struct TaskVote: Sendable {
         let folder = store.votes(of: ContentHash.hexadecimal(of: outcome.content))
         let url = folder.appendingPathComponent(URL(fileURLWithPath: path).lastPathComponent)
         return VotedTask(task: try task(outcome.content, at: url.path), content: outcome.content, url: url)
+    }
+
+    /// The one column in which `improve` would find the prompts; nil if the rows need none, or if there is no such column.
+    private static func promptColumn(of file: RowFile, besides answer: String?) -> String? {
+        var columns = JobColumns()
+        columns.answer = answer ?? RowFields.defaultAnswer
+        do {
+            let rows = try file.rows.prefix(200).map { try $0.members() }
+            try columns.findPrompt(in: rows, file: file.name)
+            guard columns.prompt.count == 1 else { return nil }
+            let column = columns.prompt[0]
+            // A job ignores the case of a column's name, and a task file does not.
+            return rows.first?.keys.filter { $0.lowercased() == column }.min() ?? column
+        } catch {
+            // Reading the prompts reports the faulty row, or asks for --prompt-field.
+            return nil
+        }
     }
 
     private func task(_ content: [UInt8], at path: String, answer: String? = nil, unit: RowUnit = .line) throws(TaskFileError) -> OpenedTask

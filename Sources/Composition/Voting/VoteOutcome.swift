@@ -32,6 +32,8 @@ public struct VoteOutcome: Sendable, Encodable {
     public internal(set) var output: String?
     /// The command that trains on the labels; only the command line sets it.
     package var next: String?
+    /// The column of the prompts, if it was recognised.
+    package let recognisedColumn: String?
     /// The labelled rows as JSON lines.
     public let content: [UInt8]
 
@@ -55,6 +57,7 @@ public struct VoteOutcome: Sendable, Encodable {
     package init(_ vote: TaskVote, _ counts: [VoteCount?], by voter: String) {
         (file, model, rule) = (vote.path, voter, vote.rule.rawValue)
         (prompts, samples, leastAgreement) = (counts.count, vote.vote.samples, vote.leastAgreement)
+        recognisedColumn = vote.recognisedColumn
         leftOut = counts.count < vote.file.rows.count ? vote.file.rows.count - counts.count : nil
         unanswered = counts.count { $0 == nil }
         tied = counts.count { $0?.isTied == true }
