@@ -12,7 +12,7 @@ public import Tensors
 public struct BenchRequest: Sendable, Hashable, Codable {
     /// The work to measure; nil for everything except `adapter`, `cores` and `scaling`.
     public var work: BenchWork?
-    /// A local model or one of the hub; nil for synthetic models with random weights.
+    /// A local model, one of the hub, or a run, whose base model is measured; nil for synthetic models with random weights.
     public var model: String?
     /// The one synthetic model to measure, from `syntheticModels`; nil for all.
     public var only: String?
@@ -81,8 +81,11 @@ public struct BenchRequest: Sendable, Hashable, Codable {
     }
 
     private func measureModels(in environment: RunEnvironment, report: (BenchMeasurement) throws -> Void) async throws {
-        let shelf = try await environment.shelf(with: [model])
-        let own = try model.map { name throws(BadInput) in try shelf.place(name) }
+        let resolved: ResolvedModel? = if let model { try await environment.resolve(model) } else { nil }
+        let own = try resolved?.localPlace()
+        if let resolved, resolved.run != nil {
+            environment.notify("note: the base model of run \(resolved.exactName) is measured, which has the sizes of the run's export")
+        }
         let frozen: WeightUse = uses8BitWeights ? .frozenIn8Bits : .frozen
         let asked = work.map { [$0] } ?? BenchWork.ofModels
         // The user's model is loaded once for work on frozen weights, and once for the rest.

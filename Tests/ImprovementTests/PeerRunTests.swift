@@ -119,6 +119,27 @@ struct PeerRunTests {
         #expect(await refusal { _ = try await RunRequest.resume(orphan, in: store, environment: environment) }.contains("no longer has it"))
     }
 
+    @Test("a run as a peer begins with its own weights, also after an interruption")
+    func runAsPeer() async throws {
+        let settings = [
+            "generations=1", "levels=1", "gate.enabled=false", "evaluation.problems=2", "evaluation.sealedProblems=0",
+            "evaluation.samplesPerProblem=1", "recipe.steps=2", "adapter.rank=2",
+        ]
+        _ = try await RunRequest(recipe: "sft", task: TaskRequest("arithmetic"), settings: settings).run(in: store, environment: environment)
+        let origin = try store.run("last")
+        let whole = try await request(peers: ["last"], generations: 1).run(in: store, environment: environment).manifest
+        #expect(whole.peers == ["seedling"] && whole.versions["peer-1 run weights"] == origin.weightsHash)
+        let untrained = try await request(peers: ["seedling"], generations: 1).run(in: store, environment: environment).manifest
+        #expect(try weights(of: untrained.runID) != weights(of: whole.runID))
+
+        let named = request(peers: [origin.id], generations: 1)
+        let id = try await stopped(named, afterBaseline: true)
+        _ = try await RunRequest.resume(id, in: store, with: named, environment: environment)
+        #expect(try weights(of: id) == weights(of: whole.runID))
+        let unlike = request(peers: [origin.id], rank: 4)
+        #expect(await refusal { _ = try await unlike.run(in: store, environment: environment) }.contains("--set adapter.rank=2"))
+    }
+
     @Test("a run and its plan refuse unfit peers before any work")
     func refusals() async throws {
         var (counted, unused) = (request(), request())

@@ -14,7 +14,7 @@ struct BenchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Measure only this model: \(BenchRequest.syntheticModels.joined(separator: " or ")).", valueName: "model"))
     var only: String?
 
-    @Option(help: "Measure a model of your own instead: a name from 'autodidact models', a directory, or OWNER/NAME[@REVISION] of the hub.")
+    @Option(help: "Measure this model instead: a name from 'autodidact models', a directory, a run, or OWNER/NAME[@REVISION] of the hub.")
     var model: String?
 
     @Option(help: ArgumentHelp("Measure only this work.", valueName: "work"))
@@ -28,6 +28,7 @@ struct BenchCommand: AsyncParsableCommand {
     @OptionGroup var precision: PrecisionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
+    @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -41,12 +42,14 @@ struct BenchCommand: AsyncParsableCommand {
     func validate() throws {
         do { try request.validate() } catch { throw ValidationError(error.description) }
         if models.folder != nil && model == nil { throw ValidationError("--models would have no effect without --model") }
+        if !store.repeated.isEmpty && model == nil { throw ValidationError("--store would have no effect without --model") }
     }
 
     mutating func run() async throws {
         let console = output.console
         var isFirst = true
-        let measurements = try await request.run(environment: RunEnvironment(console, models: models, engine: engine)) { measurement in
+        let environment = RunEnvironment(console, models: models, engine: engine, store: store)
+        let measurements = try await request.run(environment: environment) { measurement in
             if !console.isJSON { try console.print(Self.text(measurement, isFirst: isFirst, color: console.color)) }
             isFirst = false
         }

@@ -32,7 +32,8 @@ struct ModelsCommand: AsyncParsableCommand {
             abstract: "Show one model: its sizes, its tokenizer and the digest of its weights, or the capabilities of a remote model."
         )
 
-        @Argument(help: "A name from 'autodidact models', a directory, OWNER/NAME, or an address as 'openai+http://HOST:PORT/v1#MODEL'.")
+        @Argument(
+            help: "A name from 'autodidact models', a directory, a run, OWNER/NAME, or an address as 'openai+http://HOST:PORT/v1#MODEL'.")
         var name: String
 
         @Option(
@@ -43,12 +44,13 @@ struct ModelsCommand: AsyncParsableCommand {
         @OptionGroup var elsewhere: ElsewhereOptions
 
         @OptionGroup(title: "Locations") var models: ModelsOptions
+        @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() async throws {
             let console = output.console
             let description = try await ModelRequest(name, conversation: conversation, settings: elsewhere.assignments)
-                .describe(environment: RunEnvironment(console, models: models, remote: elsewhere.remote))
+                .describe(environment: RunEnvironment(console, models: models, remote: elsewhere.remote, store: store))
             switch description {
             case .local(let model): try console.show(description, text: model.text(color: console.color))
             case .remote(let model): try console.show(description, text: model.text(color: console.color))

@@ -3,6 +3,7 @@ import Backends
 import Foundation
 import LanguageModel
 import Remote
+import RunStore
 import Tensors
 import Texts
 
@@ -31,19 +32,22 @@ extension ModelRequest {
     /// - Throws: As `withPolicy`; also `BadInput` if `adapter` is set, or `conversation` for a model that is not at an endpoint.
     public func describe(environment: RunEnvironment = RunEnvironment()) async throws -> Description {
         if adapter != nil { throw BadInput("an adapter would have no effect on the description of a model; leave it out") }
-        let model = try await environment.model(named: name)
+        let resolved = try await environment.resolve(name)
+        let model = resolved.base
         let (backend, key) = (try RemoteSettings.resolved(settings, for: [model]), try environment.key(for: [model]))
         if conversation != ConversationFormat.automatic, model.place != .endpoint {
             throw BadInput("--conversation would have no effect: the model is not at an endpoint")
         }
+        let format = try resolved.conversation(ResolvedModel.Options(conversation: conversation))
         switch model {
-        case .here(let place): return .local(await ModelDescription(try OpenedModel(place, weights: .frozen)))
+        case .here(let place):
+            return .local(await ModelDescription(try OpenedModel(place, weights: .frozen), of: resolved.run, conversation: format))
         case .service(let address):
             let offer = try await ServiceOffer(of: address, key: key, pacing: backend.pacing(at: .service, tell: environment.notify))
             return .remote(RemoteDescription(offer, at: address))
         case .endpoint(let address):
             return try await ProgramHost.with(in: environment) { host in
-                let policy = try await host.endpoint(address, key: key, conversation: conversation, settings: backend)
+                let policy = try await host.endpoint(address, key: key, conversation: format, settings: backend)
                 return .remote(RemoteDescription(policy, at: address))
             }
         }
@@ -99,9 +103,12 @@ public struct ModelDescription: Sendable, Encodable {
     /// The SHA-256 of the weights, as runs record it.
     public let weightsHash: String
 
-    init(_ model: OpenedModel) async {
+    /// Describes a model, or the result of a run on it.
+    init(_ model: OpenedModel, of run: RunOverview?, conversation format: String) async {
         let configuration = model.directory.configuration
-        (name, folder, parameters) = (model.name, model.place.folder.path, model.parameters)
+        name = run?.id ?? model.name
+        folder = model.place.folder.path
+        parameters = model.parameters
         commit = model.place.snapshot?.commit
         architecture = configuration.modelType
         (layers, width, feedForward) = (configuration.layers, configuration.hiddenSize, configuration.intermediateSize)
@@ -109,8 +116,9 @@ public struct ModelDescription: Sendable, Encodable {
         (vocabulary, contextLength) = (configuration.vocabularySize, configuration.maxPositions)
         tiesHead = configuration.tiesWordEmbeddings
         // A model is described even if a run would refuse its template.
-        conversation = (try? model.conversation(ConversationFormat.automatic))?.format.name
-        weightsHash = await EmbeddedPolicy(model.directory, name: model.name, cores: Cores(1)).weightsHash
+        conversation = (try? model.conversation(format))?.format.name
+        weightsHash =
+            if let run { run.weightsHash } else { await EmbeddedPolicy(model.directory, name: model.name, cores: Cores(1)).weightsHash }
     }
 }
 

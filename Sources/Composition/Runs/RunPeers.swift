@@ -8,7 +8,7 @@ import Texts
 
 /// The other models that learn in a run, each with its own tokenizer and conversation format.
 struct RunPeers: Sendable {
-    let models: [ModelName]
+    private let resolved: [ResolvedModel]
     /// The models in their initial state, once they are open; generations train copies of them.
     private(set) var policies: [any TrainablePolicy] = []
     /// Their weights, formats and templates, as a manifest records them among its versions.
@@ -18,29 +18,40 @@ struct RunPeers: Sendable {
     ///
     /// - Throws: `BadInput` if a model is unknown or at an endpoint.
     init(_ names: [String], environment: RunEnvironment) async throws {
-        let shelf = try await environment.shelf(with: names)
-        models = try names.map { name in
-            let model: ModelName
-            do { model = try ModelName(name, on: shelf) } catch { throw BadInput("--peer: \(error)") }
+        var peers: [ResolvedModel] = []
+        for name in names {
+            let peer = try await environment.resolve(name, for: "--peer")
+            try peer.run?.manifest.checkHasWeights()
+            let model = peer.base
             guard model.place != .endpoint else {
                 throw BadInput(
                     "--peer: model '\(model.name)' is at an endpoint, where it cannot learn; name a local model or one at a service"
                 )
             }
-            return model
+            peers.append(peer)
         }
+        resolved = peers
     }
 
     /// The peers of a resumed run; `named` may repeat them, or give the new address of a training service.
     init(of manifest: RunManifest, named: [String]?, environment: RunEnvironment) async throws {
         let (recorded, shelf) = (manifest.peers ?? [], try environment.shelf())
-        let names = named ?? recorded
+        var names = named ?? recorded
+        for (index, model) in recorded.enumerated().prefix(names.count) {
+            guard let origin = manifest.versions[PeerVersion.run.key(index)] else { continue }
+            // By now `last` is the resumed run itself.
+            let name = names[index]
+            if try name == "last" || environment.result(named: name)?.run?.id == origin { names[index] = model }
+        }
         guard names.count == recorded.count, try zip(names, recorded).allSatisfy({ try shelf.isModel($0, recordedAs: $1) }) else {
             let peers = recorded.isEmpty ? "without peers" : "with the peers '\(recorded.joined(separator: ", "))'"
             throw BadInput("run \(manifest.runID) was created \(peers); --resume cannot change that: leave --peer out")
         }
         try await self.init(zip(names, recorded).map { ModelName.isRemote($0) ? $0 : $1 }, environment: environment)
     }
+
+    /// The models; for a peer that begins with the weights of a run, the model of that run.
+    var models: [ModelName] { resolved.map(\.base) }
 
     var places: [BackendSettings.Place] { models.map(\.place) }
 
@@ -51,8 +62,18 @@ struct RunPeers: Sendable {
         return environment
     }
 
-    /// Refuses players at services that would share a key or a tokenizer that is not theirs.
-    func check(beside model: ModelName, in run: ComposedRun, environment: RunEnvironment) throws(BadInput) {
+    /// Refuses players at services that would share a key or a tokenizer that is not theirs, and runs with another adapter.
+    func check(beside model: ModelName, in run: ComposedRun, environment: RunEnvironment) throws {
+        for origin in resolved.compactMap(\.run) {
+            let recorded = try ResolvedSettings(of: origin.manifest)
+            let isRemote = origin.manifest.isTrainedElsewhere
+            let adapter = recorded.run.adapter
+            if isRemote ? recorded.backend.rank == run.backend.rank : adapter == run.settings.adapter { continue }
+            let targets = adapter.targets.joined(separator: ",")
+            let local = "adapter.rank=\(adapter.rank) adapter.alpha=\(adapter.alpha) adapter.targets=\(targets)"
+            let settings = isRemote ? "backend.rank=\(recorded.backend.rank)" : "\(local) adapter.rsLoRA=\(adapter.rsLoRA)"
+            throw BadInput("--peer: all players train as run \(origin.id) did; add --set \(settings), or name an export of its model")
+        }
         let addresses = ([model] + models).compactMap { if case .service(let address) = $0 { address } else { nil } }
         let (servers, bases) = (Set(addresses.map(\.url)).sorted(), Set(addresses.map(\.baseModel)).sorted())
         if servers.count > 1, try KeyPlace.model.givenKey(in: environment.keyFile) != nil {
@@ -83,7 +104,7 @@ struct RunPeers: Sendable {
                 try run.check(peer.policy)
                 return peer
             }
-            if let advice = Advice.untaught(task: run.family, model: model.name, taught: peer.taughtTasks) {
+            if resolved[index].run == nil, let advice = Advice.untaught(task: run.family, model: model.name, taught: peer.taughtTasks) {
                 environment.notify("note: the peer " + advice)
             }
             policies.append(peer.policy)
@@ -92,13 +113,17 @@ struct RunPeers: Sendable {
                     try await peer.policy.snapshot().weightsHash
                 }
             (versions[PeerVersion.conversation.key(index)], versions[PeerVersion.template.key(index)]) = (peer.conversation, peer.template)
+            guard case .stored(let origin, let store)? = resolved[index].result else { continue }
+            try await peer.restoreIncumbent(of: origin.id, in: store)
+            versions[PeerVersion.run.key(index)] = origin.id
+            versions[PeerVersion.runWeights.key(index)] = origin.weightsHash
         }
     }
 
     /// Gives each peer the state that the parent run has kept of the same model in the same place.
     mutating func inherit(from parent: ParentRun, environment: RunEnvironment) async throws {
         let (kept, recorded) = (try parent.store.companions(of: parent.manifest.runID), parent.manifest.peers ?? [])
-        for (index, model) in models.enumerated() {
+        for (index, model) in models.enumerated() where resolved[index].run == nil {
             let role = Companion.peerRole(index)
             guard index < recorded.count, model.exactName == recorded[index] || model.recorded(as: recorded[index]) == recorded[index],
                 let companion = kept.first(where: { $0.role == role })
@@ -120,6 +145,13 @@ struct RunPeers: Sendable {
                 throw BadInput(
                     "the peer '\(model.name)' does not have the \(fact.inWords) that run \(manifest.runID) began with; put the old model "
                         + "back and resume, or start a new run")
+            }
+            for fact in [PeerVersion.run, .runWeights] { versions[fact.key(index)] = manifest.versions[fact.key(index)] }
+            if let origin = versions[PeerVersion.run.key(index)], !own.contains(Companion.peerRole(index)) {
+                guard try store.run(ifNamed: origin)?.weightsHash == versions[PeerVersion.runWeights.key(index)] else {
+                    throw BadInput("run \(manifest.runID) began with run \(origin) as a peer, which has changed or is gone; start anew")
+                }
+                try await policies[index].restore(try store.incumbent(of: origin))
             }
             let key = PeerVersion.inherited.key(index)
             guard let hash = manifest.versions[key], let parent = manifest.parentRun else { continue }
@@ -156,6 +188,10 @@ enum PeerVersion: String {
     case weights, conversation, template
     /// The weights that it took over from the parent run.
     case inherited
+    /// The run that `--peer` named.
+    case run
+    /// The weights of that run's incumbent at the start.
+    case runWeights = "run weights"
 
     /// The key for the peer at an index from 0.
     func key(_ index: Int) -> String { Companion.peerRole(index) + " " + rawValue }
