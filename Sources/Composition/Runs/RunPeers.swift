@@ -68,11 +68,12 @@ struct RunPeers: Sendable {
             let recorded = try ResolvedSettings(of: origin.manifest)
             let isRemote = origin.manifest.isTrainedElsewhere
             let adapter = recorded.run.adapter
-            if isRemote ? recorded.backend.rank == run.backend.rank : adapter == run.settings.adapter { continue }
+            let hasSameAdapter = adapter.isUsed ? adapter == run.settings.adapter : !run.settings.adapter.isUsed
+            if isRemote ? recorded.backend.rank == run.backend.rank : hasSameAdapter { continue }
             let targets = adapter.targets.joined(separator: ",")
             let local = "adapter.rank=\(adapter.rank) adapter.alpha=\(adapter.alpha) adapter.targets=\(targets)"
             let settings = isRemote ? "backend.rank=\(recorded.backend.rank)" : "\(local) adapter.rsLoRA=\(adapter.rsLoRA)"
-            throw BadInput("--peer: all players train as run \(origin.id) did; add --set \(settings), or name an export of its model")
+            throw BadInput("--peer: run \(origin.id) has other adapter settings; add --set \(settings), or name an export of its model")
         }
         let addresses = ([model] + models).compactMap { if case .service(let address) = $0 { address } else { nil } }
         let (servers, bases) = (Set(addresses.map(\.url)).sorted(), Set(addresses.map(\.baseModel)).sorted())
