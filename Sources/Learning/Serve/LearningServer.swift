@@ -75,6 +75,8 @@ struct LearningServer: Sendable {
         if let encoder { meanings = try await MeaningSearch(encoder, writer: writer, changes: changes, isPrivate: learning.isPrivate) }
         let search = MemorySearch(writer, isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
         let throttle = TrainingThrottle()
+        // A job cannot look up a question, but its table can.
+        let table = (task?.rows as? JobTask)?.table
         journal = LiveJournal(
             search, model: request.name ?? source.name, access: request.accessRules(upstream: source.endpoint?.address.url),
             recalls: learning.usesMemory, throttle: throttle,
@@ -83,7 +85,8 @@ struct LearningServer: Sendable {
                 task?.family.answer(in: response, to: question) ?? JudgedResponse.said(in: response)
             }
         ) { response, question in
-            guard let family = task?.family, let problem = family.problem(asking: question) else { return nil }
+            guard let family = task?.family else { return nil }
+            guard let problem = table?.problem(asking: question) ?? family.problem(asking: question) else { return nil }
             // A question matches without the line end that its task has, so the response may begin with that line end.
             return await family.verifier.verdict(on: response.withoutOuterSpace, for: problem).reward.map { $0 >= 1 }
         }
