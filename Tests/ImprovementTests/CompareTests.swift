@@ -56,6 +56,48 @@ struct CompareTests {
         #expect(notes.withLock { $0.contains { $0.contains("1 of 2 have finished") } && !$0.contains { $0.contains("1e-9") } })
     }
 
+    @Test("says that it starts anew if its rows changed after an interruption, and gives each note once")
+    func outdated() async throws {
+        var draft = try signs("direct", "sft", tokens: 3_000)
+        let tested = ["text,label"] + (500..<520).map { "\($0) + 1,sum" }
+        draft.task.verifier = "exact"
+        draft.test = try scratch.write("test.csv", tested)
+        let request = draft
+        let store = try scratch.store()
+        let stopping = environment {
+            if $0.hasPrefix("direct is right") { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }
+        }
+        await #expect(throws: CancellationError.self) { try await Task { try await request.run(in: store, environment: stopping) }.value }
+        // A test row that is also a training row gives a note.
+        try scratch.write("test.csv", tested + ["0 + 1,sum", "521 * 1,times"])
+        let all = Mutex<[String]>([])
+        _ = try await request.run(in: store, environment: environment { note in all.withLock { $0.append(note) } })
+        let notes = all.withLock { $0.filter { $0.hasPrefix("note: ") } }
+        #expect(notes.contains { $0.contains("starts anew") }, "\(notes)")
+        #expect(notes.count > 1 && Set(notes).count == notes.count, "\(notes)")
+    }
+
+    @Test("recipes compete in a user's environment")
+    func played() async throws {
+        let program = """
+            import json, sys
+            replies = {"describe": {}, "reset": {"observation": "1+1"}}
+            for line in sys.stdin:
+                request = json.loads(line)
+                if request["type"] == "reset": replies["reset"]["observation"] = "%d+1" % request["row"]["seed"]
+                print(json.dumps(replies.get(request["type"], {"correct": request.get("action", "") != ""})))
+            """
+        let game = try scratch.write("game.py", [program])
+        var task = TaskRequest(try scratch.write("goals.jsonl", (0..<150).map { "{\"seed\": \($0)}" }), maximumTokens: 2)
+        task.harness = Harness(environment: "python3 -S \(game)")
+        task.harness?.episodesAtOnce = 2
+        var request = CompareRequest(["grpo", "online-rft"], task: task, model: "seedling")
+        request.tokens = 3_000
+        request.rows = 12
+        let result = try await run(request)
+        #expect(result.failures.isEmpty && result.n == 12 && result.command.contains("--env"), "\(result.text())")
+    }
+
     @Test("names no winner among equals, and goes on without a contestant that fails")
     func equals() async throws {
         let request = try signs("sft:learningRate=1e-3", "teach", "sft:learningRate=1.1e-3")
@@ -112,7 +154,8 @@ struct CompareTests {
             (["sft:", "grpo"], [], "key=value"), (["sft", "grpo"], ["learningRate=1"], "did you mean 'recipe.learningRate'"),
             (["sft", "grpo"], ["gate.enabled=true"], "no contestant has"), (["sft", "teach:source=teacher"], [], "--teacher MODEL"),
             (["sft", "rerank"], [], "--critic"), (["sft", "self-debug"], [], "show their tests"), (["sft", "agent-r"], [], "environment"),
-            (["sft", "grpo"], [], "give at least"),
+            (["sft", "grpo"], [], "give at least"), (["last", "A"], [], "eval --model NEW --compare OLD"),
+            (["sft", "notes"], [], "writes notes"),
         ] as [([String], [String], String)])
     func refusals(contestants: [String], settings: [String], remedy: String) async throws {
         var request = try signs(tokens: 10)
@@ -126,6 +169,7 @@ struct CompareTests {
         let changes: [(String, (inout CompareRequest) -> Void)] = [
             ("--critic would", { $0.critic = "seedling" }), ("--teacher would", { $0.teacher = "seedling" }),
             ("--preferences would", { $0.preferences = "pairs.jsonl" }), ("give one of them", { $0.seconds = 60 }),
+            ("--env plays episodes", { $0.task.harness = Harness(environment: "true") }),
             ("has 80 test rows", { $0.rows = 81 }),
             ("--kind would have no effect", { ($0.task, $0.kind) = (TaskRequest("arithmetic"), .labels) }),
         ]

@@ -75,6 +75,7 @@ struct CompareCommand: AsyncParsableCommand {
     @OptionGroup var remote: RemoteOptions
     @OptionGroup var programs: ProgramOptions
 
+    @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
     @OptionGroup(title: "Locations") var models: ModelsOptions
     @OptionGroup(title: "Locations") var store: StoreOptions
     @OptionGroup(title: "This machine") var engine: EngineOptions
@@ -87,6 +88,7 @@ struct CompareCommand: AsyncParsableCommand {
         (request.seed, request.precision, request.settings) = (seed ?? request.seed, precision, assignments)
         (request.critic, request.teacher, request.preferences) = (critic, teacher, preferences)
         (request.output, request.isUnconfined) = (plot, programs.isUnconfined)
+        request.task.harness = played.harness
         return request
     }
 

@@ -27,8 +27,6 @@ struct Arena {
     let testRows: [Problem]
     /// The tokens with which all prompts begin.
     let sharedPrefix: [TokenID]
-    /// The files of a task that was recognised as `improve` does; nil for other tasks.
-    let job: (rows: [UInt8], preferences: [UInt8]?)?
     /// The system message; empty if there is none.
     let instruction: String
     /// The settings that all recipes have.
@@ -46,12 +44,11 @@ struct Arena {
         let environment = host.environment, path = request.task.name ?? RunRequest.defaultTask
         var improvement = try ImprovementRequest(file: path, model: request.model).resolvingStart(in: environment)
         try improvement.start(in: environment)?.run?.manifest.checkHasWeights()
-        improvement.test = request.test ?? request.task.test
-        improvement.database = request.database ?? request.task.database
-        improvement.kind = request.kind ?? request.task.kind
-        (improvement.instruction, improvement.fields) = (request.instruction, request.task.fields)
-        (improvement.seed, improvement.precision) = (request.seed, request.precision)
-        var source = try await Source(request, as: improvement, host: host)
+        improvement.seed = request.seed
+        improvement.precision = request.precision
+        let read = try await Self.openTask(of: request, host: host)
+        let instruction = read.prepared?.instruction ?? request.instruction ?? ""
+        self.instruction = instruction
 
         let share = (request.timeLimit ?? 0) / Double(lineUp.entries.count)
         let usual = TaskName.isFile(path) ? ImprovementRequest.defaultModel(seconds: share, cores: environment.cores.count) : nil
@@ -71,7 +68,9 @@ struct Arena {
             if let adapter = lineUp.modelSettings.first(where: { $0.hasPrefix("adapter.") }) {
                 throw BadInput("--set \(adapter.shown) would have no effect: the model is at an endpoint")
             }
-            try source.prepareForEndpoint()
+            if read.prepared == nil && !instruction.isEmpty {
+                throw BadInput("--instruction reaches a model at an endpoint only with a file whose kind is recognised; leave it out")
+            }
             let format = lineUp.modelSettings.first?.split(separator: "=").last.map { String($0).withoutOuterSpace }
             let options = ResolvedModel.Options(conversation: format ?? ConversationFormat.automatic)
             policy = try await MeasuredPolicy(resolved, options, settings: backend, host: host).policy
@@ -79,8 +78,8 @@ struct Arena {
         } else {
             improvement.settings = lineUp.modelSettings + (name.place == .here ? [] : lineUp.backendSettings)
             let opened = try await StageModel(
-                improvement.model ?? modelName, request: improvement, instruction: source.instruction, endsLines: source.isJob, host: host)
-            var settings = opened.settings(instruction: source.instruction).merging(opened.overrides) { $1 }
+                improvement.model ?? modelName, request: improvement, instruction: instruction, endsLines: read.prepared != nil, host: host)
+            var settings = opened.settings(instruction: instruction).merging(opened.overrides) { $1 }
             settings.merge(["seed": "\(request.seed)", "gate.enabled": "false"]) { $1 }
             // All contestants train the same weights, whatever their own default.
             if lineUp.entries.contains(where: { $0.recipe is any TrainsAdapter.Type }) {
@@ -90,16 +89,20 @@ struct Arena {
             (model, policy, runSettings) = (opened, opened.trained.policy, settings)
         }
 
-        let (task, job) = try await source.task(for: policy, maximumTokens: request.task.maximumTokens, backend: backend, host: host)
-        (self.task, self.job, instruction) = (task, job, source.instruction)
+        let task = try read.fitted(
+            to: policy, isAtEndpoint: name.place == .endpoint, maximumTokens: request.task.maximumTokens, notify: environment.notify)
+        self.task = task
+        if let note = task.prepared?.job.summary(hasGate: false) ?? task.note { environment.notify(note) }
+        try await host.prepare(judging: task, backend: backend)
+        if let files = task.prepared?.files { try await task.job.trySolutions(files: files) } else { try await task.trySolutions() }
         if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")
         }
         try task.checkPrompts(for: policy, levels: request.levels)
-        preferences = try Self.preferences(of: request, for: lineUp, job: job?.preferences)
+        preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(for: task, levels: request.levels, instruction: instruction, settings: backend, host: host)
-        testRows = try Self.testRows(of: task, for: request, hasTestFile: source.hasTestFile, clock: environment.world.clock)
+        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock)
         let prompts = try testRows.prefix(ComparisonBudget.fewestRows).map { [policy] in try policy.prompt(asking: $0.question) }
         sharedPrefix = prompts.dropFirst().reduce(prompts[0]) { zip($0, $1).prefix { $0 == $1 }.map(\.0) }
     }
@@ -123,10 +126,11 @@ struct Arena {
 
     /// The task as other commands name it.
     func taskRequest(in files: ComparisonFolder) -> TaskRequest {
-        if job == nil { return request.task }
-        let header = task.job.job.header
-        return TaskRequest(
+        guard let header = task.prepared?.job.header else { return request.task }
+        var named = TaskRequest(
             files.jobFile.path, verifier: header.verifier, rubric: header.rubric?.path, maximumTokens: family.card.maximumResponseTokens)
+        named.harness = request.task.harness
+        return named
     }
 
     /// A command line with the options that find the models and their keys.
@@ -140,6 +144,17 @@ struct Arena {
         return (["autodidact", name] + arguments.map(\.shellWord)).joined(separator: " ") + places.map(CommandPlaces.option).joined()
     }
 
+    private static func openTask(of request: CompareRequest, host: ProgramHost) async throws -> OpenedTask {
+        var task = request.task
+        task.test = request.test ?? task.test
+        task.database = request.database ?? task.database
+        task.kind = request.kind ?? task.kind
+        var reading = try TaskReading(for: [try request.model.flatMap { try host.environment.result(named: $0) }])
+        reading.instruction = request.instruction
+        reading.reportsJob = false
+        return try await host.task(recognising: task, levels: request.levels, for: reading)
+    }
+
     /// The user's file of preferences, else the pairs of a job.
     private static func preferences(of request: CompareRequest, for lineUp: LineUp, job: [UInt8]?) throws -> OpenedPreferences? {
         guard let recipe = lineUp.entries.first(where: \.takesPreferences)?.recipe else { return nil }
@@ -149,9 +164,8 @@ struct Arena {
     }
 
     /// The sealed rows and, since no gate reads them, the held-out ones, unless the user has named the test rows.
-    private static func testRows(of task: OpenedTask, for request: CompareRequest, hasTestFile: Bool, clock: any WorldClock) throws
-        -> [Problem]
-    {
+    private static func testRows(of task: OpenedTask, for request: CompareRequest, clock: any WorldClock) throws -> [Problem] {
+        let hasTestFile = task.prepared?.files.test != nil
         let most = max(ComparisonBudget.mostRows, request.rows ?? 0)
         let evaluator = Evaluator(
             family: task.family, levels: request.levels, settings: EvaluationSettings(problems: most, sealedProblems: most),
@@ -166,75 +180,5 @@ struct Arena {
             throw BadInput("task '\(slug)' has \(counted(rows.count, "test row")), and \(needed) are needed; \(remedy)")
         }
         return Array(rows.prefix(request.rows ?? most))
-    }
-}
-
-/// The task of a request before it meets the model.
-private enum Source {
-    /// A file that is read as `improve` reads it.
-    case job(PreparedJob)
-    /// A built-in task, or a file that is read as `eval` reads it.
-    case task(OpenedTask, instruction: String)
-
-    init(_ request: CompareRequest, as improvement: ImprovementRequest, host: ProgramHost) async throws {
-        var own = request.task
-        own.maximumTokens = nil
-        own.fields = RowFields(setup: own.fields.setup, choices: own.fields.choices, level: own.fields.level)
-        let option = own.firstGiven(judgeKeyFile: host.environment.judgeKeyFile) ?? (request.levels.isEmpty ? nil : "--level")
-        let isRows = TaskName.isFile(improvement.file) && !improvement.file.hasSuffix(".job")
-        var task = request.task
-        task.test = improvement.test
-        task.database = improvement.database
-        task.kind = improvement.kind
-        var reading = try TaskReading(for: [try request.model.flatMap { try host.environment.result(named: $0) }])
-        reading.instruction = request.instruction
-        reading.reportsJob = false
-        if isRows && option == nil {
-            self = .job(try await PreparedJob(task, for: reading, host: host))
-            return
-        }
-        let opened = try await host.task(task, for: reading)
-        self = opened.prepared.map(Source.job) ?? .task(opened, instruction: request.instruction ?? "")
-    }
-
-    var isJob: Bool { if case .job = self { true } else { false } }
-    var hasTestFile: Bool { if case .job(let prepared) = self { prepared.files.test != nil } else { false } }
-
-    var instruction: String {
-        switch self {
-        case .job(let prepared): prepared.instruction
-        case .task(_, let instruction): instruction
-        }
-    }
-
-    mutating func prepareForEndpoint() throws(BadInput) {
-        if case .job(var prepared) = self {
-            prepared.prepareForEndpoint()
-            self = .job(prepared)
-        } else if !instruction.isEmpty {
-            throw BadInput("--instruction reaches a model at an endpoint only with a file whose kind is recognised; leave it out")
-        }
-    }
-
-    /// The task with its token limit, whose verifier is ready and has been tried.
-    func task(for policy: any Policy, maximumTokens: Int?, backend: BackendSettings, host: ProgramHost) async throws
-        -> (task: OpenedTask, job: (rows: [UInt8], preferences: [UInt8]?)?)
-    {
-        switch self {
-        case .job(var prepared):
-            let limit = try prepared.fit(to: policy, maximumTokens: maximumTokens), bytes = try prepared.job.file()
-            host.environment.notify(prepared.job.summary(hasGate: false))
-            for note in prepared.notes { host.environment.notify("note: " + note) }
-            let task = try prepared.task(host: host).with(maximumTokens: limit)
-            try await host.prepare(judging: task, backend: backend)
-            try await task.job.trySolutions(files: prepared.files)
-            return (task.saved(as: prepared.job.header, path: prepared.files.rows, bytes: bytes), (bytes, prepared.preferences))
-        case .task(let opened, _):
-            let task = try opened.with(maximumTokens: maximumTokens ?? 0)
-            if let note = task.note { host.environment.notify(note) }
-            try await host.prepare(judging: task, backend: backend)
-            try await task.trySolutions()
-            return (task, nil)
-        }
     }
 }

@@ -18,7 +18,7 @@ import Texts
 public struct CompareRequest: Sendable, Hashable, Codable {
     /// The recipes and solvers, each as `NAME` or `NAME:key=value,…`.
     public var contestants: [String]
-    /// The task; a file is read as `improve` reads it, unless a verifier, a rubric, or a field of choices, level or setup is named.
+    /// The task; a file is read as in `improve`, unless a verifier, a rubric, a harness, or a field of choices, level or setup is named.
     public var task: TaskRequest
     /// The model; nil for `seedling` on a built-in task, and else for the one that `improve` would choose for a contestant's time.
     public var model: String?

@@ -29,7 +29,13 @@ final class Comparison {
     init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost, store openStore: (Bool) throws -> RunStore?) async throws {
         let (notify, clock) = (host.environment.notify, host.environment.world.clock), opening = Stopwatch(clock: clock)
         arena = try await Arena(request, of: lineUp, host: host)
-        let earlier = try openStore(false).flatMap { [arena] in try ComparisonFolder(of: arena, in: $0).record() }
+        let stored = try openStore(false).map { [arena] in ComparisonFolder(of: arena, in: $0) }
+        let earlier = try stored?.record()
+        if earlier == nil, let outdated = try stored?.outdated() {
+            notify(
+                "note: this comparison starts anew, since the program's version, the model, the verifier or the rows have changed after "
+                    + "it was interrupted; \(outdated.path) can be removed")
+        }
         watch = Stopwatch(clock: clock, from: (earlier?.seconds ?? 0) + opening.seconds - arena.downloadSeconds)
         let finished = earlier?.outcomes.map(\.name) ?? []
         if earlier != nil { notify("Resuming an interrupted comparison: \(finished.count) of \(lineUp.entries.count) have finished.") }

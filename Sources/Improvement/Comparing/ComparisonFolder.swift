@@ -3,6 +3,7 @@ import Composition
 import Foundation
 import Reports
 import RunStore
+import TaskLibrary
 
 /// The state of an unfinished comparison.
 struct ComparisonRecord: Sendable, Codable {
@@ -22,6 +23,8 @@ struct ComparisonRecord: Sendable, Codable {
 struct ComparisonFolder {
     let store: RunStore
     private let url: URL
+    /// The name of an empty file that marks an unfinished comparison by its arguments alone.
+    private let marker: String
     private var disk: SystemDisk { SystemDisk() }
 
     var id: String { url.lastPathComponent }
@@ -38,15 +41,27 @@ struct ComparisonFolder {
             arena.preferences?.file.contentHash ?? "",
         ]
         let digest = ContentHash.hexadecimal(of: (parts + request.arguments).joined(separator: "\n"))
-        (self.store, url) = (store, store.folder.appendingPathComponent("comparisons/compare-\(digest.prefix(12))"))
+        self.store = store
+        url = store.folder.appendingPathComponent("comparisons/compare-\(digest.prefix(12))")
+        let command = ContentHash.hexadecimal(of: request.arguments.joined(separator: "\n"))
+        marker = "command-\(command.prefix(12))"
     }
 
     /// Creates the folder, with the files of a job.
     func create(for arena: Arena) throws {
         try disk.createDirectory(url)
-        for case (let file, let bytes?) in [(jobFile, arena.job?.rows), (preferencesFile, arena.job?.preferences)] {
-            try disk.writeAtomically(Data(bytes), to: file)
-        }
+        try disk.writeAtomically(Data(), to: url.appendingPathComponent(marker))
+        guard let prepared = arena.task.prepared else { return }
+        try disk.writeAtomically(Data(try prepared.job.file()), to: jobFile)
+        if let preferences = prepared.preferences { try disk.writeAtomically(Data(preferences), to: preferencesFile) }
+    }
+
+    /// The folder that the same command left unfinished with another program version, model, verifier or rows; nil if there is none.
+    func outdated() throws -> URL? {
+        let parent = url.deletingLastPathComponent()
+        guard disk.exists(parent) else { return nil }
+        let others = try disk.contents(of: parent).filter { $0 != id }.map { parent.appendingPathComponent($0) }
+        return others.first { disk.exists($0.appendingPathComponent(marker)) }
     }
 
     /// The record of an interrupted comparison; nil if there is none.
@@ -59,5 +74,8 @@ struct ComparisonFolder {
 
     func save(_ record: ComparisonRecord) throws { try disk.writeAtomically(try JSONEncoder().encode(record), to: recordFile) }
 
-    func removeRecord() throws { try disk.remove(recordFile) }
+    func removeRecord() throws {
+        try disk.remove(url.appendingPathComponent(marker))
+        try disk.remove(recordFile)
+    }
 }

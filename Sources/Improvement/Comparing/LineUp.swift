@@ -80,6 +80,9 @@ struct LineUp {
     }
 
     private func checkResources(of request: CompareRequest) throws {
+        if let harness = request.task.harness, let solver = entries.first(where: { $0.recipe == nil }) {
+            throw BadInput("solver '\(solver.name.shown)' gives single responses, and \(harness.option) plays episodes; compare recipes")
+        }
         let unused = [
             ("--critic", try request.critic != nil && !entries.contains { try $0.takesCritic() }),
             ("--teacher", request.teacher != nil && !entries.contains(where: \.takesTeacher)),
@@ -158,6 +161,11 @@ extension LineUp.Entry {
                 "recipe '\(slug)' writes notes, and compare trains weights; run it alone, and measure its notes with eval --notes")
         }
         if SystemCatalogue.system(named: slug) != nil { return .recipe(try RecipeCatalogue.recipe(named: slug)) }
+        if slug == "last" || slug.first?.isNumber == true && !TaskName.isFile(slug) {
+            throw BadInput(
+                "'\(slug.shown)' is no recipe or solver; to compare two results, use "
+                    + "'autodidact eval --model NEW --compare OLD --test FILE'; to start all contestants from one, name it with --model")
+        }
         let names = RecipeCatalogue.all.map { $0.card.slug } + SolverCatalogue.all.map { $0.card.slug }
         let meant = TaskName.isFile(slug) || TaskName.refusal(of: slug) == nil ? "--task " + slug : nearestName(to: slug, among: names)
         throw BadInput(

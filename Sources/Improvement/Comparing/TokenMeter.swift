@@ -89,6 +89,16 @@ extension MeteredPolicy: ConstrainedPolicy where Base: ConstrainedPolicy {
     }
 }
 
+extension MeteredPolicy: GrammarPolicy where Base: GrammarPolicy {
+    var toolCallForm: ToolCallForm? { base.toolCallForm }
+
+    func sample(
+        _ requests: [SamplingRequest], options: SamplingOptions, following constraints: [TextConstraint]
+    ) async throws -> [[Completion]] {
+        try await meter.sampling(requests) { try await base.sample(requests, options: options, following: constraints) }
+    }
+}
+
 extension MeteredPolicy: TrainablePolicy where Base: TrainablePolicy {
     func accumulateGradients(_ batch: TrainingBatch, objective: any Objective) async throws -> ObjectiveReport {
         try await base.accumulateGradients(try paid(batch), objective: objective)
