@@ -21,7 +21,7 @@ struct Answerer {
     private let solving: (solver: OpenedSolver, family: (any TaskFamily)?)?
 
     /// The held-out problems on which a run without a recorded calibration is calibrated.
-    private static let calibrationProblems = 200
+    static let calibrationProblems = 200
 
     /// A text that differs if the solver's answers may; nil without a solver.
     var solverIdentity: String? { solving?.solver.identity }
@@ -31,15 +31,12 @@ struct Answerer {
         self.policy = policy
         isFlat = source.isFlat
         let space: ResponseSpace, isAtEndpoint = (policy as? NotedPolicy)?.isAtEndpoint == true
-        if case .stored(let run, let store)? = source.model.result, source.card?.isTested != true || solver != nil {
+        // A solver may need the task, so a lost file is an error then.
+        let lostFile = try solver == nil ? source.lostTaskFile() : nil
+        if case .stored(let run, let store)? = source.model.result, lostFile == nil, source.card?.isTested != true || solver != nil {
             let manifest = run.manifest
             let settings = try ResolvedSettings(of: manifest)
-            let task = try OpenedTask(of: manifest, in: store, programs: host)
-                .with(maximumTokens: settings.run.maximumTokens)
-            guard task.family.card.maximumTurns == 1 else {
-                throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
-            }
-            try await host.prepare(judging: task, backend: settings.backend)
+            let task = try await Self.task(of: manifest, in: store, host: host)
             (space, maximumTokens) = (task.family.responseSpace, task.family.card.maximumCompletionTokens)
             let opened = try await solver?.opened(by: policy, on: task, levels: settings.run.levels, of: manifest.runID, host: host) {
                 store
@@ -49,9 +46,8 @@ struct Answerer {
             // A solver's answers cost several responses each.
             let count = opened?.plan.attempts ?? 1 > 1 ? Self.calibrationProblems / 2 : Self.calibrationProblems
             let isGreedy = opened == nil || opened?.plan.solver is AttemptsSolver
-            let heldOut = space == .ranking || isAtEndpoint && isGreedy ? [] : try answers.problems(.heldOut, atMost: count)
-            promptEnding = !heldOut.isEmpty && heldOut.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
-            if !heldOut.isEmpty { notify("Calibrating confidence on \(counted(heldOut.count, "held-out problem")) of the run's task.") }
+            let heldOut: [Problem] = try isAtEndpoint && isGreedy ? [] : Self.heldOut(of: answers, atMost: count, notify: notify)
+            promptEnding = Self.ending(of: heldOut)
             if let opened {
                 let meter = PhaseMeter(clock: host.environment.world.clock)
                 let solved = try await Evaluator(family: task.family, levels: [], settings: EvaluationSettings(), meter: meter)
@@ -68,20 +64,48 @@ struct Answerer {
             // A solver's confidence is not the one that was calibrated.
             calibration = solver == nil ? card?.calibration : nil
             let isPlain = try space != .ranking && policy.prompt(for: "1").last == policy.encode("1").last
-            promptEnding = isFlat && isPlain ? "\n" : ""
+            promptEnding = card?.promptEnding ?? (source.isFlat && isPlain ? "\n" : "")
             let opened = try await solver?.opened(by: policy, on: nil, host: host, store: host.environment.openStore)
             solving = opened.map { ($0, nil) }
             if opened != nil { try await host.prepare() }
         }
         // A model that learned preferences writes freely.
         decoding = Decoding(space == .ranking ? .open : space)
-        if calibration == nil {
+        if let lostFile {
+            notify(
+                "note: confidence stays empty, because the run's file '\(lostFile.shown)' has moved or changed; if its prompts ended in "
+                    + "a line break, these need one too")
+        } else if calibration == nil {
             let lack =
                 source.model.run == nil
-                ? "no improvement has calibrated these answers" : "this run's task has no right answers to calibrate it on"
+                ? "these answers have not been calibrated" : "this run's task has no right answers to calibrate it on"
             let reason = isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : lack
             notify("note: confidence stays empty, because \(reason)")
         }
+    }
+
+    /// The task of a run, with its verifier ready.
+    static func task(of manifest: RunManifest, in store: RunStore, host: ProgramHost) async throws -> OpenedTask {
+        let settings = try ResolvedSettings(of: manifest)
+        let task = try OpenedTask(of: manifest, in: store, programs: host).with(maximumTokens: settings.run.maximumTokens)
+        guard task.family.card.maximumTurns == 1 else {
+            throw BadInput("run \(manifest.runID) acts in an environment; apply takes runs whose task has one turn")
+        }
+        try await host.prepare(judging: task, backend: settings.backend)
+        return task
+    }
+
+    /// Draws and announces the problems on which confidence is calibrated; a task that ranks responses has none.
+    static func heldOut(of answers: GreedyAnswers, atMost count: Int = calibrationProblems, notify: (String) -> Void) throws -> [Problem] {
+        if answers.family.responseSpace == .ranking { return [] }
+        let problems = try answers.problems(.heldOut, atMost: count)
+        if !problems.isEmpty { notify("Calibrating confidence on \(counted(problems.count, "held-out problem")) of the run's task.") }
+        return problems
+    }
+
+    /// The line break with which all prompts end; empty if one lacks it.
+    static func ending(of problems: [Problem]) -> String {
+        !problems.isEmpty && problems.allSatisfy { $0.prompt.hasSuffix("\n") } ? "\n" : ""
     }
 
     /// The response to each prompt; nil for a prompt that is absent, leaves no room for a response, or is refused.

@@ -61,6 +61,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public struct Summary: Sendable, Hashable, Codable {
         /// The run whose weights answered; the model's name if no run is known to have made it.
         public let runID: String
+        /// The improvement whose result that run holds; nil for other runs and models.
+        public let improvement: String?
         /// The file that was written.
         public let output: String
         /// All rows in it.
@@ -95,8 +97,11 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let resolved = try attempts.solver(besides: solver, for: manifest, notify: environment.notify)?.resolved()
         for caveat in source.model.run?.caveats ?? [] { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
+        if separator == ",", survey.separator == ";" {
+            environment.notify("note: \(file) has semicolons between its cells, and \(output) gets commas; a name in .tsv gives tabs")
+        }
         return try await ProgramHost.with(manifest?.isUnconfined == true ? .none : .sandbox, in: environment) { host in
-            let measured = try await open(source.model, host: host)
+            let measured = try await open(source.model, card: source.card, host: host)
             let policy = measured.policy
             let computed = PrecisionInForce(of: policy)
             if let manifest, let note = computed?.note(answeringFor: manifest) { environment.notify("note: " + note) }
@@ -134,20 +139,24 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             try partial.complete()
             try host.paidAnswers?.remove()
             return Summary(
-                runID: source.card?.runID ?? source.model.exactName, output: output, rows: partial.state.rows, resumed: resumed,
-                unanswered: partial.state.unanswered,
+                runID: source.card?.runID ?? source.model.exactName, improvement: source.card?.improvement, output: output,
+                rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
                 precision: computed?.precision, arithmetic: computed?.arithmetic, solver: resolved?.card.slug)
         }
     }
 
     /// Opens the model: a run as it was tested, unless the request asks for other notes, other weights or another precision.
-    private func open(_ model: ResolvedModel, host: ProgramHost) async throws -> MeasuredPolicy {
+    private func open(_ model: ResolvedModel, card: JobCard?, host: ProgramHost) async throws -> MeasuredPolicy {
         if let run = model.run, notes != nil, !run.manifest.hasNotes {
             throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights")
         }
         var options = ResolvedModel.Options()
         options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
         options.precision = precision
+        if let card, let conversation = card.conversation {
+            options.conversation = conversation
+            options.jobInstruction = card.instruction
+        }
         options.notebook = try notes.map(Notebook.init(file:))
         if case .stored(let run, let store)? = model.result, run.manifest.hasNotes {
             if uses8BitWeights || precision == .fastest { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
@@ -214,6 +223,14 @@ struct AnswerSource {
                 "run \(run.id) learned episodes with \(harness.option), and apply gives single responses; start "
                     + "'autodidact serve \(run.id)' and let your agent call it")
         }
+    }
+
+    /// The path of the user's file that a run learned from, if it has moved or changed and the store has no copy; else nil.
+    func lostTaskFile() throws -> String? {
+        guard case .stored(let run, let store)? = model.result, let file = run.manifest.taskFile, store.jobFile(of: run.manifest) == nil
+        else { return nil }
+        guard FileManager.default.fileExists(atPath: file.path) else { return file.path }
+        return try InputFile(file.path, kind: "task file").contentHash() == file.contentHash ? nil : file.path
     }
 
     /// Whether the model got each row as one user's message, as in releases before conversations.

@@ -8,6 +8,8 @@ struct RowSurvey {
     private(set) var rows = 0
     private(set) var columns: [String] = []
     private(set) var isDelimited = false
+    /// The separator of delimited text with several columns; else nil.
+    private(set) var separator: Character?
     let contentHash: String
     private let path: String
     private let kind: JobKind
@@ -19,6 +21,8 @@ struct RowSurvey {
         contentHash = try InputFile(path, kind: "file of rows").contentHash()
         if let promptField { layout.prompt = promptField.split(separator: ",").map { String($0).withoutOuterSpace } }
         var (stream, prompts) = (try stream(), 0)
+        var nextLine = 2
+        var firstGap: Int?
         let work = LongWork("reading \(path)", of: 0)
         defer { work.end() }
         while case let block = try stream.next(4_096), !block.isEmpty {
@@ -30,8 +34,17 @@ struct RowSurvey {
             }
             prompts += try block.count { try prompt(of: $0) != nil }
             rows += block.count
+            // In a table of one column an empty row is a blank line, which the stream skips.
+            guard stream.isDelimited, stream.columns.count == 1 else { continue }
+            for row in block where firstGap == nil {
+                if row.number > nextLine { firstGap = nextLine }
+                nextLine = row.number + 1 + RowOutput.cell(json: row.fields[0].json).count(where: \.isNewline)
+            }
         }
-        (columns, isDelimited) = (stream.columns, stream.isDelimited)
+        columns = stream.columns
+        isDelimited = stream.isDelimited
+        separator = stream.separator
+        if let firstGap { notify("note: lines without a prompt are left out (first \(path):\(firstGap)), so later rows move up") }
         if let guess = stream.encodingGuess { notify("note: \(path) was read as \(guess)") }
         guard prompts > 0 else {
             let known = columns.prefix(12).joined(separator: ", ").shown

@@ -4,6 +4,7 @@ import Composition
 import Improvement
 import NumberComposition
 import Tensors
+import Texts
 
 struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -74,7 +75,8 @@ struct ApplyCommand: AsyncParsableCommand {
                 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
             let way = summary.solver.map { " with solver \($0)" } ?? ""
-            let source = (summary.runID.first?.isNumber == true ? "run " : "model ") + summary.runID
+            let origin = (summary.runID.first?.isNumber == true ? "run " : "model ") + summary.runID
+            let source = summary.improvement.map { "improvement \($0.shown)" } ?? origin
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
             try console.show(summary, text: "\(written), answered by \(source)\(way)\(precision)\(unanswered)")
         } catch is CancellationError {

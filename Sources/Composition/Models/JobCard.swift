@@ -11,7 +11,10 @@ package struct JobCard: Sendable, VersionedFile {
 
     private var format = Self.currentFormat
     package let runID: String
-    package let weightsHash: String
+    /// The id of the improvement whose result these weights are; nil for other runs.
+    package let improvement: String?
+    /// The hash of the run's weights, which format 1 requires.
+    private let weightsHash: String
     /// The columns, the kind, the labels and the verifier.
     package private(set) var job: Job.Header
     /// The whole system message.
@@ -22,8 +25,12 @@ package struct JobCard: Sendable, VersionedFile {
     package let isTested: Bool
     /// Whether the model learned episodes in a user's harness, and not single responses.
     package let isPlayed: Bool
-    /// The map from a response's probability to its confidence; nil unless that test made one.
-    package let calibration: Calibration?
+    /// The map from a response's probability to its confidence; nil unless that test or an export made one.
+    package private(set) var calibration: Calibration?
+    /// The line break that ended all prompts of the run, or an empty text; nil unless an export made the calibration.
+    package private(set) var promptEnding: String?
+    /// The run's conversation format if the exported chat template does not write it with the instruction; else nil.
+    package var conversation: String?
 
     /// Whether the rows were recognised as a job, and not read by a named or implied verifier.
     package var isRecognised: Bool { job.columns.isTaskFile != true }
@@ -33,7 +40,6 @@ package struct JobCard: Sendable, VersionedFile {
         let manifest = run.manifest
         guard let file = manifest.taskFile else { return nil }
         let record = try ImprovementFolder(withJobOf: manifest, in: store)?.record(as: Record.self)
-        let limit = try JSONDecoder().decode(Limit.self, from: Data(manifest.settings.utf8)).maximumTokens ?? 0
         var header = try record?.header ?? store.job(of: manifest)?.header ?? Self.header(of: file)
         // Releases before conversations made one user's message of each row.
         if manifest.rows == nil || !header.keepsConversations { header.columns.isFlat = true }
@@ -42,9 +48,18 @@ package struct JobCard: Sendable, VersionedFile {
         runID = run.id
         weightsHash = run.weightsHash
         instruction = try manifest.recordedInstruction
-        maximumTokens = limit > 0 ? limit : JSONLTask.defaultMaximumTokens
+        maximumTokens = try manifest.recordedMaximumTokens() ?? JSONLTask.defaultMaximumTokens
         isTested = record?.result?.weightsHash == run.weightsHash
         calibration = isTested ? record?.calibration : nil
+        let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
+        improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
+    }
+
+    /// Records a calibration with the conditions under which it was measured.
+    package mutating func keep(_ calibration: Calibration?, promptEnding: String, space: ResponseSpace) {
+        self.calibration = calibration
+        self.promptEnding = promptEnding
+        if case .labels(let labels) = space { job.labels = labels }
     }
 
     /// The card in an exported folder; nil if it has none.
@@ -86,9 +101,14 @@ package struct JobCard: Sendable, VersionedFile {
         let calibration: Calibration?
         let result: ImprovementResult?
     }
+}
 
-    private struct Limit: Decodable {
-        let maximumTokens: Int?
+extension RunManifest {
+    /// The run's limit on the tokens of a response; nil if its task decides.
+    package func recordedMaximumTokens() throws -> Int? {
+        struct Recorded: Decodable { let maximumTokens: Int? }
+        let limit = try JSONDecoder().decode(Recorded.self, from: Data(settings.utf8)).maximumTokens ?? 0
+        return limit > 0 ? limit : nil
     }
 }
 

@@ -7,14 +7,21 @@ package import TaskLibrary
 package enum TrainedResult: Sendable {
     /// The incumbent of a run.
     case stored(RunOverview, RunStore)
-    /// The folder of `export --model` or `export --adapter`.
+    /// The folder of `export --model` or `export --adapter`, or the file of `export --gguf`.
     case exported(URL)
 
-    /// The export in a folder; nil if the folder is none.
-    init?(exportedTo folder: URL) {
+    /// The export at a path; nil if there is none.
+    init?(exportedTo url: URL) {
+        let folder = Self.recordFolder(of: url)
         let marks = [WeightsRecord.lineageFile, RowDigests.fileName]
         guard marks.contains(where: { SystemDisk().exists(folder.appendingPathComponent($0)) }) else { return nil }
-        self = .exported(folder)
+        self = .exported(url)
+    }
+
+    /// The folder with the card and the digests of an export: its own, or `NAME.autodidact` beside `NAME.gguf`.
+    package static func recordFolder(of export: URL) -> URL {
+        guard export.pathExtension.lowercased() == "gguf", !ModelShelf.isFolder(export) else { return export }
+        return export.deletingPathExtension().appendingPathExtension("autodidact")
     }
 
     /// A name that keeps its meaning: the run's id, or the folder's absolute path.
@@ -32,7 +39,7 @@ package enum TrainedResult: Sendable {
     package func card() throws -> JobCard? {
         switch self {
         case .stored(let run, let store): try JobCard(of: run, in: store)
-        case .exported(let folder): try JobCard.read(in: folder)
+        case .exported(let url): try JobCard.read(in: Self.recordFolder(of: url))
         }
     }
 
@@ -40,10 +47,10 @@ package enum TrainedResult: Sendable {
     package func knownRows() throws -> KnownRows {
         switch self {
         case .stored(let run, let store): return try store.knownRows(of: run.manifest)
-        case .exported(let folder):
+        case .exported(let url):
             var unknown = KnownRows()
             unknown.isComplete = false
-            return try RowDigests.load(from: folder)?.rows ?? unknown
+            return try RowDigests.load(from: Self.recordFolder(of: url))?.rows ?? unknown
         }
     }
 
@@ -52,7 +59,14 @@ package enum TrainedResult: Sendable {
 
     /// Writes the digests of its rows into an exported folder, and its card unless the folder has a companion of its run.
     package func describe(in folder: URL, isCompanion: Bool = false) throws {
+        try describe(in: folder, card: isCompanion ? nil : card())
+    }
+
+    /// The same with a given card; an earlier card in the folder is removed.
+    package func describe(in folder: URL, card: JobCard?) throws {
         try RowDigests(rows: try knownRows()).save(in: folder)
-        if !isCompanion { try card()?.portable.save(in: folder) }
+        let earlier = folder.appendingPathComponent(JobCard.fileName)
+        if SystemDisk().exists(earlier) { try SystemDisk().remove(earlier) }
+        try card?.portable.save(in: folder)
     }
 }

@@ -8,6 +8,8 @@ import Texts
 public struct ExportSummary: Sendable, Encodable {
     /// The run that was exported.
     public let runID: String
+    /// The improvement whose result that run holds; nil for other runs.
+    public internal(set) var improvement: String?
     /// SHA-256 of its incumbent's weights.
     public let weightsHash: String
     /// Whether a gate decided which candidates were kept.
@@ -87,7 +89,7 @@ public struct ExportSummary: Sendable, Encodable {
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
-        case caveats, companion, notes, judge, problems, problemCount
+        case caveats, companion, notes, judge, problems, problemCount, improvement
         case tensorBoard = "tensorboard"
     }
 
@@ -95,6 +97,7 @@ public struct ExportSummary: Sendable, Encodable {
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(runID, forKey: .runID)
+        try container.encodeIfPresent(improvement, forKey: .improvement)
         try container.encode(weightsHash, forKey: .weightsHash)
         try container.encode(gated, forKey: .gated)
         try container.encodeIfPresent(confinement, forKey: .confinement)
@@ -118,12 +121,13 @@ public struct ExportSummary: Sendable, Encodable {
 
     /// The summary for people.
     public var text: String {
-        let owner = (companion.map { "the \($0.role) of " } ?? "") + "run \(runID)"
+        let source = improvement.map { "improvement \($0)" } ?? "run \(runID)"
+        let owner = (companion.map { "the \($0.role) of " } ?? "") + source
         let paths = [
             model.map { "model of \(owner): \($0)" }, adapter.map { "adapter of \(owner): \($0)" },
-            gguf.map { "GGUF file of run \(runID), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
+            gguf.map { "GGUF file of \(source), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
             gguf.map { "Modelfile for Ollama\($0.modelfileHasTemplate ? "" : " 0.30 or newer"): \($0.modelfile)" },
-            tensorBoard.map { "event file for TensorBoard: \($0)" }, notes.map { "notes of run \(runID) (\(notesSummary)): \($0)" },
+            tensorBoard.map { "event file for TensorBoard: \($0)" }, notes.map { "notes of \(source) (\(notesSummary)): \($0)" },
             problems.map { "written problems of run \(runID): \($0) (\(problemCount ?? 0) rows; no person has checked their answers)" },
         ]
         let caveats = [

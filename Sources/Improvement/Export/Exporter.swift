@@ -1,10 +1,12 @@
 import Autodidact
+import Backends
 import Composition
 import Foundation
 import LanguageModel
 import Remote
 import Reports
 import RunStore
+import TaskLibrary
 import Texts
 
 /// An export under way: it writes every output under a hidden name, and gives them their names when all are whole.
@@ -16,6 +18,8 @@ struct Exporter {
     private let run: RunOverview
     /// The improvement that the run is a stage of.
     private let improvement: ImprovementRecord?
+    /// The way in which the incumbent answers rows; nil for a built-in task and for a companion.
+    private let card: JobCard?
     /// The companion that is written in place of the incumbent.
     private let companion: Companion?
     private let episodes: StagedOutput?
@@ -39,6 +43,7 @@ struct Exporter {
         let run = try store.result(named: request.run)
         (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
         improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
+        card = try request.role == nil ? TrainedResult.stored(run, store).card() : nil
     }
 
     func export() async throws -> ExportSummary {
@@ -48,6 +53,7 @@ struct Exporter {
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
         var summary = ExportSummary(run)
+        summary.improvement = card?.improvement
         if run.manifest.hasNotes && (needsWeights || episodes != nil) {
             throw BadInput("run \(run.id) wrote notes, and has neither weights nor episodes; export it with --notes FILE")
         }
@@ -101,6 +107,12 @@ struct Exporter {
         }
         try Task.checkCancellation()
         summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
+        if let gguf {
+            // Not staged: a folder that outlived a removed GGUF file must not block the next export.
+            let folder = TrainedResult.recordFolder(of: gguf.destination)
+            try SystemDisk().createDirectory(folder)
+            try TrainedResult.stored(run, store).describe(in: folder, card: card)
+        }
         try StagedOutput.commit([episodes, adapter, model, gguf, notes, problems].compactMap(\.self))
         return summary
     }
@@ -131,16 +143,17 @@ struct Exporter {
         let record = try WeightsRecord(of: run, in: store)
         let usage = try MeasuredUsage(
             of: try run.manifest.owning(companion), in: store, stageOf: improvement, base: weights.base, on: shelf, tokenizer: tokenizer)
-        let result = improvement?.result.flatMap { $0.weightsHash == run.weightsHash ? $0.cardSection : nil }
+        let result = improvement?.result.flatMap { $0.weightsHash == run.weightsHash ? $0 : nil }
         let judge = try JudgeCard(of: run, companion: companion, in: store)
+        var card = self.card
+        if usage.summary.templateFault != nil { card?.conversation = usage.summary.conversation }
         func describe(_ kind: RunCard.Kind, in folder: URL) throws {
             if let companion {
                 try record.describe(companion, as: kind, in: folder)
             } else {
-                let sections = [result, usage.cardSection(of: kind)].compactMap(\.self)
-                try record.describe(kind, in: folder, adding: sections.joined(separator: "\n\n"))
+                try record.describe(kind, in: folder, testedBy: result, adding: usage.cardSection(of: kind))
             }
-            try TrainedResult.stored(run, store).describe(in: folder, isCompanion: companion != nil)
+            try TrainedResult.stored(run, store).describe(in: folder, card: card)
             try judge?.write(in: folder)
         }
         summary.judge = judge
@@ -159,6 +172,11 @@ struct Exporter {
             preconditionFailure("the base model was read for this export")
         }
         let (transformer, learned) = (base.directory.transformer, try weights.readAdapter())
+        if model != nil, judge == nil, let untested = card, !untested.isTested, !untested.isPlayed {
+            let policy = EmbeddedPolicy(
+                base.directory, name: run.id, conversation: conversation, adapter: learned, cores: environment.cores)
+            card = try await calibrated(untested, by: policy)
+        }
         func mergeAndSave() throws {
             learned?.merge(into: transformer)
             guard let model else { return }
@@ -187,6 +205,29 @@ struct Exporter {
         summary.gguf = ExportSummary.GGUF(
             file: gguf.destination.path, modelfile: gguf.companionDestination?.path ?? "", type: precision.name,
             modelfileHasTemplate: ollama.hasTemplate, check: check)
+    }
+
+    /// The card with the calibration that `apply` measures for the run; unchanged, with a note, if that cannot be measured.
+    private func calibrated(_ card: JobCard, by policy: any Policy) async throws -> JobCard {
+        let lack = "note: apply will state no confidence for this export, "
+        if card.job.verifier.flatMap(JudgeRowVerifier.place) != nil {
+            environment.notify(lack + "since calibrating it would call the run's judge")
+            return card
+        }
+        do {
+            return try await ProgramHost.with(in: environment) { host -> JobCard in
+                let family = try await Answerer.task(of: run.manifest, in: store, host: host).family
+                let answers = GreedyAnswers(family: family, policy: policy)
+                let heldOut = try Answerer.heldOut(of: answers, notify: environment.notify)
+                let calibration = Calibration(of: try await answers.episodes(on: heldOut))
+                var measured = card
+                measured.keep(calibration, promptEnding: Answerer.ending(of: heldOut), space: family.responseSpace)
+                return measured
+            }
+        } catch let error where !(error is CancellationError) {
+            environment.notify(lack + "since it cannot be calibrated: \(errorMessage(for: error))")
+            return card
+        }
     }
 }
 

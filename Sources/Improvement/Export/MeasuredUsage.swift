@@ -102,10 +102,8 @@ struct MeasuredUsage {
 
     /// The most tokens that the run allowed a response before its stop token.
     private static func maximumResponseTokens(of manifest: RunManifest) throws -> Int {
-        struct Recorded: Decodable { let maximumTokens: Int? }
         if let judging = try manifest.judging { return judging.asked.replyTokens }
-        let chosen = try JSONDecoder().decode(Recorded.self, from: Data(manifest.settings.utf8)).maximumTokens ?? 0
-        if chosen > 0 { return chosen }
+        if let chosen = try manifest.recordedMaximumTokens() { return chosen }
         let names = manifest.taskFile == nil ? manifest.task.split(separator: "+").map(String.init) : []
         return TaskCatalogue.cards.filter { names.contains($0.slug) }.map(\.maximumResponseTokens).max() ?? JSONLTask.defaultMaximumTokens
     }

@@ -17,6 +17,8 @@ public struct RunCard {
 
     let dossier: RunDossier
     let kind: Kind
+    /// The result of the improvement that tested these weights; it replaces the figures of the stage's gate.
+    package var finalTest: ImprovementResult?
 
     /// The card of a run's incumbent; of a dossier without episodes nothing is missing.
     public init(_ dossier: RunDossier, of kind: Kind) {
@@ -54,12 +56,13 @@ public struct RunCard {
             "\(what) that \(Markdown.code(base)) became by \(how) a task that can be checked, written by Autodidact from run "
                 + "\(Markdown.code(manifest.runID)).",
         ]
+        if let finalTest { lines += ["", "It is the result of improvement \(Markdown.code(finalTest.id)), of which that run is a stage."] }
         if let parent = manifest.parentRun.map(Markdown.code) {
             let origin =
                 isBase
                 ? "**These are the weights of the parent run \(parent):** this run added nothing to them."
                 : "This run began with the weights of its parent run \(parent)."
-            lines += ["", origin + " In the figures below, the base is those weights."]
+            lines += ["", finalTest == nil ? origin + " In the figures below, the base is those weights." : origin]
         } else if isBase {
             lines += ["", "**Nothing was learned:** these are the weights that the run began with."]
         }
@@ -97,11 +100,12 @@ public struct RunCard {
     private var limits: String {
         let measured = sealed?.after ?? dossier.incumbentEvaluation
         let extent = measured.map { "on \(counted($0.outcomes.count, "\($0.split.rawValue) problem")) of this task" } ?? "nowhere"
+        let tested = finalTest.map { "greedily on \(counted($0.after.n, "test row"))" } ?? "\(extent), at the temperature of the table"
         let retained = dossier.incumbentEvaluation?.skills.map(\.name) ?? []
         return """
             ## Limits
 
-            - The evidence covers only the table above: measured \(extent), at the temperature of the table. This run measured nothing else\
+            - The evidence covers only the table above: measured \(tested). This run measured nothing else\
             \(retained.isEmpty ? "" : " but the tasks that the gate protected: " + retained.map(Markdown.code).joined(separator: ", ")); \
             other abilities of the base may have been lost.
             - An answer counts as right if the verifier accepts it. Any errors of the verifier were learned too.
@@ -114,7 +118,7 @@ public struct RunCard {
 
 extension RunCard {
     /// The section with the measured results.
-    var evidence: String { "## Evidence\n\n" + finding }
+    var evidence: String { finalTest?.cardSection ?? "## Evidence\n\n" + finding }
 
     private var finding: String {
         if let sealed {
@@ -257,10 +261,15 @@ struct FrontMatter {
         ]
     }
 
-    /// The sealed figures in the form of a model index; empty if they are not of these weights.
+    /// The final figures in the form of a model index; empty if they are not of these weights.
     private var results: [String] {
-        guard let sealed = card.sealed else { return [] }
-        let metrics = Scores(sealed.after).named.flatMap { name, estimate in
+        if let tested = card.finalTest?.after { return index(of: [("greedy", tested.accuracy)], on: .sealed, n: tested.n) }
+        guard let after = card.sealed?.after else { return [] }
+        return index(of: Scores(after).named, on: after.split, n: after.outcomes.count)
+    }
+
+    private func index(of scores: [(name: String, estimate: Estimate)], on split: Split, n: Int) -> [String] {
+        let metrics = scores.flatMap { name, estimate in
             [
                 "    - type: \(Self.quoted(name == "greedy" ? "accuracy" : name))",
                 "      name: \(Self.quoted("\(name), 95 % interval \(Figures.interval(estimate))"))",
@@ -274,9 +283,9 @@ struct FrontMatter {
             "  - task:",
             "      type: text-generation",
             "    dataset:",
-            "      name: \(Self.quoted("\(card.task), \(sealed.after.split.rawValue) problems, n = \(sealed.after.outcomes.count)"))",
+            "      name: \(Self.quoted("\(card.task), \(split.rawValue) problems, n = \(n)"))",
             "      type: \(Self.quoted(card.task))",
-            "      split: \(sealed.after.split.rawValue)",
+            "      split: \(split.rawValue)",
             "    metrics:",
         ] + metrics
     }

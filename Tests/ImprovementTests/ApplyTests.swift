@@ -1,0 +1,110 @@
+import Autodidact
+import Composition
+import Foundation
+import Improvement
+import Reports
+import RunStore
+import Synchronization
+import TaskLibrary
+import Testing
+
+@Suite("The answers of a run and of its exports")
+struct ApplyTests {
+    private let scratch: Scratch
+    private let store: RunStore
+    private let notes = Notes()
+
+    private final class Notes: Sendable {
+        let all = Mutex<[String]>([])
+
+        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
+    }
+
+    init() throws {
+        scratch = try Scratch()
+        store = try scratch.store()
+    }
+
+    private var environment: RunEnvironment {
+        let world = World(clock: TickingClock(), disk: SystemDisk())
+        return RunEnvironment(modelsFolder: Scratch.models, world: world) { [notes] note in notes.all.withLock { $0.append(note) } }
+    }
+
+    /// Takes one step on a file whose prompts end in a line break.
+    private func train(instruction: String = "Add.") async throws {
+        let file = try scratch.write("sums.jsonl", (0..<100).map { #"{"prompt": "\#($0)+1\n", "answer": "\#($0 + 1)"}"# })
+        let settings = [
+            "generations=1", "gate.enabled=false", "recipe.steps=1", "recipe.sequencesPerStep=4", "retention.tasks=",
+            "evaluation.problems=2", "evaluation.sealedProblems=2", "evaluation.samplesPerProblem=1", "instruction=\(instruction)",
+        ]
+        let task = TaskRequest(file, verifier: "number", maximumTokens: 3)
+        _ = try await RunRequest(recipe: "sft", task: task, settings: settings).run(in: store, environment: environment)
+    }
+
+    private func answers(of model: String, to rows: [String] = ["prompt", "7+2", "30+4"]) async throws -> [String] {
+        let name = UUID().uuidString + ".csv"
+        let request = ApplyRequest(run: model, file: try scratch.write("new.csv", rows), output: scratch.path(name))
+        _ = try await request.run(in: store, environment: environment)
+        return try scratch.text(name).components(separatedBy: "\r\n").filter { !$0.isEmpty }
+    }
+
+    private func export(_ name: String = "last") async throws -> ExportSummary {
+        var request = ExportRequest(run: name)
+        request.model = scratch.path("out")
+        return try await request.run(in: store, environment: environment)
+    }
+
+    @Test("an export has the answers and confidences of its run, with or without a template", arguments: ["Add.", "Add <|endoftext|>."])
+    func exportedRun(instruction: String) async throws {
+        try await train(instruction: instruction)
+        let summary = try await export()
+        #expect(summary.instructionInTemplate == (instruction == "Add.") && summary.improvement == nil)
+        let stored = try await answers(of: "last")
+        let exported = try await answers(of: scratch.path("out"))
+        #expect(exported == stored && stored.count == 3 && !stored[1].hasSuffix(","))
+    }
+
+    @Test("a GGUF file knows the rows of its run")
+    func ggufRows() async throws {
+        try await train()
+        var request = ExportRequest(run: "last")
+        request.gguf = scratch.path("m.gguf")
+        _ = try await request.run(in: store, environment: environment)
+        let exported = try environment.result(named: scratch.path("m.gguf"))?.knownRows()
+        let stored = try environment.with(store).result(named: "last")?.knownRows()
+        #expect(exported == stored && stored?.isEmpty == false)
+    }
+
+    @Test("a run whose file is gone answers and is exported, without confidence")
+    func lostFile() async throws {
+        try await train()
+        try FileManager.default.removeItem(atPath: scratch.path("sums.jsonl"))
+        let lines = try await answers(of: "last")
+        #expect(lines.count == 3 && lines[1].hasSuffix(",") && notes.mention("has moved or changed"))
+        _ = try await export()
+        #expect(notes.mention("no confidence for this export"))
+    }
+
+    @Test("a change of the separator and a skipped line are reported")
+    func changedTable() async throws {
+        let wide = try await answers(of: "seedling", to: ["prompt;id", "1+1;a", "2+1;b"])
+        #expect(wide[0] == "prompt,id,response,confidence" && notes.mention("has semicolons"))
+        let narrow = try await answers(of: "seedling", to: ["prompt", "\"1+1", "+2\"", "3+1", "", "2+1"])
+        #expect(narrow.count == 4 && notes.mention("new.csv:5)"))
+    }
+
+    @Test("outputs name the improvement, and its model card states the final test")
+    func improvement() async throws {
+        let rows = (100..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,s" : "* 1,p")" }
+        let file = try scratch.write("signs.csv", ["text,label"] + rows)
+        let result = try await ImprovementRequest(file: file, seconds: 40, model: "seedling").run(in: store, environment: environment)
+        let summary = try await export(result.id)
+        #expect(summary.runID == result.runID && summary.text.hasPrefix("model of improvement \(result.id)"))
+        let card = try scratch.text("out/README.md")
+        #expect(card.contains(result.cardSection) && !card.contains("no final test"))
+        #expect(card.contains("sealed problems, n = \(result.after.n)"))
+        let request = ApplyRequest(run: scratch.path("out"), file: file, output: scratch.path("a.csv"))
+        let applied = try await request.run(environment: environment)
+        #expect(applied.improvement == result.id)
+    }
+}
