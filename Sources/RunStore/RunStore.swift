@@ -96,16 +96,17 @@ public struct RunStore: Sendable {
     /// The folder of a run's files on its rows, which is archived and deleted with it.
     package func taskFolder(of runID: String) -> URL { folder.appendingPathComponent(Self.tasksName).appendingPathComponent(runID) }
 
-    /// Removes the task folders of runs that were stopped before their first commit.
-    package func removeOrphanedTaskFolders() throws {
+    /// Removes the task folders of runs that were stopped before their first commit or while they were deleted; returns their ids.
+    package func removeOrphanedTaskFolders() throws -> Set<String> {
         let root = folder.appendingPathComponent(Self.tasksName)
-        guard SystemDisk().exists(root) else { return }
+        guard SystemDisk().exists(root) else { return [] }
         // A run that is not locked now cannot be committed afterwards, so the locks are read first.
         // Only a run leaves a lock file, which keeps a user's own entries safe if the store shares its folder with them.
         let locks = Set(try SystemDisk().contents(of: folder.appendingPathComponent("locks")))
         let idle = try SystemDisk().contents(of: root).filter { try locks.contains("\($0).run.lock") && !isLocked($0) }
-        let stored = try database.read("list the runs") { db in try String.fetchAll(db, sql: "SELECT id FROM run") }
-        for runID in Set(idle).subtracting(stored) { try removeTaskFolder(of: runID) }
+        let orphans = Set(idle).subtracting(try allRunIDs())
+        for runID in orphans { try removeTaskFolder(of: runID) }
+        return orphans
     }
 
     package func removeTaskFolder(of runID: String) throws(StoreError) {
@@ -182,9 +183,12 @@ extension RunStore {
 
     /// The whole name of a run, as `run` finds it, even if the run itself is damaged: so that it can be deleted.
     public func runID(_ name: String) throws(StoreError) -> String {
-        try database.read("find run \(name)") { db in
-            try resolve(name, among: try String.fetchAll(db, sql: "SELECT id FROM run ORDER BY key DESC"))
-        }
+        try resolve(name, among: try allRunIDs())
+    }
+
+    /// The ids of all runs, even of damaged ones, the newest first.
+    package func allRunIDs() throws(StoreError) -> [String] {
+        try database.read("list the runs") { db in try String.fetchAll(db, sql: "SELECT id FROM run ORDER BY key DESC") }
     }
 
     /// The base on the held-out problems.
@@ -289,10 +293,11 @@ extension RunStore {
             try StoreError.wrapping { () throws(DiskError) in try SystemDisk().remove(report) }
         }
         try removeErasureNote(of: runID)
-        try removeTaskFolder(of: runID)
         let votes = try database.write("delete run \(runID)") { db -> URL? in
             let run = try Int64.fetchOne(db, sql: "SELECT key FROM run WHERE id = ?", arguments: [runID])
             guard let run else {
+                // An interrupted deletion may have left it.
+                try removeTaskFolder(of: runID)
                 throw StoreError.unknownRun(
                     runID, nearest: nearestName(to: runID, among: try String.fetchAll(db, sql: "SELECT id FROM run")))
             }
@@ -303,6 +308,8 @@ extension RunStore {
             let others = try Int.fetchOne(db, sql: "SELECT count(*) FROM run WHERE instr(manifest, ?) > 0", arguments: [hash]) ?? 0
             return others == 0 ? self.votes(of: hash) : nil
         }
+        // Only now, since a run must not outlive the digests of its rows.
+        try removeTaskFolder(of: runID)
         if let votes, SystemDisk().exists(votes) {
             try StoreError.wrapping { () throws(DiskError) in
                 try SystemDisk().remove(votes)

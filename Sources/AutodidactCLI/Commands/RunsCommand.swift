@@ -39,7 +39,7 @@ struct RunsCommand: ParsableCommand {
         @OptionGroup(title: "Output") var output: OutputOptions
 
         mutating func run() throws {
-            let entry = try store.openExisting().delete(named: name, storeOption: store.repeated)
+            let entry = try store.openExisting().delete(named: name, storeOption: store.repeated, notify: output.console.note)
             for id in entry.rowsKeptBy ?? [] {
                 output.console.note("note: improvement \(id) continued it, and keeps its own copy of the rows")
             }

@@ -67,8 +67,10 @@ extension RunStore {
     /// - Parameters:
     ///   - name: A whole id.
     ///   - storeOption: The option that names the store in suggested commands.
-    package func delete(named name: String, storeOption: String) throws -> DeletedEntry {
+    ///   - notify: Gets a warning for each improvement whose record does not say whether it continues this result.
+    package func delete(named name: String, storeOption: String, notify: (String) -> Void = { _ in }) throws -> DeletedEntry {
         guard name != "last" else { throw BadInput("name the run to delete by its id; 'autodidact runs' lists them") }
+        if try removeOrphanedTaskFolders().contains(name) { return DeletedEntry(deleted: name, improvement: nil, rowsKeptBy: nil) }
         let folder = try ImprovementFolder(ifNamed: name, in: self)
         let id = try folder?.id ?? runID(name)
         guard name == id else {
@@ -76,11 +78,13 @@ extension RunStore {
                 "'\(name.shown)' is not the whole id of \(folder == nil ? "a run" : "an improvement"); to delete the one that it names: "
                     + "'autodidact runs delete \(id)\(storeOption)'")
         }
-        let heirs = try improvements(continuing: try runIDs(named: id))
+        let doomed = try runIDs(named: id)
+        // A damaged record cannot be resumed, and must not prevent a deletion.
+        let others = try improvements(in: try ImprovementFolder.all(in: self).filter { $0.id != id }, among: [], notify: notify)
+        let heirs = others.filter { $0.from.map(doomed.contains) == true }
         if let heir = heirs.first(where: { $0.result == nil }) {
             throw BadInput("improvement \(heir.id) continues this result and is not finished; finish or delete it first")
         }
-        try removeOrphanedTaskFolders()
         let keptBy = heirs.isEmpty ? nil : heirs.map(\.id)
         if let folder {
             try delete(folder, storeOption: storeOption)
@@ -92,13 +96,6 @@ extension RunStore {
         else { return DeletedEntry(deleted: id, improvement: nil, rowsKeptBy: keptBy) }
         try delete(owner, storeOption: storeOption)
         return DeletedEntry(deleted: id, improvement: owner.id, rowsKeptBy: keptBy)
-    }
-
-    /// The improvements that start from one of these runs; a damaged record cannot be resumed, and must not prevent a deletion.
-    private func improvements(continuing runIDs: [String]) throws -> [StoredImprovement] {
-        try ImprovementFolder.all(in: self).compactMap { try? StoredImprovement($0, among: [], in: self) }.filter {
-            $0.from.map(runIDs.contains) == true
-        }
     }
 
     /// The improvement whose job file a run used; nil for other runs, and for one too damaged to say, which must remain deletable.

@@ -55,13 +55,24 @@ extension RunStore {
         return true
     }
 
+    /// Whether a name could begin an id that a command has made, such as `20261121-153012-countdown-grpo-s1`.
+    package static func resemblesID(_ name: String) -> Bool {
+        !name.isEmpty && !name.contains("/") && name.prefix(8).allSatisfy(\.isNumber) && (name.count <= 8 || name.dropFirst(8).first == "-")
+    }
+
     private func newestRun() throws -> RunOverview? {
         do { return try run("last") } catch StoreError.noRuns { return nil }
     }
 
-    /// The id of a run, even a damaged one; for an improvement's id, those of all runs on its job file.
+    /// The id of a run, even a damaged one; for an improvement, also as `last`, those of all runs on its job file.
     package func runIDs(named name: String) throws -> [String] {
-        try ImprovementFolder(ifNamed: name, in: self)?.runs(among: runs()).map(\.id) ?? [runID(name)]
+        do {
+            if name == "last", case .improvement(let newest, _?) = try entry(named: name) { return try runIDs(named: newest.id) }
+        } catch let error as StoreError where error.isDamage {
+            // A damaged run cannot say whose stage it is, and a verification must reach it.
+            return try allRunIDs()
+        }
+        return try ImprovementFolder(ifNamed: name, in: self)?.runs(among: runs()).map(\.id) ?? [runID(name)]
     }
 
     /// The run that answers for a name: as `run(named:)`, but `last` stands for the origin of the newest run.

@@ -72,12 +72,16 @@ package struct StoredImprovement: Sendable {
 extension RunStore {
     /// All improvements, the newest first; `notify` gets the error of each one that cannot be read, which is left out.
     package func improvements(notify: (String) -> Void) throws -> [StoredImprovement] {
-        let runs = try runs()
-        return try ImprovementFolder.all(in: self).reversed().compactMap { folder in
+        try improvements(in: Array(try ImprovementFolder.all(in: self).reversed()), among: try runs(), notify: notify)
+    }
+
+    /// The same for some folders, whose stages are looked up in `runs`.
+    func improvements(in folders: [ImprovementFolder], among runs: [RunOverview], notify: (String) -> Void) throws -> [StoredImprovement] {
+        try folders.compactMap { folder in
             do {
                 return try StoredImprovement(folder, among: runs, in: self)
             } catch let error as BadInput {
-                notify("warning: improvement \(folder.id) is not listed: \(error)")
+                notify("warning: improvement \(folder.id) is skipped: \(error)")
                 return nil
             }
         }
