@@ -104,11 +104,11 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    /// Removes the temporary files of an interrupted write of the report, named `.NAME.SUFFIX`.
+    /// Removes the temporary files of an interrupted write of the report.
     private func removeTorn(_ file: URL) throws(DiskError) {
         let (disk, folder) = (SystemDisk(), file.deletingLastPathComponent())
         guard disk.exists(folder) else { return }
-        for name in try disk.contents(of: folder) where name.hasPrefix(".\(file.lastPathComponent).") {
+        for name in try disk.contents(of: folder) where SystemDisk.isTemporary(name, of: file.lastPathComponent) {
             try disk.remove(folder.appendingPathComponent(name))
         }
     }

@@ -84,31 +84,20 @@ extension RunEnvironment {
 
     /// The key for models of one server; nil if there is none, or all models are local.
     ///
-    /// - Throws: As `keys(for:)`.
-    package func key(for models: [ModelName]) throws(BadInput) -> Secret? {
-        let keys = try keys(for: models)
-        return keys.compactMap(\.self).first
-    }
-
-    /// Refuses a key that is invalid, has no use, or would be sent to two servers.
-    package func checkKeys(for models: [ModelName]) throws(BadInput) { _ = try keys(for: models) }
-
-    /// The key for each of these models; nil for a model that has none or is local.
-    ///
     /// - Throws: `BadInput` for a key that is invalid, has no use, or would be sent to two servers.
-    package func keys(for models: [ModelName]) throws(BadInput) -> [Secret?] {
+    package func key(for models: [ModelName]) throws(BadInput) -> Secret? {
         let places = Set(models.compactMap(\.url))
         guard !places.isEmpty else {
             if keyFile != nil { throw BadInput("--api-key-file would have no effect: the model is local") }
-            return models.map { _ in nil }
+            return nil
         }
         if places.count > 1, try KeyPlace.model.givenKey(in: keyFile) != nil {
             throw BadInput("one API key would be sent to \(places.sorted().joined(separator: " and ")); measure their models one by one")
         }
-        return try models.map { model throws(BadInput) in
-            guard let url = model.url else { return nil }
-            return try KeyPlace.model.key(in: keyFile, for: url)
-        }
+        let keys = try models.compactMap(\.url).map { url throws(BadInput) in try KeyPlace.model.key(in: keyFile, for: url) }
+        return keys.compactMap(\.self).first
     }
 
+    /// Throws the errors of `key(for:)` before any model is opened.
+    package func checkKeys(for models: [ModelName]) throws(BadInput) { _ = try key(for: models) }
 }

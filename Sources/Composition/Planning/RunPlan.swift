@@ -160,7 +160,7 @@ extension RunRequest {
             let name = try await environment.model(named: modelName ?? Self.defaultModel)
             let peers = try await RunPeers(peers ?? [], environment: environment)
             asked.peerPlaces = peers.places
-            _ = try peers.environment(for: name.name, in: environment).key(for: [name])
+            try peers.environment(for: name.name, in: environment).checkKeys(for: [name])
             try asked.check(name)
             try peers.check(beside: name, in: asked, environment: environment)
             guard case .here(let place) = name else {

@@ -92,7 +92,7 @@ extension RunStore {
     private func removeReports(of runIDs: [String]) throws(DiskError) {
         guard disk.exists(reports) else { return }
         let names = runIDs.map { report(of: $0).lastPathComponent }
-        for file in try disk.contents(of: reports) where names.contains(where: { file == $0 || AtomicFile.isTemporary(file, of: $0) }) {
+        for file in try disk.contents(of: reports) where names.contains(where: { file == $0 || SystemDisk.isTemporary(file, of: $0) }) {
             try removeDurably(reports.appendingPathComponent(file))
         }
     }

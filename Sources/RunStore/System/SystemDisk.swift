@@ -106,6 +106,13 @@ public struct SystemClock: WorldClock {
     }
 }
 
+extension SystemDisk {
+    /// Whether a file's name is the temporary one of an atomic write to a destination of the other name.
+    package static func isTemporary(_ name: String, of destination: String) -> Bool {
+        name.hasPrefix(".\(destination).") && UUID(uuidString: String(name.dropFirst(destination.count + 2))) != nil
+    }
+}
+
 /// A file written under a temporary name that takes its real name only once it is complete and durable.
 ///
 /// Without `commit()` nothing is left behind, and an existing file of that name stays.
@@ -141,11 +148,6 @@ final class AtomicFile {
         guard result == 0 else { throw DiskError(action: "rename", path: destination.path, errorNumber: -result) }
         isRenamed = true
         try Self.synchronizeFolder(destination.deletingLastPathComponent(), calls: calls)
-    }
-
-    /// Whether a file's name is a temporary one for a destination of the other name.
-    static func isTemporary(_ name: String, of destination: String) -> Bool {
-        name.hasPrefix(".\(destination).") && UUID(uuidString: String(name.dropFirst(destination.count + 2))) != nil
     }
 
     /// Makes the contents and the length of a file survive a loss of power.
