@@ -27,12 +27,19 @@ extension RunManifest {
         return text.isEmpty ? nil : describe(JSONNode.string(text).text)
     }
 
-    /// The split that the run's summary is measured on: held-out if it reads no sealed problems.
+    /// The split that the run's settings choose for its summary: held-out if it reads no sealed problems.
+    ///
+    /// A program that embeds the loop may record any text as settings, which leaves the default. A summary states its split itself.
     package var resultSplit: Split {
         struct Evaluation: Decodable { let sealedProblems: Int }
         struct Group: Decodable { let evaluation: Evaluation }
         return (try? JSONDecoder().decode(Group.self, from: Data(settings.utf8)))?.evaluation.sealedProblems == 0 ? .heldOut : .sealed
     }
+}
+
+extension RunDossier {
+    /// The split that the summary was measured on, or will be.
+    var resultSplit: Split { summary?.after.split ?? manifest.resultSplit }
 }
 
 extension RunSummary {

@@ -111,14 +111,18 @@ struct EvalCommand: AsyncParsableCommand {
         try ConversationHelp.check(conversation)
     }
 
-    mutating func run() async throws {
+    func run() async throws {
         let console = output.console
         let environment = RunEnvironment(console, models: models, engine: engine, remote: elsewhere.remote, own: task.own, store: store)
+        try await store.reportingIfUnused(in: environment) { try await measure(in: $0, console: console) }
+    }
+
+    private func measure(in environment: RunEnvironment, console: Console) async throws {
         var (request, named) = (request, SolverRequest?.none)
         (named, request.settings) = try solver.request(among: request.settings, hasAttempts: form.attempts.isGiven)
         request.settings += form.assignments(check: solver.attemptCheck)
         if let named {
-            let store = named.critic == nil ? nil : try store.openIfThere()
+            let store = named.critic == nil ? nil : try environment.openStore()
             try await request.run(solver: named, in: store, environment: environment) {
                 try console.show($0, text: $0.text(color: console.color))
             }

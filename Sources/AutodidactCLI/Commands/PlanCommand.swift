@@ -21,13 +21,13 @@ struct PlanCommand: AsyncParsableCommand {
 
     mutating func run() async throws {
         let (console, request) = (output.console, try options.requestWithAdapters())
-        if request.parentRun == nil, request.model == nil, request.teacher == nil, !store.repeated.isEmpty {
-            throw BadInput("--store would have no effect without --from")
+        // The command's error for a missing store names the folder.
+        if request.parentRun != nil { _ = try store.openExisting() }
+        let given = RunEnvironment(console, models: models, engine: engine, remote: options.remote, own: options.own, store: store)
+        try await store.reportingIfUnused(in: given) { environment in
+            let plan = try await environment.interruptible(notice: "stopping") { try await request.plan(environment: environment) }
+            try console.show(plan, text: plan.text(width: console.width, color: console.color))
         }
-        let runs = request.parentRun == nil ? nil : try store.openExisting()
-        let environment = RunEnvironment(console, models: models, engine: engine, remote: options.remote, own: options.own, store: store)
-        let plan = try await environment.interruptible(notice: "stopping") { try await request.plan(in: runs, environment: environment) }
-        try console.show(plan, text: plan.text(width: console.width, color: console.color))
     }
 }
 

@@ -82,14 +82,13 @@ extension RunsCommand {
             let records = try opened.generations(of: overview.id)
             let lineage = try opened.lineage(of: overview.id)
             let rolledBackTo = overview.figures.rolledBackTo
-            let origin =
-                lineageText(lineage, split: overview.manifest.resultSplit, width: console.width, color: console.color).map { "\n\n" + $0 }
-                ?? ""
-            guard overview.state == .finished else {
+            let summary = overview.state == .finished ? try opened.summary(of: overview.id) : nil
+            let split = summary?.after.split ?? overview.manifest.resultSplit
+            let origin = lineageText(lineage, split: split, width: console.width, color: console.color).map { "\n\n" + $0 } ?? ""
+            guard let summary else {
                 let progress = unfinishedText(overview, records: records, places: places, width: console.width, color: console.color)
                 return (WithLineage(RunEntry(overview), lineage, rolledBackTo: rolledBackTo), progress + origin)
             }
-            let summary = try opened.summary(of: overview.id)
             let result = RunResultJSON(
                 summary: summary, records: records, manifest: overview.manifest, report: opened.reportFile(of: overview.id))
             let text = runSummaryText(

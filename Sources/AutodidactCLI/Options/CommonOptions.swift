@@ -4,6 +4,7 @@ import Composition
 import Foundation
 import Reports
 import RunStore
+import Synchronization
 import Tensors
 
 /// The option that locates the run store.
@@ -39,6 +40,18 @@ struct StoreOptions: ParsableArguments {
         if RunStore.isTaken(folder) { return try open(in: world) }
         guard path == RunStore.defaultFolderName else { throw RunStore.missing(in: folder) }
         return nil
+    }
+
+    /// Performs work that needs the store only if it names a run, and reports a `--store` in which nothing was looked up.
+    func reportingIfUnused(in given: RunEnvironment, _ work: (RunEnvironment) async throws -> Void) async throws {
+        let isUsed = Mutex(false)
+        var environment = given
+        environment.openStore = {
+            isUsed.withLock { $0 = true }
+            return try given.openStore()
+        }
+        try await work(environment)
+        if !repeated.isEmpty, isUsed.withLock({ !$0 }) { given.notify("note: --store had no effect, since no option names a run") }
     }
 }
 

@@ -64,6 +64,17 @@ extension ConversationEncoder {
 }
 
 extension RunManifest {
+    /// Reports that the run's form of system messages is a guess, if the file that shows it is gone or has changed.
+    package func noteGuessedSystemMessages(to notify: (String) -> Void) throws {
+        // The job files of those releases have no system messages.
+        guard rows == nil, let file = taskFile, !file.path.hasSuffix(".job") else { return }
+        let exists = FileManager.default.fileExists(atPath: file.path)
+        if exists, try InputFile(file.path, kind: "task file").contentHash() == file.contentHash { return }
+        notify(
+            "note: '\(file.path.shown)' \(exists ? "has changed" : "is gone"); if its rows had system messages, restore it, so that the "
+                + "model gets them as in run \(runID)")
+    }
+
     /// Whether the run trained on system messages within the user's turn, as releases before conversations did.
     ///
     /// Such runs did not record this, so it is read from the task file. If the file is gone or has no rows now, the result is false:

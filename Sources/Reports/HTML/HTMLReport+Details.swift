@@ -287,7 +287,7 @@ extension HTMLReport {
             lineage.rollbacks.map { rollback in tag("p", class: "note") { Markup(text: excerpt(of: sentence(rollback), lines: 4)) } }
             if lineage.isSealed == false {
                 tag("p", class: "note") {
-                    "The \(dossier.manifest.resultSplit.rawValue) result above is that of weights that were rolled back afterwards, "
+                    "The \(dossier.resultSplit.rawValue) result above is that of weights that were rolled back afterwards, "
                     "not of the present incumbent."
                 }
             }

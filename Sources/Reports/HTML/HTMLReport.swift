@@ -108,7 +108,7 @@ extension HTMLReport {
             if !dossier.isGated {
                 tag("p", class: "notice") {
                     "This run was not gated: every candidate replaced its predecessor, better or not. Only the comparison on "
-                    "\(dossier.manifest.resultSplit.rawValue) "
+                    "\(dossier.resultSplit.rawValue) "
                     "problems says whether it improved."
                 }
             }
