@@ -51,27 +51,30 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         let backend = try RemoteSettings.resolved(settings, for: names, judge: task.judgePlace)
         // An endpoint exposes no tokenizer, but can still be evaluated.
         let isCounted = problems == nil || name?.place != .endpoint
-        let options = ResolvedModel.Options(conversation: conversation)
         if problems != nil { try environment.checkKeys(for: names) }
         let answers =
             problems == nil ? nil : try AnswerFile.open(for: "check \(path)", by: names, isResumed: resumes, notify: environment.notify)
         try await environment.fetchJudge(of: task.verifier)
         return try await environment.interruptible(notice: "stopping") {
             try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-                var reader = try (isCounted ? resolved : nil).map {
-                    try PromptReader($0, options, settings: backend, environment: environment)
-                }
                 let (read, faults, job) = try await read(path, for: try TaskReading(for: [resolved?.result]), host: programs)
                 try await programs.prepare(backend: backend)
                 let opened = try read.with(maximumTokens: task.maximumTokens ?? 0)
+                var options = ResolvedModel.Options(conversation: conversation)
+                options.jobInstruction = resolved?.result == nil ? read.prepared?.instruction : nil
+                // A local model is read once, to count tokens and to answer; a remote one is contacted only for a file without faults.
+                var local: MeasuredPolicy?
+                if let resolved, problems != nil, resolved.base.url == nil {
+                    local = try await MeasuredPolicy(resolved, options, settings: backend, host: programs)
+                }
+                let reader = try (isCounted ? resolved : nil).map {
+                    try PromptReader($0, options, opened: local, settings: backend, environment: environment)
+                }
                 var examination = try await TaskExamination(opened, faults: faults, job: job, reader: reader, tell: environment.notify)
                 try Task.checkCancellation()
                 if let resolved, let problems, examination.refusal == nil {
-                    // Frees the weights before they are read again.
-                    reader = nil
-                    var options = options
-                    options.jobInstruction = resolved.result == nil ? read.prepared?.instruction : nil
-                    let measured = try await MeasuredPolicy(resolved, options, settings: backend, host: programs)
+                    let measured =
+                        if let local { local } else { try await MeasuredPolicy(resolved, options, settings: backend, host: programs) }
                     examination.add(try await accuracy(of: measured, on: opened, problems: problems, keeping: answers, in: environment))
                 }
                 return examination
@@ -83,27 +86,22 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     private func read(_ path: String, for reading: TaskReading, host: ProgramHost) async throws -> (
         task: OpenedTask, faults: [TaskFileError], job: String
     ) {
-        var refusal: TaskFileError?
-        if !task.isJob {
-            do {
-                let verifier = try task.rowVerifier(programs: host)
-                let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
-                let (read, faults) = try JSONLTask.examine(rows, fields: task.fields, verifier: verifier, runner: host.needed)
-                try read.checkRubric()
-                if read.problems.isEmpty, faults.count >= JobOutline.fewestRows, let first = faults.first {
-                    let error = TaskFileError(file: path, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
-                    if task.mayBeJob(despite: error) { throw error }
-                }
-                let opened = OpenedTask(family: read, file: nil).keepingSplits(of: reading, notify: host.environment.notify)
-                return (opened, faults, try outline(of: rows, usable: read.problems.count, for: reading, host: host))
-            } catch let error as TaskFileError where task.mayBeJob(despite: error) {
-                refusal = error
-            }
-        }
         var silent = reading
         silent.reportsJob = false
-        let opened = try await host.job(task, for: silent, after: refusal)
-        return (opened, [], opened.job.job.summary())
+        var table: (faults: [TaskFileError], outline: String)?
+        let opened = try await host.task(task, for: silent) {
+            let verifier = try task.rowVerifier(programs: host)
+            let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
+            let (read, faults) = try JSONLTask.examine(rows, fields: task.fields, verifier: verifier, runner: host.needed)
+            try read.checkRubric()
+            if read.problems.isEmpty, faults.count >= JobOutline.fewestRows, let first = faults.first {
+                let error = TaskFileError(file: path, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
+                if task.mayBeJob(despite: error) { throw error }
+            }
+            table = (faults: faults, outline: try outline(of: rows, usable: read.problems.count, for: reading, host: host))
+            return OpenedTask(family: read, file: nil)
+        }
+        return (opened, table?.faults ?? [], table?.outline ?? opened.job.job.summary())
     }
 
     private func outline(of rows: RowFile, usable: Int, for reading: TaskReading, host: ProgramHost) throws -> String {
@@ -131,6 +129,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     private func accuracy(
         of model: MeasuredPolicy, on task: OpenedTask, problems: Int, keeping answers: AnswerFile?, in environment: RunEnvironment
     ) async throws -> EvalResultJSON {
+        var task = task
+        if task.prepared != nil { task = task.moving(try task.overlongHeldOut(for: model.policy, notify: environment.notify)) }
         var model = model
         if let answers { model.keep(answers.answers) }
         let measurement = try await AnswerFile.keeping(answers, notify: environment.notify) {

@@ -158,7 +158,6 @@ public struct TaskExamination: Sendable, Encodable {
             try check?.fault(of: problem.conversation).map { Fault(line: line, message: $0) }
         }
         faults = found.map { Fault(line: $0.line ?? 0, message: "\($0.fault)") } + refused
-        remarks = task.remarks
         // Only a user's program gets the note: other verifiers are slow because of the number of rows.
         let solutions =
             task.rowVerifier.card.judge == .program
@@ -198,8 +197,14 @@ public struct TaskExamination: Sendable, Encodable {
         let (context, longestTokens) = (reader?.contextLength, longestPrompt?.tokens)
         responseTokensLeft = context.flatMap { context in longestTokens.map { max(0, context - $0) } }
         note = Advice.untaught(task: task, model: reader?.name ?? "", taught: reader?.taughtTasks ?? [])
-        refusal = Self.refusal(
-            task, faults: faults.count, solutions: solutions, longest: longestPrompt, contextLength: reader?.contextLength)
+        // A run leaves overlong rows of a recognised job out, up to a fifth of all.
+        let overlong = sizes.count { ($0.tokens ?? 0) >= (context ?? Int.max) }
+        let allRows = opened.prepared?.job.rows.count ?? 0
+        let leavesOut = overlong > 0 && 5 * overlong <= allRows
+        let omission = "a run leaves out \(counted(overlong, "row")) that do not fit into the model's context"
+        remarks = leavesOut ? task.remarks + [omission] : task.remarks
+        let longest = leavesOut ? nil : longestPrompt
+        refusal = Self.refusal(task, faults: faults.count, solutions: solutions, longest: longest, contextLength: context)
         if refusal == nil { ranking = await JudgeRanking(of: task) }
     }
 

@@ -59,7 +59,7 @@ extension PreparedEvaluation {
         guard family.card.maximumTurns == 1, family.harness == nil else {
             throw BadInput("--vary is for tasks of one answer, and '\(family.card.slug)' is played in turns; compare with --notes instead")
         }
-        let model = notes.map { AnsweringModel(measured, with: $0, isCompared: false) } ?? AnsweringModel(measured)
+        let model = models[0]
         let meter = PhaseMeter(clock: environment.world.clock)
         let problems = try Evaluator(family: family, levels: levels, settings: settings, meter: meter).problems(.heldOut)
         let experiment: FactorExperiment

@@ -165,8 +165,10 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             }
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
             let adapted = adapter.flatMap { TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
-            let rows = try await EvaluatedTask(asked, for: results, adapter: adapted, host: programs)
-            let opened = try rows.task(of: 0).posed(in: try TaskForm(among: settings), programs: programs)
+            let improvements = try zip(named, results).map { try Self.improvementID(named: $0, of: $1) }
+            var rows = try await EvaluatedTask(asked, for: results, improvements: improvements, adapter: adapted, host: programs)
+            let form = try TaskForm(among: settings)
+            var opened = try rows.task(of: 0).posed(in: form, programs: programs)
             try opened.family.card.check(levels: levels)
             try opened.checkHeldOut(levels: levels)
             if let option, opened.family.card.maximumTurns > 1 {
@@ -180,7 +182,10 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if task.test != nil { usual.problems = CountLimits.items }
             let given = try notes.map { try GivenNotes(file: $0, for: opened, levels: levels, problems: problems ?? usual.problems) }
             var models: [ResolvedModel] = []
-            for name in named { models.append(try await environment.resolve(name)) }
+            for (name, result) in zip(named, results) {
+                let base = try await environment.model(named: result?.run?.manifest.exactModel ?? name)
+                models.append(ResolvedModel(base: base, result: result))
+            }
             let names = models.map(\.base)
             let backend = try RemoteSettings.resolved(settings.filter { !TaskForm.owns($0) }, for: names, judge: opened.judgePlace)
             // With and without notes a model gets different requests, so one file can keep the answers to both.
@@ -189,8 +194,12 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             let file = try AnswerFile.open(
                 for: purpose + (hasNotes ? "notes " : "") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
             let policies = try await policies(models, on: rows, backend: backend, keeping: file?.answers, host: programs)
+            if try rows.fit(to: policies.map(\.policy), notify: environment.notify) {
+                opened.pendingJudging?.changeDemand { $0 = nil }
+                opened = try rows.task(of: 0).posed(in: form, programs: programs)
+            }
             for policy in policies {
-                try opened.checkPrompts(for: policy.policy, levels: levels, in: opened.rows is JobTask ? .heldOut : nil)
+                try opened.checkPrompts(for: policy.policy, levels: levels, in: task.test != nil || (opened.rows is JobTask) ? .heldOut : nil)
             }
             try opened.expectJudges(
                 policies.map(\.policy), of: models[0], levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
@@ -199,13 +208,19 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             // A form, such as attempts, holds its task, and so gives both models the labels of the first.
             let compared = models.count > 1 && opened.family is JobTask ? try rows.task(of: 1) : opened
             let work = PreparedEvaluation(
-                task: opened, comparedTask: compared, levels: levels, policies: policies, notes: given,
+                task: opened, comparedTask: compared, levels: levels, policies: policies, improvements: improvements, notes: given,
                 settings: EvaluationSettings(
                     problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem,
                     temperature: usual.temperature),
                 maximumTokens: room, listing: listing, environment: environment)
             return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
+    }
+
+    /// The id of the improvement that a model's name denotes; nil for other models, also for a stage that is named by its own id.
+    private static func improvementID(named name: String, of result: TrainedResult?) throws -> String? {
+        guard case .stored(let run, let store)? = result, !run.id.hasPrefix(name) else { return nil }
+        return try store.improvement(withStage: run)?.id
     }
 
     private var taskName: String { task.test ?? task.name ?? RunRequest.defaultTask }

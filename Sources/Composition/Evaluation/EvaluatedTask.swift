@@ -8,16 +8,22 @@ import Texts
 /// On recognised rows a trained model keeps its own instruction, labels and token limit, as in `apply`. Another model gets those of the
 /// trained one, as the base of an improvement does, or else those of the rows.
 struct EvaluatedTask {
-    private let opened: OpenedTask
+    private var opened: OpenedTask
     /// The card of each model; nil if it has learned no file.
     private let cards: [JobCard?]
     private let results: [TrainedResult?]
     /// The token limit that the user or a model of numbers has set.
     private let limit: Int?
     private let isTest: Bool
+    /// The end of each prompt, by the place of a model that learned each row as one user's message, as in job files of format 1.
+    private var flatEndings: [Int: String] = [:]
 
-    /// - Parameter adapter: The exported adapter of the first model.
-    init(_ request: TaskRequest, for models: [TrainedResult?], adapter: TrainedResult?, host: ProgramHost) async throws {
+    /// - Parameters:
+    ///   - improvements: The id of each model that was named as an improvement.
+    ///   - adapter: The exported adapter of the first model.
+    init(
+        _ request: TaskRequest, for models: [TrainedResult?], improvements: [String?], adapter: TrainedResult?, host: ProgramHost
+    ) async throws {
         results = [adapter ?? models[0]] + models.dropFirst()
         cards = try results.map { try $0?.card() }
         limit = request.maximumTokens ?? host.pluginModel?.responseTokens
@@ -27,15 +33,33 @@ struct EvaluatedTask {
         if let path = request.test {
             opened = try await host.testRows(of: request, in: path, for: reading)
         } else {
-            opened = try await host.task(try Self.request(request, of: models[0]), for: reading)
+            opened = try await host.task(try Self.request(request, of: models[0], improvement: improvements[0]), for: reading)
         }
-        for case let card? in cards where !card.job.labels.isEmpty {
+        for case (let card?, let improvement) in zip(cards, improvements) where !card.job.labels.isEmpty {
             let labels = Set(card.job.labels)
             let unknown = (opened.rows as? JobTask)?.job.answered(.heldOut).compactMap(\.response).filter { !labels.contains($0) } ?? []
             guard let first = unknown.first else { continue }
-            host.environment.notify(
-                "note: run \(card.runID.shown) has not learned the label of \(counted(unknown.count, "row")), such as '\(first.shown)'")
+            let name = improvement.map { "improvement \($0)" } ?? "run \(card.runID.shown)"
+            host.environment.notify("note: \(name) has not learned the label of \(counted(unknown.count, "row")), such as '\(first.shown)'")
         }
+    }
+
+    /// Prompts each model as `apply` does, and leaves out test rows and recognised rows that exceed the context of one.
+    ///
+    /// - Returns: Whether a task has changed.
+    mutating func fit(to policies: [any Policy], notify: (String) -> Void) throws -> Bool {
+        guard isTest || opened.prepared != nil else { return false }
+        var hasShrunk = false
+        for (place, policy) in policies.enumerated() {
+            if let card = cards[place], card.isRecognised, card.job.columns.isFlat == true {
+                let isPlain = try card.job.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
+                flatEndings[place] = isPlain ? "\n" : ""
+            }
+            let overlong = try task(of: place).overlongHeldOut(for: policy, notify: notify)
+            opened = opened.moving(overlong)
+            if !overlong.isEmpty { hasShrunk = true }
+        }
+        return hasShrunk || !flatEndings.isEmpty
     }
 
     /// The task of the model at a place.
@@ -45,7 +69,8 @@ struct EvaluatedTask {
         }
         var task = opened
         if let job = opened.rows as? JobTask, job.job.header.kind == card.job.kind {
-            task = opened.with(rows: job.with(labels: card.job.labels))
+            let prompted = flatEndings[place].map { Self.flattened(job, ending: $0) } ?? job
+            task = opened.with(rows: prompted.with(labels: card.job.labels))
         }
         // Another tokenizer may need more tokens for a label, and the labels end the responses anyway.
         let learned = cards[place] == nil && !card.job.labels.isEmpty ? 0 : card.maximumTokens
@@ -60,11 +85,22 @@ struct EvaluatedTask {
 
     private func card(of place: Int) -> JobCard? { cards[place] ?? cards.compactMap(\.self).first }
 
+    /// The rows as one user's message each; their transcripts stay, and so the ids by which two models are paired.
+    private static func flattened(_ task: JobTask, ending: String) -> JobTask {
+        var job = task.job
+        for (index, row) in job.rows.enumerated() {
+            let isComplete = ending.isEmpty || row.prompt.hasSuffix(ending)
+            job.rows[index].conversation = isComplete ? nil : AskedConversation([ConversationTurn(.user, row.prompt + ending)])
+        }
+        return JobTask(job, verifier: task.rowVerifier)
+    }
+
     /// The request, with a run's own built-in task if it names none.
-    private static func request(_ given: TaskRequest, of model: TrainedResult?) throws(BadInput) -> TaskRequest {
+    private static func request(_ given: TaskRequest, of model: TrainedResult?, improvement: String?) throws(BadInput) -> TaskRequest {
         guard given.name == nil, let run = model?.run else { return given }
         guard run.manifest.taskFile == nil else {
-            throw BadInput("run \(run.id) learned from a file; name new rows with --test FILE, or its own file with --task FILE")
+            let name = improvement.map { "improvement \($0)" } ?? "run \(run.id)"
+            throw BadInput("\(name) learned from a file; name new rows with --test FILE, or its own file with --task FILE")
         }
         var request = given
         request.name = run.manifest.task

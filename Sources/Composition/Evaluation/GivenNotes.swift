@@ -30,19 +30,19 @@ struct AnsweringModel: Sendable {
     let weightsHash: String
 
     /// The model as it is.
-    init(_ measured: MeasuredPolicy) {
+    init(_ measured: MeasuredPolicy, named name: String) {
         policy = measured.policy
-        name = measured.name
+        self.name = name
         weightsHash = measured.weightsHash
     }
 
     /// The model as a run of notes measures it, where an endpoint's responses are not held to a task's labels.
     ///
     /// A compared model gets only the system message, as the base of an improvement does.
-    init(_ measured: MeasuredPolicy, with notes: GivenNotes, isCompared: Bool) {
+    init(_ measured: MeasuredPolicy, named name: String, with notes: GivenNotes, isCompared: Bool) {
         let notebook = isCompared ? Notebook(notes.notebook.notes(of: .system)) : notes.notebook
         policy = NotedPolicy(measured.bare, notebook: notebook, isAtEndpoint: measured.endpoint != nil)
-        name = measured.name + (isCompared ? "" : " + " + notes.path)
+        self.name = name + (isCompared ? "" : " + " + notes.path)
         weightsHash = notebook.notes.isEmpty ? measured.weightsHash : ContentHash.hexadecimal(of: measured.weightsHash + notebook.text)
     }
 }

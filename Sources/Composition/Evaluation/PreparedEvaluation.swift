@@ -12,6 +12,8 @@ struct PreparedEvaluation: Sendable {
     let comparedTask: OpenedTask
     let levels: [Int]
     let policies: [MeasuredPolicy]
+    /// The id of each policy that was named as an improvement.
+    let improvements: [String?]
     /// The notes of the first policy.
     let notes: GivenNotes?
     let settings: EvaluationSettings
@@ -24,8 +26,9 @@ struct PreparedEvaluation: Sendable {
     /// The policies as they answer; if the first has notes, both are decoded in the same way.
     var models: [AnsweringModel] {
         policies.enumerated().map { place, policy in
-            guard let notes, place == 0 || policy.runID == nil else { return AnsweringModel(policy) }
-            return AnsweringModel(policy, with: notes, isCompared: place > 0)
+            let name = improvements[place] ?? policy.name
+            guard let notes, place == 0 || policy.runID == nil else { return AnsweringModel(policy, named: name) }
+            return AnsweringModel(policy, named: name, with: notes, isCompared: place > 0)
         }
     }
 

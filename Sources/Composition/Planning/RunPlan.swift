@@ -171,7 +171,7 @@ extension RunRequest {
             }
             let model = try OpenedModel(toTry: place, for: asked.settings)
             let policy = try model.policy(cores, of: asked.settings)
-            try asked.check(policy)
+            asked = try fitting(asked, to: policy, programs: programs)
             if asked.task.judgePlace == .endpoint {
                 _ = try await peers.costs(in: asked, isProbed: false, environment: environment)
                 try await noteRefusals(in: asked, programs: programs)

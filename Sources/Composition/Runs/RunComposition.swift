@@ -128,6 +128,19 @@ extension RunRequest {
         return run
     }
 
+    /// A new run that is checked against its policy; a recognised job first loses the rows that exceed the context, as in `improve`.
+    func fitting(_ run: ComposedRun, to policy: any Policy, programs host: ProgramHost) throws -> ComposedRun {
+        var fitted = run
+        if var rows = try run.namedTask.withoutOverlongRows(for: policy, notify: host.environment.notify) {
+            rows.posed = nil
+            fitted = try composed(programs: host, task: rows, preferences: run.preferences, parent: run.parent)
+            fitted.teacherPlace = run.teacherPlace
+            fitted.peerPlaces = run.peerPlaces
+        }
+        try fitted.check(policy)
+        return fitted
+    }
+
     /// The resumed run; an option may repeat a recorded value, but not change it.
     ///
     /// A training service may have moved: the same base model is the same at another address.

@@ -60,7 +60,7 @@ package struct RunSetup: Sendable {
         trained = try await TrainedPolicy.of(
             asked, opened: opened, named: model, notebook: try request.notes.map(Notebook.init(file:)),
             environment: peers.environment(for: model, in: environment), host: programs)
-        try asked.check(trained.policy)
+        asked = try request.fitting(asked, to: trained.policy, programs: programs)
         asking = try await RunAsking(for: asked.recipe, environment: environment)
         if let path = request.notes, let noted = trained.policy as? NotedPolicy {
             try noted.notebook.checkIsFree(ofEvaluationsOf: asked.family, settings: asked.settings, file: path)

@@ -215,26 +215,56 @@ extension OpenedTask {
     ///
     /// - Parameter split: The only split that is used; nil for all.
     package func checkPrompts(for policy: any Policy, levels: [Int], in split: Split? = nil) throws {
-        guard let own else { return }
-        if let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
+        if let own, let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
             throw BadInput("\(reason) of model '\(policy.name)'")
         }
+        if let first = try overlongPrompts(for: policy, levels: levels, in: split).first {
+            throw BadInput("\(first.fault); leave the row out, or take another model")
+        }
+    }
+
+    /// The moves that take prompts without room for a response out of the held-out split; none if no problem would be left.
+    func overlongHeldOut(for policy: any Policy, notify: (String) -> Void) throws -> [Problem.ID: Split] {
+        let overlong = try overlongPrompts(for: policy, levels: [], in: .heldOut)
+        guard let first = overlong.first, overlong.count != count(.heldOut, levels: []) else { return [:] }
+        notify("note: \(counted(overlong.count, "row")) left out that do not fit into the model's context (\(first.fault))")
+        // An evaluation never reads sealed problems, whereas a solver may read training problems.
+        return Dictionary(overlong.map { ($0.id, Split.sealed) }) { kept, _ in kept }
+    }
+
+    /// A recognised job without the rows that leave no room for a response; nil if it has none, and for other tasks.
+    func withoutOverlongRows(for policy: any Policy, notify: (String) -> Void) throws -> OpenedTask? {
+        guard let prepared, try !overlongPrompts(for: policy, levels: [], in: nil).isEmpty else { return nil }
+        var fitted = prepared
+        // A run cuts a response off at the end of the context, so it reserves no room for one.
+        _ = try fitted.fit(to: policy, maximumTokens: 0)
+        for note in fitted.notes.dropFirst(prepared.notes.count) { notify("note: " + note) }
+        var task = with(rows: JobTask(fitted.job, verifier: job.rowVerifier))
+        task.prepared = fitted
+        return task
+    }
+
+    /// The prompts that leave no room for a response; throws for a conversation that the model would not get whole.
+    private func overlongPrompts(for policy: any Policy, levels: [Int], in split: Split?) throws -> [(id: Problem.ID, fault: String)] {
+        guard let own else { return [] }
         // An agent or an environment writes its own prompts.
-        if family.harness?.tools.isEmpty == true { return }
+        if family.harness?.tools.isEmpty == true { return [] }
         let frame = try policy.prompt(for: "").count
         var check = ConversationCheck(policy)
+        var overlong: [(id: Problem.ID, fault: String)] = []
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
             if let split, problem.split != split { continue }
             if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
             // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
             if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
             let tokens = try policy.prompt(asking: problem.question).count
-            guard tokens < policy.contextLength else {
-                throw BadInput(
-                    "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
-                        + "\(policy.contextLength) of model '\(policy.name)'; leave the row out, or take another model")
-            }
+            if tokens < policy.contextLength { continue }
+            let fault =
+                "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
+                + "\(policy.contextLength) of model '\(policy.name)'"
+            overlong.append((id: problem.id, fault: fault))
         }
+        return overlong
     }
 
     /// The error text for a token limit that does not fit into the context; nil if it fits.

@@ -10,12 +10,16 @@ extension ProgramHost {
     ///
     /// A file whose verifier is named or implied is split by hash. Any other is recognised and split as `improve` does.
     package func task(_ request: TaskRequest, for given: TaskReading? = nil) async throws -> OpenedTask {
-        let reading = try given ?? TaskReading()
+        try await task(request, for: try given ?? TaskReading(), readBy: { try OpenedTask(request, programs: self) })
+    }
+
+    /// The same with the caller's own reader for a task that needs no recognition.
+    func task(_ request: TaskRequest, for reading: TaskReading, readBy read: () throws -> OpenedTask) async throws -> OpenedTask {
         if request.isFile, let warning = reading.warning { environment.notify(warning) }
         if pluginModel != nil, let option = request.jobOption { throw BadInput("\(option) needs a language model; leave it out") }
         if request.isJob { return try await job(request, for: reading) }
         do {
-            return try OpenedTask(request, programs: self).keepingSplits(of: reading, notify: environment.notify)
+            return try read().keepingSplits(of: reading, notify: environment.notify)
         } catch let refusal as TaskFileError where pluginModel == nil && request.mayBeJob(despite: refusal) {
             return try await job(request, for: reading, after: refusal)
         }
