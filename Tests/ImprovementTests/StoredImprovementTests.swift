@@ -56,6 +56,38 @@ struct StoredImprovementTests {
         #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path("store/tasks")).sorted() == ["mine", "my rows"])
     }
 
+    @Test("a deletion that was killed after its transaction is completed by the same call")
+    func interruptedDeletion() throws {
+        try SystemDisk().createDirectory(store.taskFolder(of: "killed"))
+        try store.holdingLock(of: "killed") {}
+        #expect(try store.delete(named: "killed", storeOption: "").deleted == "killed")
+        #expect(!SystemDisk().exists(store.taskFolder(of: "killed")))
+    }
+
+    @Test("an unreadable record of another improvement stops a deletion, and a damaged one is reported")
+    func otherRecords() throws {
+        let other = try ImprovementFolder(creating: "20200101-000000-improve-other", in: store)
+        try SystemDisk().createDirectory(other.recordFile)
+        #expect(throws: DiskError.self) { try store.delete(named: folder.id, storeOption: "") }
+        try FileManager.default.removeItem(at: other.recordFile)
+        try Data("{".utf8).write(to: other.recordFile)
+        var notes: [String] = []
+        _ = try store.delete(named: folder.id, storeOption: "") { notes.append($0) }
+        #expect(notes.count == 1 && notes[0].contains("is damaged"))
+    }
+
+    @Test("last stands for all stages of the newest improvement")
+    func stagesOfLast() async throws {
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment)
+        let stage = try #require(try folder.record().stages.first)
+        let second = try await stage.request.run(in: store, environment: environment).manifest.runID
+        #expect(try store.runIDs(named: "last") == [second])
+        // Makes the second run the recorded stage.
+        let record = try String(contentsOf: folder.recordFile, encoding: .utf8)
+        try Data(record.replacing(result.runID, with: second).utf8).write(to: folder.recordFile)
+        #expect(try store.runIDs(named: "last") == [second, result.runID])
+    }
+
     @Test("a damaged one is reported in the list, and can be deleted")
     func damaged() throws {
         try Data("{".utf8).write(to: folder.recordFile)
