@@ -10,7 +10,7 @@ extension CommandLineTests {
                 let whole = try await Program.run(RunTests.arguments, in: place.folder)
                 let result = try #require(try json(whole.output) as? [String: Any], "\(whole)")
                 let report = URL(fileURLWithPath: try #require(result["report"] as? String))
-                let torn = report.deletingLastPathComponent().appendingPathComponent(".\(report.lastPathComponent).torn")
+                let torn = report.deletingLastPathComponent().appendingPathComponent(".\(report.lastPathComponent).\(UUID().uuidString)")
                 try FileManager.default.moveItem(at: report, to: torn)
                 let resumed = try await Program.run(["run", "--resume", "last", "--json"] + RunTests.models, in: place.folder)
                 #expect(try RunTests.weights(resumed) == RunTests.weights(whole))

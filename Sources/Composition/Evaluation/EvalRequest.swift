@@ -198,9 +198,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 opened.pendingJudging?.changeDemand { $0 = nil }
                 opened = try rows.task(of: 0).posed(in: form, programs: programs)
             }
-            for policy in policies {
-                try opened.checkPrompts(for: policy.policy, levels: levels, in: task.test != nil || (opened.rows is JobTask) ? .heldOut : nil)
-            }
+            let checked: Split? = (task.test != nil || opened.rows is JobTask) ? .heldOut : nil
+            for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels, in: checked) }
             try opened.expectJudges(
                 policies.map(\.policy), of: models[0], levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
             try await programs.prepare(judging: opened, backend: backend)
