@@ -214,7 +214,7 @@ let package = Package(
             name: "ParityTests", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Tensors", "Randomness"],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
-        .testTarget(name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport"], swiftSettings: quick),
+        .testTarget(name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
         ),
@@ -243,7 +243,7 @@ let package = Package(
             name: "RemoteTests",
             dependencies: [
                 "Remote", "Autodidact", "Composition", "Embeddings", "Improvement", "Randomness", "Reports", "RunStore", "Systems",
-                "TaskLibrary", "TestSupport", "WebServer", httpTypes, subprocess,
+                "TaskLibrary", "TestSupport", "Texts", "WebServer", httpTypes, subprocess,
             ],
             swiftSettings: quick
         ),

@@ -101,7 +101,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             environment.notify("note: \(file) has semicolons between its cells, and \(output) gets commas; a name in .tsv gives tabs")
         }
         return try await ProgramHost.with(manifest?.isUnconfined == true ? .none : .sandbox, in: environment) { host in
-            let measured = try await open(source.model, card: source.card, host: host)
+            let measured = try await open(source.model, host: host)
             let policy = measured.policy
             let computed = PrecisionInForce(of: policy)
             if let manifest, let note = computed?.note(answeringFor: manifest) { environment.notify("note: " + note) }
@@ -146,17 +146,13 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     }
 
     /// Opens the model: a run as it was tested, unless the request asks for other notes, other weights or another precision.
-    private func open(_ model: ResolvedModel, card: JobCard?, host: ProgramHost) async throws -> MeasuredPolicy {
+    private func open(_ model: ResolvedModel, host: ProgramHost) async throws -> MeasuredPolicy {
         if let run = model.run, notes != nil, !run.manifest.hasNotes {
             throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights")
         }
         var options = ResolvedModel.Options()
         options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
         options.precision = precision
-        if let card, let conversation = card.conversation {
-            options.conversation = conversation
-            options.jobInstruction = card.instruction
-        }
         options.notebook = try notes.map(Notebook.init(file:))
         if case .stored(let run, let store)? = model.result, run.manifest.hasNotes {
             if uses8BitWeights || precision == .fastest { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
@@ -201,7 +197,7 @@ struct AnswerSource {
     init(named name: String, environment: RunEnvironment) async throws {
         do {
             model = try await environment.resolve(name, prefersRuns: true)
-        } catch let error as BadInput where name.first?.isNumber == true && !name.contains("/") {
+        } catch let error as BadInput where RunStore.resemblesID(name) {
             // The name looks like an id, and the store's error suggests the nearest.
             _ = try environment.openStore()?.run(named: name)
             throw error

@@ -96,5 +96,3 @@ struct NumberPlugin: ModelPlugin {
         return NumberPicture("Generated points", of: points, columns: outputs.names)
     }
 }
-
-extension SAIL: NeedsPluginModel {}

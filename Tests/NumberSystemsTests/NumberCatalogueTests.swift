@@ -1,3 +1,4 @@
+import Autodidact
 import Foundation
 import NumberSystems
 import Randomness
@@ -16,6 +17,8 @@ struct NumberCatalogueTests {
         try study.validate(try study.arms(.full))
         #expect(study.card.notes[0].hasPrefix("Not shown: ") && study.card.notes[0].lowercased().contains("reconstructed"))
         #expect(try String(contentsOf: folder.appendingPathComponent("../../" + system.file), encoding: .utf8).contains(system.arxiv))
+        let recipeFile = system.recipe?.file() ?? system.file
+        #expect(recipeFile == system.file)
     }
 }
 

@@ -206,10 +206,22 @@ extension Recipe {
     public static var metrics: [MetricCard] { [] }
 
     /// The file of the repository with its source.
-    public static func file(_ part: String = "") -> String { "Sources/Systems/\(card.family)/\(Self.self)\(part).swift" }
+    public static func file(_ part: String = "") -> String {
+        let folder = (self as? any ExternalRecipe.Type)?.sourceFolder ?? "Systems/\(card.family)"
+        return "Sources/\(folder)/\(Self.self)\(part).swift"
+    }
 
     /// Each setting with its default and its help, which cites the paper's value.
     public static var settingLines: [(key: String, value: String, help: String)] {
         SettingsTree(defaults: Settings()).keys.map { ("recipe." + $0.key, $0.value, Settings.help[$0.key] ?? "") }
     }
 }
+
+/// A recipe whose source is outside the target `Systems`.
+package protocol ExternalRecipe: Recipe {
+    /// The folder of its file, below `Sources`.
+    static var sourceFolder: String { get }
+}
+
+/// A recipe that can train no language model.
+package protocol NeedsPluginModel: Recipe {}

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Composition
+import RunStore
 import Improvement
 import NumberComposition
 import Tensors
@@ -75,7 +76,7 @@ struct ApplyCommand: AsyncParsableCommand {
                 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
             let way = summary.solver.map { " with solver \($0)" } ?? ""
-            let origin = (summary.runID.first?.isNumber == true ? "run " : "model ") + summary.runID
+            let origin = (RunStore.resemblesID(summary.runID) ? "run " : "model ") + summary.runID
             let source = summary.improvement.map { "improvement \($0.shown)" } ?? origin
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
             try console.show(summary, text: "\(written), answered by \(source)\(way)\(precision)\(unanswered)")

@@ -77,6 +77,3 @@ extension RunManifest {
         return plugin
     }
 }
-
-/// A recipe that can train no language model.
-package protocol NeedsPluginModel: Recipe {}

@@ -18,12 +18,16 @@ package struct PromptReader: Sendable {
     /// The tokens of a text by itself.
     package let encoded: @Sendable (String) throws -> Int
 
+    /// - Parameter opened: The same model, if its weights have been read already.
     /// - Throws: `BadInput` for a model at an endpoint, which exposes no tokenizer.
-    package init(_ model: ResolvedModel, _ options: ResolvedModel.Options, settings: BackendSettings, environment: RunEnvironment) throws {
+    package init(
+        _ model: ResolvedModel, _ options: ResolvedModel.Options, opened: MeasuredPolicy? = nil, settings: BackendSettings,
+        environment: RunEnvironment
+    ) throws {
         name = model.run?.id ?? model.base.name
         switch model.base {
         case .here(let place):
-            let policy = try model.localPolicy(options, environment: environment)
+            let policy = try (opened?.bare as? EmbeddedPolicy) ?? model.localPolicy(options, environment: environment)
             contextLength = policy.contextLength
             taughtTasks = model.run == nil ? try ModelCardFile.tasks(in: place.folder) : []
             tokens = { try policy.prompt(asking: $0).count }

@@ -73,6 +73,7 @@ package struct ResolvedModel: Sendable {
         let format = try conversation(options)
         if case .stored(let run, let store)? = result, !run.manifest.hasNotes {
             if options.adapter != nil { throw BadInput("--adapter needs the model that it belongs to, and '\(run.id)' is a run") }
+            try run.manifest.noteGuessedSystemMessages(to: environment.notify)
             let weights = try StoredWeights(
                 of: run, companion: options.critic, in: store, on: try environment.shelf(), weights: options.weights,
                 precision: options.precision ?? Precision(testedIn: run.manifest))
@@ -82,10 +83,12 @@ package struct ResolvedModel: Sendable {
         }
         let precision = try options.precision ?? (options.weights == .changing ? .exact : Precision(testedWithAdapter: options.adapter))
         let opened = try OpenedModel(place, weights: options.weights, precision: precision)
-        let policy = try opened.policy(environment.cores, conversation: format, adapterFolder: options.adapter)
-        guard let instruction = options.jobInstruction else { return policy }
+        // The card of an export has the format and the instruction if its chat template cannot write them.
+        let card = run == nil && format == ConversationFormat.automatic ? try result?.card() : nil
+        let policy = try opened.policy(environment.cores, conversation: card?.conversation ?? format, adapterFolder: options.adapter)
+        guard let instruction = card?.conversation == nil ? options.jobInstruction : card?.instruction else { return policy }
         // As in `improve`: without a line break a question would run into its answer.
-        let endsLines = format == ConversationFormat.automatic && policy.conversation.format == .plain
+        let endsLines = card?.conversation == nil && format == ConversationFormat.automatic && policy.conversation.format == .plain
         let encoder = endsLines ? try opened.conversation(ConversationFormat.lines.name) : policy.conversation
         return EmbeddedPolicy(
             policy.model, name: policy.name, conversation: encoder.instructed(instruction), adapter: policy.adapter, cores: policy.cores)
@@ -103,7 +106,7 @@ extension RunEnvironment {
         let isModel = SystemDisk().exists(folder)
         let mayBeRun = !name.contains("/") && (prefersRuns || !isModel)
         // The id of a run that a command has made begins with its time; a missing store does not explain any other name.
-        let needsStore = !isModel && (name == "last" || name.first?.isNumber == true)
+        let needsStore = !isModel && (name == "last" || RunStore.resemblesID(name))
         var store: RunStore?
         do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where !needsStore {}
         guard let store, try store.has(name) else { return TrainedResult(exportedTo: folder) }

@@ -104,8 +104,10 @@ package struct WeightsRecord {
     /// Writes the model card and the lineage into a folder of weights.
     ///
     /// - Parameter section: Markdown that follows the run's own card.
-    package func describe(_ kind: RunCard.Kind, in folder: URL, adding section: String? = nil) throws {
-        let card = RunCard(dossier, of: kind).text + (section.map { "\n\($0)\n" } ?? "")
+    package func describe(_ kind: RunCard.Kind, in folder: URL, testedBy finalTest: ImprovementResult? = nil, adding section: String? = nil) throws {
+        var runCard = RunCard(dossier, of: kind)
+        runCard.finalTest = finalTest
+        let card = runCard.text + (section.map { "\n\($0)\n" } ?? "")
         let disk = SystemDisk()
         try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
         try disk.writeAtomically(Data((try jsonText(lineage) + "\n").utf8), to: folder.appendingPathComponent(Self.lineageFile))

@@ -43,9 +43,9 @@ package struct KnownSolutions: Sendable {
         let known = Self.trials(of: task)
         let judge = task.rowVerifier.card.judge, isJudge = judge == .model
         // Rules judge a response in less time than a task takes to start.
-        let each = judge == .rules && !(task.rowVerifier is PythonTestsVerifier) ? 256 : 1
+        let each = judge == .rules && !task.rowVerifier.card.startsProcesses ? 256 : 1
         let (together, verifier) = (each * (isJudge ? Self.askedOfJudge : Self.together), task.verifier)
-        let work = LongWork("trying the file's answers", of: known.count, "answers")
+        let work = LongWork("trying the file's answers", of: known.count, "answers", isCountedBelow: false)
         defer { work.end() }
         for start in stride(from: 0, to: known.count, by: together) {
             if Task.isCancelled { return }

@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import RunStore
 import Systems
 import Texts
 
@@ -161,7 +162,7 @@ extension LineUp.Entry {
                 "recipe '\(slug)' writes notes, and compare trains weights; run it alone, and measure its notes with eval --notes")
         }
         if SystemCatalogue.system(named: slug) != nil { return .recipe(try RecipeCatalogue.recipe(named: slug)) }
-        if slug == "last" || slug.first?.isNumber == true && !TaskName.isFile(slug) {
+        if slug == "last" || RunStore.resemblesID(slug) && !TaskName.isFile(slug) {
             throw BadInput(
                 "'\(slug.shown)' is no recipe or solver; to compare two results, use "
                     + "'autodidact eval --model NEW --compare OLD --test FILE'; to start all contestants from one, name it with --model")

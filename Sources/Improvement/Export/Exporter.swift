@@ -52,6 +52,7 @@ struct Exporter {
                 "note: run \(run.id) is not finished; this export is its state after \(counted(run.generations, "generation"))")
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
+        try run.manifest.noteGuessedSystemMessages(to: environment.notify)
         var summary = ExportSummary(run)
         summary.improvement = card?.improvement
         if run.manifest.hasNotes && (needsWeights || episodes != nil) {
@@ -243,7 +244,7 @@ extension TrainingSource {
         var settings = try RemoteSettings.resolved(assignments, for: [model])
         guard case .service(let recorded) = model else {
             if service != nil { throw BadInput("--service would have no effect: run \(manifest.runID) was trained on this machine") }
-            _ = try environment.key(for: [model])
+            try environment.checkKeys(for: [model])
             return nil
         }
         guard isAsked || (service == nil && environment.keyFile == nil) else {

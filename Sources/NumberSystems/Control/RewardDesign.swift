@@ -267,3 +267,7 @@ struct RewardDesignStudy: NumberSystem {
         ]
     }
 }
+
+extension RewardDesign: ExternalRecipe {
+    static var sourceFolder: String { "NumberSystems/" + RewardDesignStudy.folder }
+}

@@ -196,3 +196,7 @@ struct PRDPStudy: NumberSystem {
         return measurements
     }
 }
+
+extension PRDP: ExternalRecipe {
+    package static var sourceFolder: String { "NumberSystems/" + PRDPStudy.folder }
+}

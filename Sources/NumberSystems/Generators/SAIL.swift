@@ -146,3 +146,7 @@ struct SAILStudy: NumberSystem {
         ]
     }
 }
+
+extension SAIL: ExternalRecipe, NeedsPluginModel {
+    package static var sourceFolder: String { "NumberSystems/" + SAILStudy.folder }
+}

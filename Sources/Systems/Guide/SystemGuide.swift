@@ -147,5 +147,5 @@ public enum SystemGuide {
 
 extension SystemEntry {
     /// Whether it is a recipe that can run on a language model; `sail` needs a denoiser.
-    public var isLanguageRecipe: Bool { recipe != nil && slug != "sail" }
+    public var isLanguageRecipe: Bool { recipe.map { !($0 is any NeedsPluginModel.Type) } ?? false }
 }

@@ -87,6 +87,7 @@ struct SEAgentStudy: StandaloneStudy {
                 "Recombination helps only if a task needs two partial fixes.",
             ],
             departures: ["Showing one trajectory instead of three stands for removing operators, and no task needs two fixes."],
+            units: ["solved in 500 tokens": .share],
             quantity: StudyQuantity("solved in 6", title: "sealed problems solved in 6 trajectories"), curves: [],
             notes: [
                 "Countdown, levels 1 and 2. The rules of the game, which are in every question, say what is wrong with a trajectory; "

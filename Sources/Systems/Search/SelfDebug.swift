@@ -39,6 +39,7 @@ struct SelfDebugStudy: StandaloneStudy {
                 "Five attempts with repairs are set against ten new samples, on all problems.",
                 "There are no traces and no explanations.",
             ],
+            units: ["solved in 500 tokens": .share],
             quantity: StudyQuantity("solved in 5 attempts", title: "solved within 5 attempts"), curves: [],
             notes: [
                 "Countdown, levels 1 and 2. Each line is run, and the message names the first fault, such as a number that is not there "
