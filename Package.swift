@@ -214,7 +214,8 @@ let package = Package(
             name: "ParityTests", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Tensors", "Randomness"],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
-        .testTarget(name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport", "Texts"], swiftSettings: quick),
+        .testTarget(
+            name: "AutodidactTests", dependencies: ["Autodidact", "CDigest", "Randomness", "TestSupport", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
         ),

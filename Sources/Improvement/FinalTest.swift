@@ -45,7 +45,6 @@ struct FinalTest {
         let isAtEndpoint: Bool
     }
 
-
     /// The rows that are answered however short the time is.
     private static let fewestRows = 16
 

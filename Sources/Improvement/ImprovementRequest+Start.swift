@@ -1,8 +1,8 @@
 // The model and the rows that an improvement starts from.
 
-import Remote
 import Autodidact
 import Composition
+import Remote
 import RunStore
 import TaskLibrary
 import Texts

@@ -48,7 +48,7 @@ final class Improver {
 
         let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens)
         let opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - spent, backend: model.backend, host: host)
-let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
+        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
@@ -69,7 +69,7 @@ let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limi
         self.open = open
         model = try await Self.model(of: record, instruction: record.notedInstruction ?? record.instruction, host: host)
         try await open.restartPrograms(backend: model.backend)
-let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
+        let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
         guard isResumed else { return }
         open.watch = Stopwatch(clock: clock, from: record.seconds)
@@ -91,12 +91,12 @@ let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, l
         let baselines = open.baselines()
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
-planner.continues = open.start != nil
+        planner.continues = open.start != nil
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }
 
-// MARK: Stages
+    // MARK: Stages
 
     private func nextStage() throws -> StagePlan {
         if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
@@ -172,12 +172,12 @@ planner.continues = open.start != nil
         let limit = record.request.seconds
         let deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
         try await policy.restore(weights)
-        let test = FinalTest(improved: improved, weightsHash: weights.weightsHash, start: start, budget: .time(open.watch, deadline: deadline))
+        let test = FinalTest(
+            improved: improved, weightsHash: weights.weightsHash, start: start, budget: .time(open.watch, deadline: deadline))
         let measured = try await test.run(known: evaluations.cache)
-var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         return result
     }
 }
-

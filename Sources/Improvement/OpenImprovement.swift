@@ -1,8 +1,8 @@
-import Remote
 import Autodidact
 import Composition
 import Foundation
 import Observability
+import Remote
 import Reports
 import RunStore
 import TaskLibrary
@@ -62,7 +62,7 @@ final class OpenImprovement {
     func restartPrograms(backend: BackendSettings) async throws {
         task.setDeadline(inSeconds: record.request.seconds - record.seconds, of: environment.world.clock)
         try await host.prepare(backend: backend)
-guard task.family.harness != nil, let stage = record.stages.last,
+        guard task.family.harness != nil, let stage = record.stages.last,
             try store.run(stage.summary.runID).manifest.versions["verifier"] != task.family.verifier.version
         else { return }
         throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")

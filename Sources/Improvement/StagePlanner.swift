@@ -73,7 +73,7 @@ struct StagePlanner: Sendable {
 
     /// Whether rows are played as episodes in a harness.
     var isPlayed = false
-/// The training rows with a response that the continued result already had.
+    /// The training rows with a response that the continued result already had.
     var rehearsed = 0
     /// Whether the stages continue a result.
     var continues = false
@@ -159,7 +159,7 @@ struct StagePlanner: Sendable {
         return min(2.0 / 3, weight / (weight + Double(rehearsed)))
     }
 
-/// The gate's confidence after these stages; nil for the default.
+    /// The gate's confidence after these stages; nil for the default.
     ///
     /// The k-th attempt since the last promotion is tested at a k²-th of the level, so all attempts together stay within 5 %.
     static func confidence(after stages: [ImprovementResult.Stage]) -> String? {
@@ -318,6 +318,7 @@ extension StagePlanner {
             kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
             isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
-            defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil, rehearsed: train.count { $0.response != nil && $0.isOld == true })
+            defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
+            rehearsed: train.count { $0.response != nil && $0.isOld == true })
     }
 }

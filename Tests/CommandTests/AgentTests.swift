@@ -156,7 +156,7 @@ extension CommandLineTests {
                     "5h",
                     "--maximum-tokens", "8")
                 #expect(outcome.errors.contains("6 of 12 test rows got no verdict") && outcome.output.contains("50.0"), "\(outcome)")
-let continued = try await place.run("improve", "goals.jsonl", "--from", "last", "--time", "5h", "--maximum-tokens", "8")
+                let continued = try await place.run("improve", "goals.jsonl", "--from", "last", "--time", "5h", "--maximum-tokens", "8")
                 #expect(continued.code == 0 && continued.output.contains("old rows: earlier result"), "\(continued)")
             }
         }

@@ -86,7 +86,8 @@ extension CommandLineTests {
                 try await succeed("bench --model \(id) --work encode", in: place)
                 try await succeed(try line("eval", task: "rows.csv --verifier judge:\(id)"), in: place)
                 try await succeed(
-                    "run teach --task rows.csv --teacher \(id) --no-gate " + Self.few.replacing("recipe.steps=2", with: "recipe.problems=3"),
+                    "run teach --task rows.csv --teacher \(id) --no-gate "
+                        + Self.few.replacing("recipe.steps=2", with: "recipe.problems=3"),
                     in: place)
 
                 let cells = [(id, "rows.csv"), (run, "rows.csv --test new.csv --kind labels"), ("better", "rows.csv --verifier exact")]

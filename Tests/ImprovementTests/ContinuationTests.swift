@@ -1,6 +1,6 @@
-import Randomness
 import Autodidact
 import Foundation
+import Randomness
 import Reports
 import RunStore
 import Synchronization
@@ -155,7 +155,7 @@ struct ContinuationTests {
         #expect(result.after.accuracy.value == 1 && result.groups?.map(\.before.accuracy.value) == [1, 0, 1, 0], "\(result.text())")
     }
 
-@Test("the examples of first notes stay training rows, and change no split of their own file")
+    @Test("the examples of first notes stay training rows, and change no split of their own file")
     func notedRows() async throws {
         let plain = try await scratch.job("rows.csv", ["text,category"] + rows(0..<400)).job
         let notebook = Notebook(plain.answered(.train).map { Note(.example, $0.shownAnswer, topic: $0.prompt) })

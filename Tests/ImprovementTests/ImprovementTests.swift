@@ -139,7 +139,8 @@ struct ImprovementTests {
         let result = try await request.run(in: try scratch.store(), environment: environment())
         #expect(result.kind == "preferences" && result.headline.hasPrefix("Better") && result.calibrationError == nil, "\(result.text())")
 
-        var next = ImprovementRequest(file: try scratch.write("more.jsonl", rows.map { $0.replacing(" + 1", with: " + 0 + 1") }), seconds: 15)
+        var next = ImprovementRequest(
+            file: try scratch.write("more.jsonl", rows.map { $0.replacing(" + 1", with: " + 0 + 1") }), seconds: 15)
         next.from = result.id
         let continued = try await next.run(in: try scratch.store(), environment: environment())
         #expect(continued.groups?.map(\.name) == ["old rows", "new rows"] && continued.after.accuracy.value > 0.9, "\(continued.text())")
@@ -180,7 +181,7 @@ struct StagePlannerTests {
         #expect(try planner.next(after: [], left: 1_200, gateSpent: 0).get().settings["recipe.newShare"] == share)
     }
 
-@Test("given answers come first, and a recipe is repeated until the gate refuses it")
+    @Test("given answers come first, and a recipe is repeated until the gate refuses it")
     func order() throws {
         let promotions = [true, true, false, false, true]
         #expect(try recipes(of: planner(.labels, given: 5_000), promotions: promotions) == ["sft"])

@@ -125,7 +125,8 @@ struct PeerRunTests {
             "generations=1", "levels=1", "gate.enabled=false", "evaluation.problems=2", "evaluation.sealedProblems=0",
             "evaluation.samplesPerProblem=1", "recipe.steps=2", "adapter.rank=2",
         ]
-        _ = try await RunRequest(recipe: "sft", task: TaskRequest("arithmetic"), settings: settings).run(in: store, environment: environment)
+        _ = try await RunRequest(recipe: "sft", task: TaskRequest("arithmetic"), settings: settings).run(
+            in: store, environment: environment)
         let origin = try store.run("last")
         let whole = try await request(peers: ["last"], generations: 1).run(in: store, environment: environment).manifest
         #expect(whole.peers == ["seedling"] && whole.versions["peer-1 run weights"] == origin.weightsHash)

@@ -1,12 +1,10 @@
 extension Sequence {
     /// The first element with each key, in their order.
-    @inlinable
     package func uniqued<Key: Hashable>(on key: (Element) -> Key) -> [Element] {
         var seen = Set<Key>()
         return filter { seen.insert(key($0)).inserted }
     }
 
     /// The distinct elements, in the order of their first appearance.
-    @inlinable
     package func uniqued() -> [Element] where Element: Hashable { uniqued { $0 } }
 }

@@ -1,9 +1,9 @@
 import ArgumentParser
 import Autodidact
 import Composition
-import RunStore
 import Improvement
 import NumberComposition
+import RunStore
 import Tensors
 import Texts
 

@@ -104,7 +104,9 @@ package struct WeightsRecord {
     /// Writes the model card and the lineage into a folder of weights.
     ///
     /// - Parameter section: Markdown that follows the run's own card.
-    package func describe(_ kind: RunCard.Kind, in folder: URL, testedBy finalTest: ImprovementResult? = nil, adding section: String? = nil) throws {
+    package func describe(_ kind: RunCard.Kind, in folder: URL, testedBy finalTest: ImprovementResult? = nil, adding section: String? = nil)
+        throws
+    {
         var runCard = RunCard(dossier, of: kind)
         runCard.finalTest = finalTest
         let card = runCard.text + (section.map { "\n\($0)\n" } ?? "")

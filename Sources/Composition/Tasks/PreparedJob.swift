@@ -93,7 +93,7 @@ package struct PreparedJob: Sendable {
             if isChanged && earlier[row.prompt]?.reference != nil { corrected += 1 }
             job.rows[index].isOld = isChanged || reading.known.split(of: job.problem(of: row).question) == nil ? nil : true
         }
-let train = job.answered(.train)
+        let train = job.answered(.train)
         let old = train.count { $0.isOld == true }
         guard old + corrected > 0 else {
             return notes.append(

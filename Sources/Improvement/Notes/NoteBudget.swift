@@ -29,7 +29,7 @@ extension ImprovementRequest {
 extension SpendingMeter {
     /// Continues an earlier spending, and appends every change to a file, so that the budget holds across kills.
     func record(in file: URL, after earlier: Spending) throws {
-let log = try AppendedFile(file.path)
+        let log = try AppendedFile(file.path)
         // The last line of a killed process may be incomplete, so each line is closed by a mark.
         try resume(after: earlier) { try log.append(Data("\n\($0.seconds) \($0.calls) \($0.tokens) ;".utf8)) }
     }

@@ -59,8 +59,9 @@ final class NoteImprover {
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
         var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
-        var opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - watch.seconds, backend: model.backend, host: host)
-try await model.openTeacher(for: opened, host: host)
+        var opened = try await prepared.start(
+            maximumTokens: limit, seconds: request.seconds - watch.seconds, backend: model.backend, host: host)
+        try await model.openTeacher(for: opened, host: host)
         var trial = try await model.trial(on: opened.family, meter: meter)
         if trial.isCutOff, request.maximumTokens == nil, isAtEndpoint {
             limit = Self.reasoningTokens
@@ -101,7 +102,7 @@ try await model.openTeacher(for: opened, host: host)
             record.exactModel, request: record.request, instruction: record.instruction, notebook: notebook, host: host)
         try host.paidAnswers?.open(at: folder.answersFile)
         try await open.restartPrograms(backend: model.backend)
-try await model.openTeacher(for: open.task, host: host)
+        try await model.openTeacher(for: open.task, host: host)
         if record.callCost == nil { open.record.callCost = try await model.trial(on: open.task.family, meter: meter).cost }
         (self.open, self.model) = (open, model)
     }
@@ -142,7 +143,7 @@ try await model.openTeacher(for: open.task, host: host)
             isAtEndpoint: improved.isAtEndpoint)
         let measured = try await test.run(known: evaluations)
         if measured.after.isEmpty { throw exhausted(before: "the test") }
-var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
         if case let cut = measured.after.count(where: { $0.stopReason == .length }), 10 * cut >= measured.after.count {
             let note = "\(cut) of \(counted(measured.after.count, "test response")) were cut off; --maximum-tokens allows longer ones"
@@ -195,7 +196,7 @@ var result = try await open.result(of: measured, run: runID, beside: baselines, 
         }
     }
 
-private func request(for plan: StagePlan, counts: [String: Int] = [:]) -> RunRequest {
+    private func request(for plan: StagePlan, counts: [String: Int] = [:]) -> RunRequest {
         let (record, parent) = (open.record, open.record.stages.last?.summary.runID)
         // Each stage keeps to its own kind of notes.
         let overrides = model.overrides.filter { plan.settings[$0.key] != "0" }

@@ -1,6 +1,6 @@
-import TaskLibrary
 public import Autodidact
 import Randomness
+import TaskLibrary
 
 /// Supervised fine-tuning on the answers that a task gives, with their worked solutions if it has them.
 public struct SFT: Recipe {
@@ -19,7 +19,7 @@ public struct SFT: Recipe {
         @Setting(.warmUpSteps, paper: "none") public var warmUpSteps = 10
         @Setting(.decaySteps) public var decaySteps = 0
         @Setting(.stopAfter) public var stopAfter = 0
-@Setting("least share of new rows in a job of 'improve --from', drawn evenly by answer; 0 = shuffle all rows", 0...1)
+        @Setting("least share of new rows in a job of 'improve --from', drawn evenly by answer; 0 = shuffle all rows", 0...1)
         package var newShare = 0.0
 
         public init() {}
@@ -43,11 +43,13 @@ public struct SFT: Recipe {
 
     public func improve(in workshop: Workshop) async throws {
         var given = try await workshop.solvedProblems(settings.problems)
-var rehearsal: Rehearsal?
+        var rehearsal: Rehearsal?
         if settings.newShare > 0 {
             let job = workshop.family as? JobTask
             let problems = given.next(settings.problems).uniqued(on: \.id)
-            rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) { job?.row(of: $0)?.isOld == true }
+            rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) {
+                job?.row(of: $0)?.isOld == true
+            }
         }
         try await workshop.fineTune(by: settings.plan, isOffline: true) { _ in
             try await workshop.givenAnswers(to: rehearsal?.next(settings.sequencesPerStep) ?? given.next(settings.sequencesPerStep))

@@ -37,7 +37,7 @@ extension Job.Header {
             mayLackAnswers: own.map { $0.kind != AnswerVerifier.self } ?? false)
         // The model has the learned job's system message as its instruction; any other must stay in the rows.
         if let learned = options.learned { columns.system = learned.columns.system }
-if options.isTestOnly { columns.isFlat = options.learned?.columns.isFlat }
+        if options.isTestOnly { columns.isFlat = options.learned?.columns.isFlat }
         if let given {
             kind = given
             return

@@ -103,7 +103,7 @@ package struct JobReader {
         if options.verifier != nil, columns.answer == nil, !options.isTestOnly, rows.allSatisfy({ $0.response == nil }) {
             notes.append("no column of \(file.name) is learned as the answer; if one has right responses, name it with --answer-field")
         }
-if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
+        if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
         if job.header.kind == .choices && job.header.columns.solution == nil {
             job.header.labels = Set(rows.compactMap(\.response) + (options.learned?.labels ?? [])).sorted()
         }
