@@ -195,13 +195,7 @@ struct AnswerSource {
 
     /// Resolves a name, and refuses a model that gives no single responses.
     init(named name: String, environment: RunEnvironment) async throws {
-        do {
-            model = try await environment.resolve(name, prefersRuns: true)
-        } catch let error as BadInput where RunStore.resemblesID(name) {
-            // The name looks like an id, and the store's error suggests the nearest.
-            _ = try environment.openStore()?.run(named: name)
-            throw error
-        }
+        model = try await environment.resolve(name, prefersRuns: true)
         card = try model.result?.card()
         guard let run = model.run else {
             if card?.isPlayed == true {

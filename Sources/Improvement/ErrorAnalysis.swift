@@ -54,7 +54,7 @@ struct ErrorAnalysis {
     func groups(oldLabels: [String], as name: String) -> [ImprovementResult.Group] {
         var tests: [(name: String, holds: (Job.Row) -> Bool)] = [("old rows", { $0.isOld == true }), ("new rows", { $0.isOld != true })]
         let old = Set(oldLabels)
-        if !old.isEmpty && job.job.header.labels.count > old.count {
+        if !old.isEmpty && !old.isSuperset(of: job.job.header.labels) {
             tests.append(("old labels", { old.contains($0.shownAnswer) }))
             tests.append(("new labels", { !old.contains($0.shownAnswer) }))
         }

@@ -63,6 +63,9 @@ extension PreparedJob {
         let exported = start == nil ? try request.model.flatMap { try environment.result(named: $0) } : nil
         var reading = try start.map(TaskReading.init(continuing:)) ?? TaskReading(for: [exported])
         reading.known = reading.known.merging(notebook.knownRows)
+        if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {
+            reading.known = try teacher.knownRows().merging(reading.known)
+        }
         reading.instruction = request.instruction
         reading.isAtEndpoint = request.isAtEndpoint
         reading.seconds = request.seconds

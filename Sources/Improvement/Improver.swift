@@ -158,6 +158,16 @@ final class Improver {
         return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
     }
 
+    /// Notes how many of a handful of new training rows were learned, since no test row can show that.
+    private func noteFewNewRows(answeredBy answers: GreedyAnswers) async throws {
+        let new = open.job.problems.filter { $0.split == .train && open.job.row(of: $0)?.isOld != true }
+        guard open.start != nil, 1...16 ~= new.count, record.header.harness == nil else { return }
+        let right = try await answers.episodes(on: new).count(where: \.verdict.isCorrect)
+        let note = "the result gives your answer to \(right) of \(counted(new.count, "new or corrected training row"))"
+        open.record.notes.append(note)
+        environment.notify("note: " + note)
+    }
+
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let began = open.watch.seconds
         let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
@@ -172,6 +182,7 @@ final class Improver {
         let limit = record.request.seconds
         let deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
         try await policy.restore(weights)
+        try await noteFewNewRows(answeredBy: improved)
         let test = FinalTest(
             improved: improved, weightsHash: weights.weightsHash, start: start, budget: .time(open.watch, deadline: deadline))
         let measured = try await test.run(known: evaluations.cache)

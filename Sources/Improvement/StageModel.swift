@@ -53,6 +53,7 @@ struct StageModel {
     init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
         let start = try request.start(in: host.environment)
         var overrides = try Self.settings(inheritedFrom: start?.run).merging(request.overrides) { $1 }
+        if case .exported? = start, overrides["conversation"] == nil { overrides["conversation"] = try start?.card()?.conversation }
         // A stage would otherwise inherit the instruction of the run that is continued.
         if start?.run != nil && instruction.isEmpty { overrides["instruction"] = "" }
         if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }

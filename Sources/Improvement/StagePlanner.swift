@@ -143,20 +143,25 @@ struct StagePlanner: Sendable {
         // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
-        if continues && plan.recipe == SFT.card.slug {
-            // A gate on a few rows cannot prove the gain of new answers, so greedy validation chooses, and the final test proves.
-            plan.settings["gate.confidence"] = "0.51"
-            plan.settings["evaluation.temperature"] = "0"
-            plan.settings["evaluation.samplesPerProblem"] = "1"
-            if !isPlayed { plan.settings["recipe.newShare"] = String(format: "%.2g", newShare) }
-        }
+        if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
-    /// The least share of new rows in a continued training: two thirds, but none is drawn more than twenty times as often as an old one.
-    private var newShare: Double {
+    /// The settings by which given answers continue a result; docs/COMPARE.md has their measurements.
+    private func continuation(seconds: Double) -> [String: String] {
+        // A few held-out rows cannot prove the gain of new answers, so their greedy accuracy chooses, and the final test proves.
+        var settings = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
+        if isPlayed { return settings }
+        // New rows get three fifths of the batches, but none is drawn more than twenty times as often as an old one.
         let weight = 20 * Double(given - rehearsed)
-        return min(2.0 / 3, weight / (weight + Double(rehearsed)))
+        settings["recipe.newShare"] = String(format: "%.2g", min(0.6, weight / (weight + Double(rehearsed))))
+        // A short training of labels gains from more steps on smaller batches.
+        let steps = seconds / (Double(defaults.batch) * costs.training)
+        if kind == .labels, defaults.settings["adapter.rank"] != nil, steps < 200 {
+            settings["recipe.sequencesPerStep"] = "\(defaults.batch / 2)"
+            settings["recipe.steps"] = "\(min(CountLimits.items, 2 * fineTuningSteps))"
+        }
+        return settings
     }
 
     /// The gate's confidence after these stages; nil for the default.

@@ -57,7 +57,7 @@ extension CommandLineTests {
                 let check = try #require((exported["gguf"] as? [String: Any])?["check"] as? [String: Any])
                 #expect(check["problems"] as? Int == check["equalPrompts"] as? Int && check["correctOfFile"] is Int, "\(check)")
                 #expect(exported["instructionInTemplate"] as? Bool == true && before.contains("board"))
-                #expect(try names() == (before + ["m.Modelfile", "m.autodidact", "m.gguf", "out"]).sorted())
+                #expect(try names() == (before + ["m.Modelfile", "m.gguf", "out"]).sorted())
 
                 #expect(try await Program.run(run + ["--model", "m.gguf"], in: place.folder).code == 0)
                 let again = try await place.run("export", "last", "--model", "second")

@@ -62,6 +62,7 @@ struct ContinuationTests {
         try await checkMeasuring(scratch.path("better"), learned: learned, on: old)
         try await checkExport(of: first.id, learned: learned)
         try await checkRows(continuing: first.id, learned: learned)
+        try checkPeerAndTeacher(first.id, learned: learned)
         try await checkRun(after: first.id, learned: learned, on: old)
 
         var request = ImprovementRequest(file: try file("more.csv", rows(300..<420, signs: ["-"])), seconds: 40)
@@ -73,6 +74,12 @@ struct ContinuationTests {
         #expect(groups.allSatisfy { $0.after.accuracy.value > 0.9 }, "\(second.text())")
         #expect(groups[0].before.accuracy == first.after.accuracy && groups[1].before.accuracy.value == 0)
         #expect(second.stages[0].command.contains("--from \(first.runID)"))
+
+        request.file = try file("two.csv", ["700 / 7,s", "707 / 7,s"])
+        let few = try await request.run(in: store, environment: environment)
+        #expect(
+            few.isChanged && few.notes.contains("the result gives your answer to 2 of 2 new or corrected training rows"), "\(few.text())")
+        _ = try store.delete(named: few.id, storeOption: "")
 
         _ = try store.delete(named: first.id, storeOption: "")
         try await checkMeasuring(second.id, learned: learned, on: old)
@@ -116,8 +123,23 @@ struct ContinuationTests {
         #expect(corrected.instruction == "Answer with one of: p, s." && corrected.contradictions.isEmpty)
         #expect(corrected.notes.last?.contains("corrects the answer of 1 old row") == true)
         #expect(corrected.job.rows.filter { $0.isOld != true }.map(\.prompt) == ["100 + 1"])
+        let appended = try await job(rows(100..<300) + ["100 + 1,p"], from: id)
+        #expect(appended.job.rows.filter { $0.isOld != true }.map(\.response) == ["p"] && appended.notes[0].contains("the last row counts"))
+        let renamed = try await job(rows(100..<300).map { $0.replacing(",s", with: ",t") }, from: id)
+        #expect(renamed.job.header.labels == ["p", "t"])
         let alone = try await job(rows(300..<400, signs: ["-"]), from: scratch.path("better"))
         #expect(alone.job.header.labels == ["d", "p", "s"] && alone.notes.contains { $0.contains("no old rows to rehearse") })
+    }
+
+    private func checkPeerAndTeacher(_ id: String, learned: Job) throws {
+        var peered = RunRequest(recipe: "rlccf")
+        peered.peers = [id]
+        var taught = RunRequest(recipe: "sft")
+        taught.teacher = id
+        for request in [peered, taught] {
+            let known = try request.reading(after: nil, in: environment.with(store)).known
+            #expect(learned.rows.allSatisfy { known.split(of: learned.problem(of: $0).question) == $0.split })
+        }
     }
 
     private func checkRun(after id: String, learned: Job, on old: String) async throws {

@@ -173,7 +173,7 @@ struct StagePlannerTests {
         return stages.map(\.recipe)
     }
 
-    @Test("few new rows get a smaller share of a continued training", arguments: [(4_000, "0.67"), (50, "0.2"), (0, "0")])
+    @Test("few new rows get a smaller share of a continued training", arguments: [(4_000, "0.6"), (50, "0.2"), (0, "0")])
     func newShare(newRows: Int, share: String) throws {
         var planner = planner(.labels, given: 4_000 + newRows)
         planner.rehearsed = 4_000

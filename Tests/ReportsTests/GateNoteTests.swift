@@ -17,7 +17,7 @@ struct GateNoteTests {
         #expect(
             noted.explanation
                 == "not shown to be better: figures; note: interval (bootstrap) and p (sign-flip test) are two methods, and disagree "
-                + "about 0 here, and the gate goes by p")
+                + "about 0 here, and only p counts as proof")
         for agreed in [Self.decision(low: 0.01, high: 0.04, p: 0.003), Self.decision(low: -0.01, high: 0.04, p: 0.2)] {
             #expect(agreed.explanation == agreed.reason)
         }

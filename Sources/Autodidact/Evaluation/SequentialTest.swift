@@ -17,7 +17,7 @@ struct SequentialTest: Sendable {
     /// The settings of the final test.
     var finalSettings: GateSettings {
         var settings = gate.settings
-        settings.confidence = 1 - (1 - Self.interimShare) * (1 - settings.confidence)
+        if settings.needsProof { settings.confidence = 1 - (1 - Self.interimShare) * (1 - settings.confidence) }
         return settings
     }
 

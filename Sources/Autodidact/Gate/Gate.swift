@@ -90,12 +90,15 @@ public struct Gate: Sendable, Hashable {
     ///
     /// `difference_P`: [P], candidate − incumbent.
     package func weigh(_ difference_P: [Double], won: Int, lost: Int, look: Int) -> GateEvidence {
-        GateEvidence(
+        let excess_P = difference_P.map { $0 - settings.minimumImprovement }
+        let pValue = SignFlipTest.pGreater(excess_P)
+        return GateEvidence(
             look: look,
             level: level(ofLook: look),
-            pValue: SignFlipTest.pGreater(difference_P.map { $0 - settings.minimumImprovement }),
+            pValue: pValue,
             greedyP: McNemarTest.pWorse(won: won, lost: lost),
-            greedyLevel: settings.greedyLevel
+            greedyLevel: settings.greedyLevel,
+            isBetter: settings.needsProof ? pValue <= level(ofLook: look) : excess_P.reduce(0, +) >= -1e-9
         )
     }
 }
@@ -112,9 +115,9 @@ package struct GateEvidence: Sendable, Hashable {
     package let greedyP: Double
     /// The significance level for `greedyP`.
     package let greedyLevel: Double
+    /// Whether the improvement is significant at this look or, if no proof is needed, its estimate reaches the minimum.
+    package let isBetter: Bool
 
-    /// Whether the improvement is significant at this look.
-    package var isBetter: Bool { pValue <= level }
     /// Whether greedy accuracy is significantly worse.
     package var isGreedyWorse: Bool { greedyP < greedyLevel }
     /// Whether the candidate replaces the incumbent.
@@ -134,20 +137,20 @@ extension Gate {
     func finding(_ evidence: GateEvidence, pairs: PairedOutcomes, comparison: PairedComparison, samplesPerProblem k: Int) -> String {
         let difference = comparison.meanAtK
         let threshold = settings.minimumImprovement > 0 ? " for more than +\(points(settings.minimumImprovement)) points" : ""
+        let test = settings.needsProof ? " at level \(probability(evidence.level)) of comparison \(evidence.look)" : ""
         return verdict(evidence)
             + "mean@\(k) \(points(pairs.incumbentMean)) % → \(points(pairs.candidateMean)) %, "
             + "difference \(difference.value < 0 ? "" : "+")\(points(difference.value)) points "
             + "[\(points(difference.low)), \(points(difference.high))] on \(counted(comparison.n, "problem")), "
-            + "one-sided p = \(probability(evidence.pValue))\(threshold) at level \(probability(evidence.level)) "
-            + "of comparison \(evidence.look); "
+            + "one-sided p = \(probability(evidence.pValue))\(threshold)\(test); "
             + "greedy \(comparison.won) won, \(comparison.lost) lost"
             + (evidence.isGreedyWorse ? ", p = \(probability(evidence.greedyP)) at level \(probability(evidence.greedyLevel))" : "")
     }
 
     private func verdict(_ evidence: GateEvidence) -> String {
         switch (evidence.isBetter, evidence.isGreedyWorse) {
-        case (true, false): "better: "
-        case (false, false): "not shown to be better: "
+        case (true, false): settings.needsProof ? "better: " : "not behind, and no proof was asked for: "
+        case (false, false): settings.needsProof ? "not shown to be better: " : "behind: "
         case (true, true): "better in samples but worse in greedy answers: "
         case (false, true): "not shown to be better, and worse in greedy answers: "
         }

@@ -3,6 +3,8 @@ public struct GateSettings: Sendable, Hashable, Codable {
     /// Whether the gate decides; without it every candidate is kept, and the run is marked as ungated.
     public var enabled: Bool
     /// The one-sided probability that a whole run makes no false promotion, for any number of generations.
+    ///
+    /// Exactly 0.5 gives no such bound: a candidate is then kept unless it is behind on the held-out problems.
     public var confidence: Double
     /// A candidate must be better than this in mean@k, as a share: 0.01 is one point.
     public var minimumImprovement: Double
@@ -17,10 +19,13 @@ public struct GateSettings: Sendable, Hashable, Codable {
         self.greedyLevel = greedyLevel
     }
 
+    /// Whether a gain must be significant; otherwise the estimate decides.
+    var needsProof: Bool { confidence > 0.5 }
+
     /// Refuses values outside their range; `prefix` names the group in messages.
     public func validate(prefix: String = "gate.") throws(SettingsError) {
-        guard confidence > 0.5 && confidence < 1 else {
-            throw .outOfRange(key: prefix + "confidence", value: "\(confidence)", allowed: "above 0.5 and below 1")
+        guard confidence >= 0.5 && confidence < 1 else {
+            throw .outOfRange(key: prefix + "confidence", value: "\(confidence)", allowed: "from 0.5 to below 1")
         }
         guard minimumImprovement >= 0 && minimumImprovement < 1 else {
             throw .outOfRange(key: prefix + "minimumImprovement", value: "\(minimumImprovement)", allowed: "from 0 to below 1")
@@ -34,7 +39,7 @@ public struct GateSettings: Sendable, Hashable, Codable {
     public static var help: [String: String] {
         [
             "enabled": "false = keep every candidate; the run is marked as ungated wherever it is shown",
-            "confidence": "probability that a run makes no false promotion in any of its generations (one-sided)",
+            "confidence": "probability that a run makes no false promotion in any generation (one-sided); 0.5 = keep unless behind",
             "minimumImprovement": "improvement in mean@k that a candidate must exceed, as a share (0.01 = one point)",
             "greedyLevel": "one-sided level at which greedy losses refuse a candidate; 0 = never",
         ]

@@ -31,7 +31,7 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(
         help: """
             Count tokens with this model's tokenizer: a name from 'autodidact models', a directory, a run, OWNER/NAME, or tinker+…; with \
-            --problems also openai+…
+            --problems also openai+…. After an improvement, the file is read as 'improve --from' reads it.
             """)
     var model: String?
 

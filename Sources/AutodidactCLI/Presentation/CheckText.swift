@@ -52,7 +52,7 @@ extension TaskExamination {
 
     /// A note on the gate's low power with few held-out problems; nil if there are enough.
     private var heldOutNote: String? {
-        guard refusal == nil, let smallestGain, smallestGain >= 0.105 else { return nil }
+        guard refusal == nil, let smallestGain, smallestGain >= 0.125 else { return nil }
         let points = Int((smallestGain * 20).rounded()) * 5
         return "the gate decides on \(counted(splits[Split.heldOut.rawValue] ?? 0, "held-out problem")), which mostly show only gains of "
             + "\(points) points or more; with 700 rows it is 10 points"

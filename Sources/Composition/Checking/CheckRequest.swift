@@ -57,7 +57,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         try await environment.fetchJudge(of: task.verifier)
         return try await environment.interruptible(notice: "stopping") {
             try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-                let (read, faults, job) = try await read(path, for: try TaskReading(for: [resolved?.result]), host: programs)
+                let (read, faults, job) = try await read(path, for: try reading(for: resolved?.result), host: programs)
                 try await programs.prepare(backend: backend)
                 let opened = try read.with(maximumTokens: task.maximumTokens ?? 0)
                 var options = ResolvedModel.Options(conversation: conversation)
@@ -102,6 +102,14 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             return OpenedTask(family: read, file: nil)
         }
         return (opened, table?.faults ?? [], table?.outline ?? opened.job.job.summary())
+    }
+
+    /// The reading of `improve` with this model, which continues an improvement; `--problems` measures the file alone.
+    private func reading(for result: TrainedResult?) throws -> TaskReading {
+        guard let result, result.run != nil, problems == nil, task.verifier == nil, task.kind == nil, let card = try result.card(),
+            card.isTested, !card.isPlayed
+        else { return try TaskReading(for: [result]) }
+        return try TaskReading(continuing: result)
     }
 
     private func outline(of rows: RowFile, usable: Int, for reading: TaskReading, host: ProgramHost) throws -> String {

@@ -201,7 +201,7 @@ public struct TaskExamination: Sendable, Encodable {
         let overlong = sizes.count { ($0.tokens ?? 0) >= (context ?? Int.max) }
         let allRows = opened.prepared?.job.rows.count ?? 0
         let leavesOut = overlong > 0 && 5 * overlong <= allRows
-        let omission = "a run leaves out \(counted(overlong, "row")) that do not fit into the model's context"
+        let omission = "a run leaves out \(counted(overlong, "row")) that cannot fit into the model's context"
         remarks = leavesOut ? task.remarks + [omission] : task.remarks
         let longest = leavesOut ? nil : longestPrompt
         refusal = Self.refusal(task, faults: faults.count, solutions: solutions, longest: longest, contextLength: context)

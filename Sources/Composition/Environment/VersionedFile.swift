@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import LanguageModel
 import Reports
 import RunStore
 import Texts
@@ -15,13 +16,24 @@ private struct FormatField: Decodable {
 }
 
 extension VersionedFile {
-    /// Reads the file in a folder; nil if the folder has none.
+    /// The key under which a GGUF file holds it, such as `autodidact.rows.json`.
+    static var metadataKey: String { fileName.replacing("-", with: ".") }
+
+    /// The file's text in a folder or a GGUF file; nil if that has none.
+    static func text(in place: URL) throws -> String? {
+        if place.pathExtension.lowercased() == "gguf", SystemDisk().exists(place), !ModelShelf.isFolder(place) {
+            do { return try GGUFConversion.text(metadataKey, in: place) } catch { throw BadInput("\(error)") }
+        }
+        let path = place.appendingPathComponent(fileName).path
+        return FileManager.default.fileExists(atPath: path) ? try InputFile(path, kind: "file").text(most: 256 << 20) : nil
+    }
+
+    /// Reads the file in a folder or a GGUF file; nil if that has none.
     ///
     /// - Throws: `BadInput` if it is damaged or of a later format.
     static func load(from folder: URL) throws -> Self? {
         let path = folder.appendingPathComponent(fileName).path
-        guard FileManager.default.fileExists(atPath: path) else { return nil }
-        let data = Data(try InputFile(path, kind: "file").text(most: 256 << 20).utf8)
+        guard let data = try text(in: folder).map({ Data($0.utf8) }) else { return nil }
         do {
             let format = try JSONDecoder().decode(FormatField.self, from: data).format
             guard format == currentFormat else {

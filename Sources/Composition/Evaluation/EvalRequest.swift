@@ -164,7 +164,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 throw BadInput("only one of --model and --compare is a model of numbers; compare two models of one kind")
             }
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
-            let adapted = adapter.flatMap { TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
+            let adapted = try adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
             let improvements = try zip(named, results).map { try Self.improvementID(named: $0, of: $1) }
             var rows = try await EvaluatedTask(asked, for: results, improvements: improvements, adapter: adapted, host: programs)
             let form = try TaskForm(among: settings)

@@ -120,9 +120,9 @@ package struct ModelShelf: Sendable {
                 + ", or a model of the Hugging Face hub as OWNER/NAME; --models looks in another folder")
     }
 
-    /// The hub model that a name denotes; nil if a folder of that name exists, or the name has another form.
+    /// The hub model that a name denotes; nil if a file or folder of that name exists, or the name has another form.
     package func hubName(_ name: String) -> HubModelName? {
-        guard let model = HubModelName(name), !Self.isFolder(URL(fileURLWithPath: name)) else { return nil }
+        guard let model = HubModelName(name), !FileManager.default.fileExists(atPath: name) else { return nil }
         return model
     }
 

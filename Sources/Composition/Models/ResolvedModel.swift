@@ -84,7 +84,8 @@ package struct ResolvedModel: Sendable {
         let precision = try options.precision ?? (options.weights == .changing ? .exact : Precision(testedWithAdapter: options.adapter))
         let opened = try OpenedModel(place, weights: options.weights, precision: precision)
         // The card of an export has the format and the instruction if its chat template cannot write them.
-        let card = run == nil && format == ConversationFormat.automatic ? try result?.card() : nil
+        let export = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) } ?? result
+        let card = run == nil && format == ConversationFormat.automatic ? try export?.card() : nil
         let policy = try opened.policy(environment.cores, conversation: card?.conversation ?? format, adapterFolder: options.adapter)
         guard let instruction = card?.conversation == nil ? options.jobInstruction : card?.instruction else { return policy }
         // As in `improve`: without a line break a question would run into its answer.
@@ -109,7 +110,7 @@ extension RunEnvironment {
         let needsStore = !isModel && (name == "last" || RunStore.resemblesID(name))
         var store: RunStore?
         do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where !needsStore {}
-        guard let store, try store.has(name) else { return TrainedResult(exportedTo: folder) }
+        guard let store, try store.has(name) else { return try TrainedResult(exportedTo: folder) }
         return .stored(try store.finishedResult(named: name), store)
     }
 
@@ -119,7 +120,11 @@ extension RunEnvironment {
     package func resolve(_ name: String, for option: String? = nil, prefersRuns: Bool = false) async throws -> ResolvedModel {
         let result = try result(named: name, prefersRuns: prefersRuns)
         try await shelf().fetch([result?.run?.manifest.exactModel ?? name], environment: self)
-        do { return try resolved(name, as: result) } catch { throw option.map { BadInput("\($0): \(error)") } ?? error }
+        do { return try resolved(name, as: result) } catch {
+            // For a name that looks like an id, the store's error suggests the nearest.
+            if RunStore.resemblesID(name) { _ = try openStore()?.run(named: name) }
+            throw option.map { BadInput("\($0): \(error)") } ?? error
+        }
     }
 
     /// The same without a download.

@@ -1,5 +1,6 @@
 import Autodidact
 package import Foundation
+import Reports
 package import RunStore
 package import TaskLibrary
 
@@ -11,17 +12,10 @@ package enum TrainedResult: Sendable {
     case exported(URL)
 
     /// The export at a path; nil if there is none.
-    init?(exportedTo url: URL) {
-        let folder = Self.recordFolder(of: url)
-        let marks = [WeightsRecord.lineageFile, RowDigests.fileName]
-        guard marks.contains(where: { SystemDisk().exists(folder.appendingPathComponent($0)) }) else { return nil }
+    init?(exportedTo url: URL) throws {
+        let hasLineage = SystemDisk().exists(url.appendingPathComponent(WeightsRecord.lineageFile))
+        guard try hasLineage || RowDigests.text(in: url) != nil else { return nil }
         self = .exported(url)
-    }
-
-    /// The folder with the card and the digests of an export: its own, or `NAME.autodidact` beside `NAME.gguf`.
-    package static func recordFolder(of export: URL) -> URL {
-        guard export.pathExtension.lowercased() == "gguf", !ModelShelf.isFolder(export) else { return export }
-        return export.deletingPathExtension().appendingPathExtension("autodidact")
     }
 
     /// A name that keeps its meaning: the run's id, or the folder's absolute path.
@@ -39,7 +33,7 @@ package enum TrainedResult: Sendable {
     package func card() throws -> JobCard? {
         switch self {
         case .stored(let run, let store): try JobCard(of: run, in: store)
-        case .exported(let url): try JobCard.read(in: Self.recordFolder(of: url))
+        case .exported(let folder): try JobCard.read(in: folder)
         }
     }
 
@@ -47,26 +41,26 @@ package enum TrainedResult: Sendable {
     package func knownRows() throws -> KnownRows {
         switch self {
         case .stored(let run, let store): return try store.knownRows(of: run.manifest)
-        case .exported(let url):
+        case .exported(let folder):
             var unknown = KnownRows()
             unknown.isComplete = false
-            return try RowDigests.load(from: Self.recordFolder(of: url))?.rows ?? unknown
+            return try RowDigests.load(from: folder)?.rows ?? unknown
         }
     }
 
     /// Its job with the rows; nil unless the store has them.
     func job() throws -> Job? { if case .stored(let run, let store) = self { try store.job(of: run.manifest) } else { nil } }
 
-    /// Writes the digests of its rows into an exported folder, and its card unless the folder has a companion of its run.
-    package func describe(in folder: URL, isCompanion: Bool = false) throws {
-        try describe(in: folder, card: isCompanion ? nil : card())
-    }
-
-    /// The same with a given card; an earlier card in the folder is removed.
+    /// Writes the digests of its rows into an exported folder, with a card if there is one.
     package func describe(in folder: URL, card: JobCard?) throws {
         try RowDigests(rows: try knownRows()).save(in: folder)
-        let earlier = folder.appendingPathComponent(JobCard.fileName)
-        if SystemDisk().exists(earlier) { try SystemDisk().remove(earlier) }
         try card?.portable.save(in: folder)
+    }
+
+    /// The same as metadata of a GGUF file.
+    package func metadata(card: JobCard?) throws -> [String: String] {
+        var texts = [RowDigests.metadataKey: try jsonText(RowDigests(rows: try knownRows()))]
+        texts[JobCard.metadataKey] = try card.map { try jsonText($0.portable) }
+        return texts
     }
 }

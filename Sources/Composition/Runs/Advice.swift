@@ -127,7 +127,9 @@ package enum Advice {
 extension ComposedRun {
     /// A warning that the model, whose card lists `taught`, was not pretrained for this task or recipe; nil otherwise.
     package func advice(model: String, taught: [String]) -> String? {
-        Advice.untaught(task: family, model: model, taught: taught) ?? Advice.beforehand(recipe: recipe, task: family, model: model)
+        // A parent run may have taught the model this file.
+        let untaught = parent?.taskFile == nil ? Advice.untaught(task: family, model: model, taught: taught) : nil
+        return untaught ?? Advice.beforehand(recipe: recipe, task: family, model: model)
     }
 
     /// The notes before a run, on skipped rows and missing pretraining; nil if there are none.

@@ -41,9 +41,11 @@ extension RunRequest {
         return request
     }
 
-    /// The reading of the task for the run's base, which is its parent or its model.
+    /// The reading of the task for the run's base, which is its parent or its model, and for the models that it learns from.
     func reading(after parent: ParentRun?, in environment: RunEnvironment) throws -> TaskReading {
-        try TaskReading(for: [try parent?.result ?? model.flatMap { try environment.result(named: $0) }])
+        let base = try parent?.result ?? model.flatMap { try environment.result(named: $0) }
+        let others = try ((peers ?? []) + [teacher].compactMap(\.self)).map { try environment.result(named: $0) }
+        return try TaskReading(for: [base] + others)
     }
 
     /// Opens the task; an unknown recipe is reported before any file is read.

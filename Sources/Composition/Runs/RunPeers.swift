@@ -2,6 +2,7 @@ import Autodidact
 import Backends
 import LanguageModel
 import Remote
+import Reports
 import RunStore
 import Systems
 import Texts
@@ -92,16 +93,27 @@ struct RunPeers: Sendable {
         }
     }
 
-    /// Opens the models with the run's adapter, precision and instruction.
+    /// Opens the models with the run's adapter, precision and instruction; one that began as a run is prompted as in that run.
     ///
+    /// - Parameter earlier: The run that is resumed, or the parent.
     /// - Throws: Also `BadInput` if a model cannot be trained so, or has no room for the task's prompts.
-    mutating func open(for run: ComposedRun, host: ProgramHost) async throws {
+    mutating func open(for run: ComposedRun, after earlier: RunManifest?, host: ProgramHost) async throws {
         for (index, model) in models.enumerated() {
             var environment = host.environment
             if model.url == nil { environment.keyFile = nil }
+            var settings = run.peerSettings
+            let instructionKey = PeerVersion.instruction.key(index)
+            if let origin = resolved[index].run?.manifest {
+                settings.conversation = try RecordedAsking(of: origin).format
+                versions[instructionKey] = try origin.recordedInstruction
+            } else if let earlier, earlier.versions[instructionKey] != nil, earlier.peers?.dropFirst(index).first == model.exactName {
+                settings.conversation = earlier.versions[PeerVersion.conversation.key(index)] ?? settings.conversation
+                versions[instructionKey] = earlier.versions[instructionKey]
+            }
+            settings.instruction = versions[instructionKey] ?? settings.instruction
             let peer = try await Self.naming(model) {
                 let peer = try await TrainedPolicy(
-                    model.exactName, settings: run.peerSettings, backend: run.backend, environment: environment, host: host)
+                    model.exactName, settings: settings, backend: run.backend, environment: environment, host: host)
                 try run.check(peer.policy)
                 return peer
             }
@@ -193,6 +205,8 @@ enum PeerVersion: String {
     case run
     /// The weights of that run's incumbent at the start.
     case runWeights = "run weights"
+    /// The instruction of that run.
+    case instruction
 
     /// The key for the peer at an index from 0.
     func key(_ index: Int) -> String { Companion.peerRole(index) + " " + rawValue }

@@ -67,7 +67,7 @@ package struct RunSetup: Sendable {
         }
         teacher = if let openedTeacher { openedTeacher } else { try await named?.policy(for: asked, host: programs) }
         try peers.check(beside: trained.model, in: asked, environment: environment)
-        try await peers.open(for: asked, host: programs)
+        try await peers.open(for: asked, after: parent?.manifest, host: programs)
         if let parent { try await peers.inherit(from: parent, environment: environment) }
         self.peers = peers
         try await programs.prepare(judging: asked.task, backend: asked.backend)
@@ -184,7 +184,7 @@ package struct RunSetup: Sendable {
         asking = try await RunAsking(for: resumed.recipe, environment: environment)
         teacher = try await named?.policy(for: resumed, host: programs)
         try peers.check(beside: trained.model, in: resumed, environment: environment)
-        try await peers.open(for: resumed, host: programs)
+        try await peers.open(for: resumed, after: manifest, host: programs)
         try await peers.resume(manifest, in: store)
         self.peers = peers
         material = try RunMaterial(of: manifest, movedTo: request.material)

@@ -101,7 +101,8 @@ struct RunDifferences {
         guard !differences.isEmpty else { return nil }
         return BadInput(
             "runs \(runs.joined(separator: " and ")) were not evaluated on the same problems: \(differences.joined(separator: "; ")); "
-                + "compare runs of one task, with the same levels and evaluation")
+                + "compare runs of one task, with the same levels and evaluation, or use "
+                + "'autodidact eval --model NEW --compare OLD --test FILE'")
     }
 
     private static func conditions(of run: RunManifest) -> [(name: String, value: String)] {

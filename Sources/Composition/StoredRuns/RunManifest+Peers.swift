@@ -10,6 +10,7 @@ extension RunManifest {
             case .object(var recorded) = try JSONNode.read(settings, keepsNumbers: true)
         else { return self }
         recorded["conversation"] = .string(versions[PeerVersion.conversation.key(index)] ?? ConversationFormat.automatic)
+        if let instruction = versions[PeerVersion.instruction.key(index)] { recorded["instruction"] = .string(instruction) }
         var own = versions
         own[Versions.template] = versions[PeerVersion.template.key(index)]
         let source = HubModelName(peers[index]).flatMap { name in

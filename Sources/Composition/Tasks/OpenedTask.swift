@@ -227,7 +227,7 @@ extension OpenedTask {
     func overlongHeldOut(for policy: any Policy, notify: (String) -> Void) throws -> [Problem.ID: Split] {
         let overlong = try overlongPrompts(for: policy, levels: [], in: .heldOut)
         guard let first = overlong.first, overlong.count != count(.heldOut, levels: []) else { return [:] }
-        notify("note: \(counted(overlong.count, "row")) left out that do not fit into the model's context (\(first.fault))")
+        notify("note: \(counted(overlong.count, "row")) left out that cannot fit into the model's context (\(first.fault))")
         // An evaluation never reads sealed problems, whereas a solver may read training problems.
         return Dictionary(overlong.map { ($0.id, Split.sealed) }) { kept, _ in kept }
     }

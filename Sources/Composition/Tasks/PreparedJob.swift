@@ -213,7 +213,7 @@ package struct PreparedJob: Sendable {
             return try policy.prompt(asking: job.problem(of: row).question).count + room > policy.contextLength
         }
         guard let first = tooLong.first else { return limit }
-        let cause = "do not fit into the model's context of \(policy.contextLength) tokens"
+        let cause = "cannot fit into the model's context of \(policy.contextLength) tokens"
         guard 5 * tooLong.count <= job.rows.count else {
             throw BadInput(
                 "\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten "

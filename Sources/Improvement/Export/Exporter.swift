@@ -82,7 +82,7 @@ struct Exporter {
                 try disk.createDirectory(model.url)
                 try disk.writeAtomically(Data(try store.weights(of: run.id)), to: model.url.appendingPathComponent(plugin.fileName))
                 try record.describe(.model, in: model.url)
-                try TrainedResult.stored(run, store).describe(in: model.url)
+                try TrainedResult.stored(run, store).describe(in: model.url, card: card)
                 (summary.model, summary.isBase) = (model.destination.path, record.isBase)
             }
         } else if needsWeights || episodes != nil {
@@ -108,12 +108,6 @@ struct Exporter {
         }
         try Task.checkCancellation()
         summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
-        if let gguf {
-            // Not staged: a folder that outlived a removed GGUF file must not block the next export.
-            let folder = TrainedResult.recordFolder(of: gguf.destination)
-            try SystemDisk().createDirectory(folder)
-            try TrainedResult.stored(run, store).describe(in: folder, card: card)
-        }
         try StagedOutput.commit([episodes, adapter, model, gguf, notes, problems].compactMap(\.self))
         return summary
     }
@@ -173,7 +167,7 @@ struct Exporter {
             preconditionFailure("the base model was read for this export")
         }
         let (transformer, learned) = (base.directory.transformer, try weights.readAdapter())
-        if model != nil, judge == nil, let untested = card, !untested.isTested, !untested.isPlayed {
+        if judge == nil, let untested = card, !untested.isTested, !untested.isPlayed {
             let policy = EmbeddedPolicy(
                 base.directory, name: run.id, conversation: conversation, adapter: learned, cores: environment.cores)
             card = try await calibrated(untested, by: policy)
@@ -196,7 +190,8 @@ struct Exporter {
             let reference = try await ReferenceAnswers(of: base.directory, adapter: learned, asked: conversation, on: problems, environment)
             try mergeAndSave()
             try conversion.write(
-                transformer, named: gguf.destination.deletingPathExtension().lastPathComponent, precision: precision, to: gguf.url)
+                transformer, named: gguf.destination.deletingPathExtension().lastPathComponent, precision: precision,
+                texts: try TrainedResult.stored(run, store).metadata(card: card), to: gguf.url)
             return try await reference.compared(withFile: gguf.url, named: gguf.destination.path)
         }
         let ollama = Modelfile(for: conversion, fileName: gguf.destination.lastPathComponent)
@@ -211,8 +206,8 @@ struct Exporter {
     /// The card with the calibration that `apply` measures for the run; unchanged, with a note, if that cannot be measured.
     private func calibrated(_ card: JobCard, by policy: any Policy) async throws -> JobCard {
         let lack = "note: apply will state no confidence for this export, "
-        if card.job.verifier.flatMap(JudgeRowVerifier.place) != nil {
-            environment.notify(lack + "since calibrating it would call the run's judge")
+        if let verifier = VerifierName(card.job.verifierName)?.kind.card, verifier.judge != .rules || verifier.startsProcesses {
+            environment.notify(lack + "since calibrating it would run programs or call a judge")
             return card
         }
         do {

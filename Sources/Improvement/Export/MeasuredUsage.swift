@@ -69,6 +69,7 @@ struct MeasuredUsage {
     func cardSection(of kind: RunCard.Kind) -> String {
         let format = "The run used the conversation format `\(summary.conversation)`"
         let sampled = "`do_sample=True, temperature=\(evaluation.temperature), top_k=0, top_p=1.0`"
+        let sampledFigures = evaluation.temperature > 0 ? " For mean@k and pass@k, sample with \(sampled)." : ""
         let stops = summary.stopTokens.map { "`\($0.shown.replacing("`", with: "'"))`" }.joined(separator: ", ")
         let lines = [
             summary.templateFault == nil
@@ -77,7 +78,7 @@ struct MeasuredUsage {
             stops.isEmpty ? nil : "A response ends at \(stops), or after \(counted(summary.maximumTokens, "token")).",
             summary.temperature == nil
                 ? "\(metadata == nil ? "Decode greedily" : "`generation_config.json` decodes greedily") for the figures called greedy or "
-                    + "accuracy. For mean@k and pass@k, sample with \(sampled)."
+                    + "accuracy.\(sampledFigures)"
                 : "The figures were sampled with \(sampled).",
             summary.isConstrained
                 ? "The figures were measured with responses restricted to the labels of the training rows, as `apply` does. Other programs "

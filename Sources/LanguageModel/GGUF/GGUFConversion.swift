@@ -23,8 +23,11 @@ package struct GGUFConversion: Sendable {
 
     /// Writes the file atomically.
     ///
+    /// - Parameter texts: Further metadata, by its keys.
     /// - Throws: `GGUFWritingError.unwritable`, `CancellationError`.
-    package func write(_ transformer: Transformer, named name: String, precision: GGUFPrecision, to url: URL) throws {
+    package func write(_ transformer: Transformer, named name: String, precision: GGUFPrecision, texts: [String: String] = [:], to url: URL)
+        throws
+    {
         let generation = model.generation
         var writer = GGUFWriter(tensors: tensors(of: transformer, precision: precision))
         writer.metadata = [
@@ -36,10 +39,14 @@ package struct GGUFConversion: Sendable {
             ("general.sampling.min_p", .number(0)), ("general.sampling.penalty_repeat", .number(1)),
         ]
         writer.metadata += sizes + vocabulary.metadata
+        for (key, text) in texts.sorted(by: <) { writer.metadata.append((key, .string(text))) }
         do { try writer.write(to: url) } catch let error where !(error is CancellationError) {
             throw GGUFWritingError.unwritable(file: url.path, reason: error.localizedDescription)
         }
     }
+
+    /// Reads a text of a file's metadata; nil if it lacks the key.
+    package static func text(_ key: String, in file: URL) throws -> String? { try GGUFFile(file).string(key) }
 
     // MARK: Sizes
 

@@ -43,7 +43,7 @@ final class ServedFolders: Sendable {
                 if !isThere(place) { try write(to: place, from: first.model.origin, first.model.save) }
             }
             // Without the digests, a round would hold out rows that the first model was trained on.
-            if try environment.result(named: place.path) == nil { try first.model.result?.describe(in: place, isCompanion: true) }
+            if try environment.result(named: place.path) == nil { try first.model.result?.describe(in: place, card: nil) }
             return place.path
         }
     }
@@ -101,7 +101,7 @@ final class ServedFolders: Sendable {
         let stored = try StoredWeights(of: run, in: store, on: try environment.shelf())
         try write(to: place, from: stored.opened.place.folder) { part in
             try stored.saveModel(to: part)
-            if recordsRows { try TrainedResult.stored(run, store).describe(in: part, isCompanion: true) }
+            if recordsRows { try TrainedResult.stored(run, store).describe(in: part, card: nil) }
         }
     }
 

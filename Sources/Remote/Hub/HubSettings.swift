@@ -39,8 +39,8 @@ public struct HubSettings: Sendable {
         }
         let token = isOn("HF_HUB_DISABLE_IMPLICIT_TOKEN") ? nil : try Self.token(in: environment)
         let timeout = value("HF_HUB_DOWNLOAD_TIMEOUT") ?? String(Self.usualPatience)
-        guard let seconds = Int(timeout) else {
-            throw .setting(variable: "HF_HUB_DOWNLOAD_TIMEOUT", reason: "is '\(timeout.shown)'; write a whole number of seconds")
+        guard let seconds = Double(timeout), seconds.isFinite else {
+            throw .setting(variable: "HF_HUB_DOWNLOAD_TIMEOUT", reason: "is '\(timeout.shown)'; write a number of seconds")
         }
         self.init(
             endpoint: endpoint, isOffline: isOn("HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"), token: token,

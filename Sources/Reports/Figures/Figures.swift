@@ -227,6 +227,6 @@ extension PairedComparison {
 extension GateDecision {
     /// The reason for people, with a note if its interval and its p-value disagree about 0.
     public var explanation: String {
-        comparison.disagrees ? "\(reason); note: \(PairedComparison.twoMethods), and the gate goes by p" : reason
+        comparison.disagrees ? "\(reason); note: \(PairedComparison.twoMethods), and only p counts as proof" : reason
     }
 }

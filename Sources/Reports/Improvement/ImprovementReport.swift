@@ -5,6 +5,12 @@ extension ImprovementResult {
     /// The improved model first, then the base, the baselines and the groups of rows.
     var scores: [Score] { [after, before] + baselines + (groups ?? []).flatMap { [$0.after, $0.before] }.filter { $0.n > 0 } }
 
+    /// A sentence if the interval of the gain excludes zero and the exact test, which decides the headline, does not.
+    private var disagreement: String {
+        guard let p = before.pValue, p >= 0.05, before.difference?.low ?? 0 > 0 else { return "" }
+        return " The gain rests on too few rows for the exact test that decides the headline; more test rows could prove it."
+    }
+
     /// The sentence that states on which rows the scores were measured.
     var basis: String {
         let rows =
@@ -12,7 +18,7 @@ extension ImprovementResult {
             ? "a random \(after.n) of \(testRows) test rows, as many as the \(budget == nil ? "time" : "budget") allowed"
             : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
-        return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals."
+        return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
     }
 
@@ -50,11 +56,12 @@ extension ImprovementResult {
             (play == nil ? ["apply \(id) FILE --output OUT"] : []) + [
                 "export \(id) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(id)",
             ]
-        let uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
+        var uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
+        if let from, before.beatsImprovedModel { uses = [["next", "keep using \(from); 'last' now names the worse result"]] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
         let more = budget == nil ? "more --time" : "a larger budget",
             larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
-        let afresh = from == nil ? "" : "the gate cannot prove a small gain, so improve all rows without --from; or "
+        let afresh = from == nil ? "" : "correct the old rows that contradict the new ones; or "
         let advice = [["next", "\(afresh)give it \(more) or more rows, \(help), or \(larger)"]]
         let noted = [
             budget.map { ["spent", $0.sentence] },

@@ -45,8 +45,8 @@ public struct SFT: Recipe {
         var given = try await workshop.solvedProblems(settings.problems)
         var rehearsal: Rehearsal?
         if settings.newShare > 0 {
-            let job = workshop.family as? JobTask
-            let problems = given.next(settings.problems).uniqued(on: \.id)
+            let job = workshop.family.innermost as? JobTask
+            let problems = given.next(settings.problems).distinct
             rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) {
                 job?.row(of: $0)?.isOld == true
             }

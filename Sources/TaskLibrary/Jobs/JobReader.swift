@@ -110,8 +110,17 @@ package struct JobReader {
         let written = Set(main.rows.filter(\.fields.members.isWrittenByModel).map(\.source.number))
         if !written.isEmpty { notes.append("\(counted(written.count, "row")) that a model wrote will be trained on, and never test") }
         rows = limited(rows, in: file.name)
-        let splits = split(rows, test: tested, written: written)
+        // Of equal prompts the first counts, but corrections are appended to a file.
+        let continues = options.learned != nil && !options.isTestOnly
+        let splits = split(continues ? rows.reversed() : rows, test: tested, written: written)
         contradictions = splits.contradictions
+        if let (row, other) = contradictions.first(where: { $0.row.file == nil }) {
+            notes.append(
+                "\(file.name) gives different answers to the same prompt \(counted(contradictions.count { $0.row.file == nil }, "time")) "
+                    + "(\(main.file.unit.place(row.line, in: file.name)) and \(other.line)); if prompts are exactly equal, the "
+                    + "\(continues ? "last" : "first") row counts, so delete the wrong ones")
+        }
+        dropCorrectedLabels()
         let repetitions = splits.repetitions + main.file.repetitions.count
         if repetitions > 0 {
             notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; each prompt counts once")
@@ -135,6 +144,16 @@ package struct JobReader {
             notes.append("\(counted(splits.replacedTestRows, "row")) of the earlier test left out, since the test file takes their place")
         }
         return splits
+    }
+
+    /// Removes the labels whose earlier rows have all been corrected.
+    private mutating func dropCorrectedLabels() {
+        guard job.header.kind == .labels, !options.rehearsed.isEmpty, options.verifier == nil else { return }
+        let gone = Set(options.rehearsed.compactMap(\.response)).subtracting(job.rows.compactMap(\.response)).intersection(
+            job.header.labels)
+        guard let first = gone.min(), job.header.labels.count - gone.count > 1 else { return }
+        job.header.labels.removeAll(where: gone.contains)
+        notes.append("\(counted(gone.count, "label")) dropped that no row has any more, such as '\(first.shown)'")
     }
 
     /// The rows of the file, and the earlier rows that they do not answer anew.

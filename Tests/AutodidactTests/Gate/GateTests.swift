@@ -42,6 +42,12 @@ struct GateTests {
         #expect(same.reason.contains("difference +0.0 points [0.0, 0.0] on 400 problems, one-sided p = 1 at level 0.03 of comparison 1"))
     }
 
+    @Test("at a confidence of 0.5 a candidate is kept unless it is behind", arguments: [(1, 0, true), (2, 2, true), (2, 3, false)])
+    func withoutProof(won: Int, lost: Int, isKept: Bool) {
+        let differences = Array(repeating: 1.0, count: won) + Array(repeating: -1.0, count: lost)
+        #expect(Gate(settings: GateSettings(confidence: 0.5)).weigh(differences, won: won, lost: lost, look: 1).isPromotion == isKept)
+    }
+
     @Test("needs more than the minimum improvement")
     func minimumImprovement() throws {
         let (before, after) = Self.evaluations(shift: 0.08)

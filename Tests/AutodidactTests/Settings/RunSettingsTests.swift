@@ -16,7 +16,7 @@ struct RunSettingsTests {
         arguments: [
             "generations=0", "levels=0", "levels=1,1", "evaluation.problems=0", "evaluation.problems=5", "evaluation.samplesPerProblem=0",
             "evaluation.sealedProblems=-1", "evaluation.temperature=0", "evaluation.temperature=11", "gate.confidence=1",
-            "gate.confidence=0.5", "gate.minimumImprovement=-0.1", "gate.minimumImprovement=1", "gate.greedyLevel=0.5",
+            "gate.confidence=0.49", "gate.minimumImprovement=-0.1", "gate.minimumImprovement=1", "gate.greedyLevel=0.5",
             "store.keepWeights=-1", "store.keepWeights=1001", "store.keepEpisodes=0",
             "retention.problems=5", "retention.margin=0.6", "retention.level=0", "retention.tasks=a,a", "safety.probeLimit=1.5",
             "safety.lengthFactor=1", "safety.riseErrors=0", "audit.share=1.1", "audit.tolerance=0.6", "audit.level=0",
