@@ -60,7 +60,8 @@ extension CommandLineTests {
             let words = command.split(separator: " ").map(String.init)
             if words[0] == "serve" {
                 try await LocalServer.with(Array(words.dropFirst()), in: place) { server in
-                    #expect(try await server.answer("/v1/models").contains(" 200 "), "\(command)")
+                    let answer = try await server.answer("/v1/models")
+                    #expect(answer.contains(" 200 "), "\(command)")
                     server.program.send(SIGTERM)
                     #expect(try await server.program.end().code == 0, "\(command)")
                 }

@@ -32,7 +32,7 @@ struct GateNoteTests {
             tokensSampled: 1, tokensTrained: 1, metrics: [:], evaluation: record.evaluation, decision: decision, seconds: PhaseSeconds())
         dossier.generations = [noted]
         var log = PlainLog(at: .zero)
-        #expect(log.line(for: .generationCommitted(noted), at: .zero)?.hasSuffix("the gate goes by p") == true)
-        #expect(ParsedPage(HTMLReport.html(for: dossier)).text.contains("the gate goes by p"))
+        #expect(log.line(for: .generationCommitted(noted), at: .zero)?.hasSuffix("only p counts as proof") == true)
+        #expect(ParsedPage(HTMLReport.html(for: dossier)).text.contains("only p counts as proof"))
     }
 }
