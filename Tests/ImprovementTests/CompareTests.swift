@@ -98,6 +98,18 @@ struct CompareTests {
         #expect(result.failures.isEmpty && result.n == 12 && result.command.contains("--env"), "\(result.text())")
     }
 
+    @Test("recipes of notes compete within the tokens")
+    func notes() async throws {
+        let file = try scratch.write("desks.csv", ["text,label"] + DeskEndpoint.rows.map { "\($0.text),\($0.desk)" })
+        let result = try await DeskEndpoint(.init(readsRules: false)).serving { model in
+            var request = CompareRequest(["notes:examples=0", "notes"], task: TaskRequest(file), model: model)
+            request.tokens = 60_000
+            return try await run(request)
+        }
+        #expect(
+            result.winner == "notes" && result.failures.isEmpty && result.standings.allSatisfy { $0.tokens <= 61_000 }, "\(result.text())")
+    }
+
     @Test("names no winner among equals, and goes on without a contestant that fails")
     func equals() async throws {
         let request = try signs("sft:learningRate=1e-3", "teach", "sft:learningRate=1.1e-3")
@@ -155,7 +167,6 @@ struct CompareTests {
             (["sft", "grpo"], ["gate.enabled=true"], "no contestant has"), (["sft", "teach:source=teacher"], [], "--teacher MODEL"),
             (["sft", "rerank"], [], "--critic"), (["sft", "self-debug"], [], "show their tests"), (["sft", "agent-r"], [], "environment"),
             (["sft", "grpo"], [], "give at least"), (["last", "A"], [], "eval --model NEW --compare OLD"),
-            (["sft", "notes"], [], "writes notes"),
         ] as [([String], [String], String)])
     func refusals(contestants: [String], settings: [String], remedy: String) async throws {
         var request = try signs(tokens: 10)

@@ -112,12 +112,14 @@ struct Arena {
         if let model { try await model.trained.policy.restore(model.base) }
     }
 
-    /// The greedy answers of the policy in its present state.
-    func greedyAnswers(to rows: [Problem], as name: String, usage: PolicyUsage? = nil) async throws -> TestAnswers {
+    /// The greedy answers of the policy in its present state, or with notes.
+    func greedyAnswers(to rows: [Problem], as name: String, by noted: NotedPolicy? = nil, usage: PolicyUsage? = nil) async throws
+        -> TestAnswers
+    {
         let work = LongWork(
             "testing \(name.shown)", of: rows.count, "rows", isCountedBelow: (usage ?? PolicyUsage(of: family)).maximumTurns == 1)
         defer { work.end() }
-        let episodes = try await GreedyAnswers(family: family, policy: policy, usage: usage).episodes(on: rows)
+        let episodes = try await GreedyAnswers(family: family, policy: noted ?? policy, usage: usage).episodes(on: rows)
         var limit = UnscorableLimit()
         try limit.count(episodes)
         try limit.finishEvaluation()

@@ -112,10 +112,15 @@ final class Comparison {
     private static func contestants(_ entries: [LineUp.Entry], in arena: Arena, store: () throws -> RunStore?) async throws
         -> [any Contestant]
     {
-        var recipes: [Int: RecipeContestant] = [:]
+        var recipes: [Int: any Contestant] = [:]
         for (index, entry) in entries.enumerated() {
             if let solver = entry.solver() { try solver.resolved().check(arena.family) }
-            if let recipe = entry.recipe { recipes[index] = try RecipeContestant(entry, of: recipe, in: arena) }
+            guard let recipe = entry.recipe else { continue }
+            if recipe is any NoteRecipe.Type {
+                recipes[index] = try NoteContestant(entry, of: recipe, in: arena)
+            } else {
+                recipes[index] = try RecipeContestant(entry, of: recipe, in: arena)
+            }
         }
         var contestants: [any Contestant] = []
         for (index, entry) in entries.enumerated() {

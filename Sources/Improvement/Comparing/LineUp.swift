@@ -157,10 +157,6 @@ extension LineUp.Entry {
 
     private static func method(named slug: String) throws -> Method {
         if let solver = SolverCatalogue.solver(named: slug) { return .solver(solver.card) }
-        if SystemCatalogue.system(named: slug)?.recipe is any NoteRecipe.Type {
-            throw BadInput(
-                "recipe '\(slug)' writes notes, and compare trains weights; run it alone, and measure its notes with eval --notes")
-        }
         if SystemCatalogue.system(named: slug) != nil { return .recipe(try RecipeCatalogue.recipe(named: slug)) }
         if slug == "last" || RunStore.resemblesID(slug) && !TaskName.isFile(slug) {
             throw BadInput(

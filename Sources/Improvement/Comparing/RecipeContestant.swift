@@ -143,15 +143,15 @@ struct RecipeContestant: Contestant {
         }
 
         /// Runs one generation, and returns the reason if the meter ended it early.
-        mutating func follow(_ recipe: any Recipe) async throws -> TokenMeter.Stop? {
+        mutating func follow(_ recipe: any Recipe) async throws -> BudgetSpent.Resource? {
             let arena = contestant.arena
             let start = try await policy.snapshot()
             let workshop = try await context.workshop(
                 for: recipe, on: contestant.composed.family, levels: arena.request.levels, policy: policy, start: start,
                 base: contestant.model.base, seed: arena.request.seed, evaluationProblems: reserved, meter: PhaseMeter(clock: arena.clock))
             restarts.reset()
-            var stop: TokenMeter.Stop?
-            do { try await workshop.follow(recipe) } catch let error as TokenMeter.Stop { stop = error }
+            var stop: BudgetSpent.Resource?
+            do { try await workshop.follow(recipe) } catch let error as BudgetSpent { stop = error.resource }
             // Recipes without a pool never read earlier episodes.
             let episodes: [Episode] = recipe.pool == .thisRound ? [] : await workshop.episodes
             context.add(episodes, companions: await workshop.keptCompanions)

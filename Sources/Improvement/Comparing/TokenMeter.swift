@@ -3,14 +3,11 @@ import Composition
 import Synchronization
 import Texts
 
-/// A counter of the tokens that pass through a recipe's models, which stops the recipe at a limit.
+/// A counter of the tokens that pass through a recipe's models, which throws `BudgetSpent` before a call beyond its limit.
 ///
 /// It counts prompts, sampled responses, scored sequences and trained sequences. The prefix that all prompts share, such as the system
 /// message, is left out, since the engine computes it once for many sequences.
 final class TokenMeter: Sendable {
-    /// The error that ends a recipe before a call that it cannot afford.
-    enum Stop: Error { case tokens, time }
-
     private let prefix: [TokenID]
     private let limit: Int
     private let isLate: @Sendable () -> Bool
@@ -32,7 +29,7 @@ final class TokenMeter: Sendable {
     }
 
     /// Counts sequences that are about to be scored or trained on.
-    fileprivate func pay(for sequences: [ScoredSequence]) throws(Stop) {
+    fileprivate func pay(for sequences: [ScoredSequence]) throws(BudgetSpent) {
         let tokens = sequences.reduce(0) { $0 + unshared($1.context) + $1.targets.count }
         try admit(tokens)
         add(tokens)
@@ -50,9 +47,9 @@ final class TokenMeter: Sendable {
 
     private func unshared(_ context: [TokenID]) -> Int { context.count - zip(context, prefix).prefix { $0 == $1 }.count }
 
-    private func admit(_ more: Int) throws(Stop) {
-        if more > limit - tokens { throw .tokens }
-        if isLate() { throw .time }
+    private func admit(_ more: Int) throws(BudgetSpent) {
+        if more > limit - tokens { throw BudgetSpent(.tokens) }
+        if isLate() { throw BudgetSpent(.time) }
     }
 
     private func add(_ more: Int) {

@@ -82,6 +82,10 @@ extension CommandLineTests {
             ("autodidact improve --resume 1", .words(["improve", "--resume", "last"])),
             ("autodidact apply", .words(["apply", "last", "signs.csv", "--output", "first.csv"])),
             ("autodidact apply 1 FILE --output OUT", .words(["apply", "last", "signs.csv", "--output", "second.csv"])),
+            (
+                "autodidact eval --model NEW --compare OLD --test FILE",
+                .words(["eval", "--model", "last", "--compare", "seedling", "--test", "signs.csv"])
+            ),
             ("autodidact runs delete 1", .words(["runs", "delete", run])), ("autodidact pretrain --steps 1 --seed 1", .parsed),
         ]
 
