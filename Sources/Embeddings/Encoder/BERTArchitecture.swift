@@ -1,6 +1,6 @@
 import LanguageModel
 
-/// The sizes of a BERT model, from its `config.json`.
+/// The sizes of a BERT or DistilBERT model, from its `config.json`.
 struct BERTArchitecture: Sendable, Hashable, Decodable {
     private enum Key: String, CodingKey {
         case type = "model_type"
@@ -15,8 +15,15 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
         case positions = "max_position_embeddings"
         case tokenTypes = "type_vocab_size"
         case epsilon = "layer_norm_eps"
+        case distilledActivation = "activation"
+        case distilledWidth = "dim"
+        case distilledInnerWidth = "hidden_dim"
+        case distilledLayers = "n_layers"
+        case distilledHeads = "n_heads"
     }
 
+    /// Whether it is DistilBERT (arXiv:1910.01108), which has no token types, and other names for its fields and arrays.
+    let isDistilled: Bool
     let vocabulary: Int
     let width: Int
     /// The width of the feed-forward layers.
@@ -39,19 +46,53 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
             try fields.check(1...most ~= size, key, size, "from 1 to \(most)")
             return size
         }
-        try require(.type, try fields.required(.type, as: String.self), toBe: "bert")
+        let type = try fields.required(.type, as: String.self)
+        isDistilled = type == "distilbert"
+        try require(.type, type, toBe: isDistilled ? type : "bert")
+        try require(.distilledActivation, isDistilled ? try fields.optional(.distilledActivation) : nil, toBe: "gelu")
         try require(.activation, try fields.optional(.activation), toBe: "gelu")
         try require(.positionType, try fields.optional(.positionType), toBe: "absolute")
         try require(.isDecoder, try fields.optional(.isDecoder, as: Bool.self)?.description, toBe: "false")
         vocabulary = try size(.vocabulary, 30_522, most: 1 << 24)
-        width = try size(.width, 768, most: 1 << 16)
-        innerWidth = try size(.innerWidth, 3072, most: 1 << 18)
-        layers = try size(.layers, 12, most: 256)
-        heads = try size(.heads, 12, most: width)
+        width = try size(isDistilled ? .distilledWidth : .width, 768, most: 1 << 16)
+        innerWidth = try size(isDistilled ? .distilledInnerWidth : .innerWidth, 3072, most: 1 << 18)
+        layers = try isDistilled ? size(.distilledLayers, 6, most: 256) : size(.layers, 12, most: 256)
+        heads = try size(isDistilled ? .distilledHeads : .heads, 12, most: width)
         positions = try size(.positions, 512, most: 1 << 14)
-        tokenTypes = try size(.tokenTypes, 2, most: 1 << 10)
+        tokenTypes = isDistilled ? 0 : try size(.tokenTypes, 2, most: 1 << 10)
         try fields.check(width % heads == 0, .heads, heads, "a divisor of hidden_size, \(width)")
         epsilon = Float(try fields.optional(.epsilon, as: Double.self) ?? 1e-12)
         try fields.check(epsilon > 0 && epsilon <= 1, .epsilon, epsilon, "above 0, up to 1")
+    }
+
+    /// The fields of a `config.json` that states these sizes.
+    var fields: [String: Any] {
+        var fields: [Key: Any] =
+            isDistilled
+            ? [
+                .type: "distilbert", .distilledWidth: width, .distilledInnerWidth: innerWidth, .distilledLayers: layers,
+                .distilledHeads: heads,
+            ]
+            : [
+                .type: "bert", .width: width, .innerWidth: innerWidth, .layers: layers, .heads: heads, .tokenTypes: tokenTypes,
+                .epsilon: epsilon,
+            ]
+        fields[.vocabulary] = vocabulary
+        fields[.positions] = positions
+        return Dictionary(uniqueKeysWithValues: fields.map { ($0.rawValue, $1) })
+    }
+
+    /// The prefix of the model's arrays in a checkpoint that was saved with a task head.
+    var headedPrefix: String { isDistilled ? "distilbert." : "bert." }
+
+    /// The name in this family's checkpoints of the array that BERT names so.
+    func storedName(_ name: String) -> String {
+        guard isDistilled else { return name }
+        let replacements: KeyValuePairs = [
+            "encoder.": "transformer.", "self.query": "q_lin", "self.key": "k_lin", "self.value": "v_lin",
+            "attention.output.dense": "attention.out_lin", "attention.output.LayerNorm": "sa_layer_norm",
+            "intermediate.dense": "ffn.lin1", "output.dense": "ffn.lin2", "output.LayerNorm": "output_layer_norm",
+        ]
+        return replacements.reduce(name) { $0.replacing($1.key, with: $1.value) }
     }
 }

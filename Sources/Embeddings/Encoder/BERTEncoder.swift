@@ -20,9 +20,7 @@ public final class BERTEncoder: SentenceEncoder {
     public let name: String
     /// The SHA-256 of the weights, the tokenizer and the configuration.
     public let identity: String
-    private let configuration: EncoderConfiguration
-    private let tokenizer: EncoderTokenizer
-    private let model: BERT
+    private let checkpoint: EncoderCheckpoint
     private let cores: Cores
     private let pools = PoolStack()
     private let queue = DispatchQueue(label: "autodidact.encoder")
@@ -38,21 +36,15 @@ public final class BERTEncoder: SentenceEncoder {
         let (tokenizerFile, weightsFile) = (
             folder.appending(path: "tokenizer.json"), folder.appending(path: SafetensorsCollection.fileName)
         )
-        let configuration = try EncoderConfiguration(folder: folder), architecture = configuration.architecture
-        tokenizer = try EncoderTokenizer(tokenizerJSON: tokenizerFile)
-        guard tokenizer.vocabularySize <= architecture.vocabulary else {
-            throw EncoderError(
-                tokenizerFile.path, "it has \(tokenizer.vocabularySize) tokens, but the model has \(architecture.vocabulary)")
-        }
-        guard tokenizer.specialCount < configuration.contextLength else {
-            throw EncoderError(tokenizerFile.path, "its special tokens fill the context of \(configuration.contextLength)")
-        }
-        model = try BERT(architecture, weights: try SafetensorsFile(weightsFile))
+        let configuration = try EncoderConfiguration(folder: folder)
+        let architecture = configuration.architecture
+        checkpoint = try EncoderCheckpoint(folder: folder, configuration: configuration)
         let settings =
             "\(architecture.layers) \(architecture.heads) \(architecture.epsilon.bitPattern) \(configuration.pooling.rawValue) "
             + "\(configuration.contextLength) \(configuration.lowercases)"
         identity = ContentHash.hexadecimal(of: "\(try Self.hash(of: weightsFile)) \(try Self.hash(of: tokenizerFile)) \(settings)")
-        (self.name, self.configuration, self.cores) = (name ?? folder.lastPathComponent, configuration, cores)
+        self.name = name ?? folder.lastPathComponent
+        self.cores = cores
     }
 
     /// Returns the embedding of each text; the end of a text that is longer than the context is ignored.
@@ -72,7 +64,7 @@ public final class BERTEncoder: SentenceEncoder {
 
     /// Returns the tokens that the model reads of a text.
     package func tokens(of text: String) -> (ids: [Int32], isTruncated: Bool) {
-        tokenizer.encode(text, most: configuration.contextLength, lowercasing: configuration.lowercases)
+        checkpoint.tokenizer.encode(text, most: checkpoint.configuration.contextLength, lowercasing: checkpoint.configuration.lowercases)
     }
 
     /// Embeds as many of the first texts as fill one shard for each core.
@@ -104,12 +96,14 @@ public final class BERTEncoder: SentenceEncoder {
 
     /// Returns the sum of each sequence's pooled hidden states, which has the direction of their mean.
     private func pooled(_ sequences: [[Int32]], on tape: Tape) -> [[Float]] {
-        let states = model.hiddenStates(of: sequences, on: tape).values, C = model.architecture.width
+        let inputs = sequences.map { BERT.Input(ids: $0, types: Array(repeating: 0, count: $0.count)) }
+        let states = checkpoint.model.hiddenStates(of: inputs, on: tape).values
+        let C = checkpoint.model.width
         var first = 0
         return sequences.map { sequence in
             defer { first += sequence.count }
             var sum = [Float](repeating: 0, count: C)
-            for row in first..<first + (configuration.pooling == .cls ? 1 : sequence.count) {
+            for row in first..<first + (checkpoint.poolsFirstToken ? 1 : sequence.count) {
                 for column in 0..<C { sum[column] += states[row * C + column] }
             }
             return sum

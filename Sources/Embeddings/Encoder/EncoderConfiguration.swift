@@ -19,18 +19,21 @@ package struct EncoderConfiguration: Sendable, Hashable {
     /// The other files that are read if they are there.
     package static let optionalFiles = [promptFile, "tokenizer_config.json"]
     private static let promptFile = "config_sentence_transformers.json"
-    private static let poolingFolder = "1_Pooling"
+    static let poolingFolder = "1_Pooling"
+    /// The module of a task head that this program has trained.
+    static let headFolder = "head"
 
     /// Reads a folder.
     ///
     /// - Throws: `EncoderError` or `ConfigurationError`.
-    package init(folder: URL) throws {
+    package init(folder: URL, mayHaveHead: Bool = false) throws {
         func has(_ name: String) -> Bool { FileManager.default.fileExists(atPath: folder.appendingPathComponent(name).path) }
         func load<Value: Decodable>(_ type: Value.Type, _ name: String) throws -> Value {
             try ConfigurationDocument.load(type, from: folder.appendingPathComponent(name), in: folder)
         }
         guard has("modules.json") else { throw EncoderError(folder.path, "it has no modules.json, so it is not a sentence encoder") }
-        try Self.check(try load([Module].self, "modules.json"), file: folder.appendingPathComponent("modules.json").path)
+        let modules = try load([Module].self, "modules.json").filter { !mayHaveHead || $0.path != Self.headFolder }
+        try Self.check(modules, file: folder.appendingPathComponent("modules.json").path)
         architecture = try load(BERTArchitecture.self, "config.json")
         pooling = try load(PoolingFile.self, Self.poolingFolder + "/config.json").mode
         if has(Self.promptFile) { _ = try load(PromptFile.self, Self.promptFile) }
@@ -39,6 +42,22 @@ package struct EncoderConfiguration: Sendable, Hashable {
         // Without a length of its own, sentence-transformers takes the tokenizer's.
         let stated = try text?.length ?? (has("tokenizer_config.json") ? load(TextFile.self, "tokenizer_config.json").length : nil)
         contextLength = Int(min(stated ?? .infinity, Double(architecture.positions)))
+    }
+
+    /// Reads a folder that may also be a plain checkpoint of transformers, whose hidden states are then averaged.
+    package init(checkpoint folder: URL) throws {
+        if FileManager.default.fileExists(atPath: folder.appendingPathComponent("modules.json").path) {
+            try self.init(folder: folder, mayHaveHead: true)
+        } else {
+            self.init(try ConfigurationDocument.load(BERTArchitecture.self, from: folder.appendingPathComponent("config.json"), in: folder))
+        }
+    }
+
+    private init(_ architecture: BERTArchitecture) {
+        self.architecture = architecture
+        pooling = .mean
+        contextLength = min(architecture.positions, 512)
+        lowercases = false
     }
 
     /// Requires a transformer, its pooling and at most a normalisation, in this order.

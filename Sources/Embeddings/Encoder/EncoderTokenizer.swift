@@ -15,6 +15,10 @@ struct EncoderTokenizer: Sendable {
     let vocabularySize: Int
     private let pipeline: Pipeline
     private let framing: TextFraming
+    /// The special tokens between the texts of a pair: one separator for BERT's tokenizer, and two for XLM-RoBERTa's.
+    private let separators: [Int32]
+    /// The token type of a pair's second text.
+    private let secondType: Int32
 
     /// The characters of a text that are read for each token of the context, which bounds the cost of any text.
     static let charactersPerToken = 64
@@ -64,14 +68,36 @@ struct EncoderTokenizer: Sendable {
         framing = try TextFraming(json: document["post_processor"] ?? .null, ids: vocabulary.ids, file: file)
         guard !framing.before.isEmpty else { throw unsupported("post_processor", "a text without a token before it", "TemplateProcessing") }
         vocabularySize = vocabulary.count
+        let pair = document["post_processor"]?["pair"]?.array ?? []
+        let between = pair.drop { $0["Sequence"] == nil }.dropFirst().prefix { $0["Sequence"] == nil }
+        separators = between.count > 1 ? framing.after + framing.after : framing.after
+        secondType = pair.last { $0["Sequence"] != nil }?["Sequence"]?["type_id"]?.integer == 1 ? 1 : 0
     }
 
     /// The number of special tokens around every text.
     var specialCount: Int { framing.before.count + framing.after.count }
 
+    /// The number of special tokens around and within a pair.
+    var pairSpecialCount: Int { specialCount + separators.count }
+
+    /// Puts the special tokens around a text, or around a pair that ends with it, and returns the position of that text too.
+    func framed(_ text: some Collection<Int32>, after first: [Int32]? = nil) -> (input: BERT.Input, start: Int) {
+        var input = BERT.Input()
+        input.append(framing.before + (first.map { $0 + separators } ?? []), type: 0)
+        let start = input.ids.count
+        input.append(Array(text) + framing.after, type: first == nil ? 0 : secondType)
+        return (input, start)
+    }
+
     /// Returns a text's first tokens between the special ones, at most `most` in all, and whether a part of the text was left out.
     func encode(_ text: String, most: Int, lowercasing: Bool = false) -> (ids: [Int32], isTruncated: Bool) {
-        let start = text.unicodeScalars.prefix(most * Self.charactersPerToken), room = most - specialCount
+        let tokens = tokens(of: text, most: most - specialCount, lowercasing: lowercasing)
+        return (framed(tokens.ids).input.ids, tokens.isTruncated)
+    }
+
+    /// The same without special tokens.
+    func tokens(of text: String, most room: Int, lowercasing: Bool) -> (ids: [Int32], isTruncated: Bool) {
+        let start = text.unicodeScalars.prefix((room + specialCount) * Self.charactersPerToken)
         let read = lowercasing ? String(start).lowercased() : String(start)
         var ids: [Int32] = []
         switch pipeline {
@@ -85,6 +111,6 @@ struct EncoderTokenizer: Sendable {
                 for part in parts.dropFirst(parts[0].isEmpty ? 1 : 0) { ids += model.tokens(of: Array(separators) + part) }
             }
         }
-        return (framing.before + ids.prefix(room) + framing.after, ids.count > room || start.endIndex < text.endIndex)
+        return (Array(ids.prefix(room)), ids.count > room || start.endIndex < text.endIndex)
     }
 }

@@ -58,7 +58,7 @@ struct MaskedEncoder: Sendable {
 
     /// softmax(q kᵀ / √D) v for each head and each range of rows; all tensors are [tokens, width].
     ///
-    /// `Tape.bidirectionalAttention` has no backward pass. Here each head of a token is a row, and a mask keeps the heads apart.
+    /// Each head of a token is a row, and a mask keeps the heads apart. `Tape.bidirectionalAttention` would change the bits of stored runs.
     static func attention(q: Tensor, k: Tensor, v: Tensor, within ranges: [Range<Int>], on tape: Tape) -> Tensor {
         let shape = [q.rows * heads, width / heads]
         let queries = tape.reshape(tape.scale(q, by: 1 / Float(shape[1]).squareRoot()), to: shape)

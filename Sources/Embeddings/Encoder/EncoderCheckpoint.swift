@@ -1,0 +1,82 @@
+package import Foundation
+import LanguageModel
+
+/// An encoder's weights with its tokenizer, on which a task head can be trained.
+package struct EncoderCheckpoint: Sendable {
+    package var model: BERT
+    /// The folder that it was read from.
+    let folder: URL
+    let configuration: EncoderConfiguration
+    let tokenizer: EncoderTokenizer
+
+    /// Whether a text's vector is the hidden state of its first token, and not the mean of all.
+    package var poolsFirstToken: Bool { configuration.pooling == .cls }
+
+    /// Reads a folder of sentence-transformers or of transformers.
+    ///
+    /// - Throws: `EncoderError`, `ConfigurationError`, `TokenizerError` or `SafetensorsError`.
+    package init(folder: URL) throws {
+        try self.init(folder: folder, configuration: try EncoderConfiguration(checkpoint: folder))
+        guard tokenizer.pairSpecialCount + 8 <= configuration.contextLength else {
+            throw EncoderError(folder.path, "its context of \(configuration.contextLength) tokens is too short for a pair of texts")
+        }
+    }
+
+    init(folder: URL, configuration: EncoderConfiguration) throws {
+        let tokenizerFile = folder.appending(path: "tokenizer.json")
+        let architecture = configuration.architecture
+        self.folder = folder
+        self.configuration = configuration
+        tokenizer = try EncoderTokenizer(tokenizerJSON: tokenizerFile)
+        guard tokenizer.vocabularySize <= architecture.vocabulary else {
+            throw EncoderError(
+                tokenizerFile.path, "it has \(tokenizer.vocabularySize) tokens, but the model has \(architecture.vocabulary)")
+        }
+        guard tokenizer.specialCount < configuration.contextLength else {
+            throw EncoderError(tokenizerFile.path, "its special tokens fill the context of \(configuration.contextLength)")
+        }
+        model = try BERT(architecture, weights: try SafetensorsFile(folder.appending(path: SafetensorsCollection.fileName)))
+    }
+
+    /// The tokens of one text or of a pair; if they exceed the context, the end of the longer text is left out.
+    package func input(for texts: [String]) -> (input: BERT.Input, isTruncated: Bool) {
+        let room = configuration.contextLength - (texts.count > 1 ? tokenizer.pairSpecialCount : tokenizer.specialCount)
+        let read = texts.map { tokenizer.tokens(of: $0, most: room, lowercasing: configuration.lowercases) }
+        guard read.count > 1 else { return (tokenizer.framed(read[0].ids).input, read[0].isTruncated) }
+        let first = Array(read[0].ids.prefix(max(room / 2, room - read[1].ids.count)))
+        let isTruncated = read.contains(where: \.isTruncated) || read[0].ids.count + read[1].ids.count > room
+        return (tokenizer.framed(read[1].ids.prefix(room - first.count), after: first).input, isTruncated)
+    }
+
+    /// The tokens of any number of words, in overlapping windows that each begin with the question.
+    ///
+    /// - Returns: The windows, and for each word the position of its first token in them, counted end to end.
+    package func windows(over words: [String], question: String?) -> (inputs: [BERT.Input], positions: [Int]) {
+        let context = min(configuration.architecture.positions, 512)
+        func tokens(of text: String) -> [Int32] { tokenizer.tokens(of: text, most: context / 4, lowercasing: configuration.lowercases).ids }
+        let first = question.map(tokens)
+        var ids: [Int32] = []
+        var starts: [Int] = []
+        for word in words {
+            starts.append(ids.count)
+            ids += tokens(of: word)
+        }
+        let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
+        // A word is read in a window that has at least so many tokens on each side of it.
+        let margin = room / 8
+        var inputs: [BERT.Input] = []
+        var positions: [Int] = []
+        var start = 0
+        var offset = 0
+        repeat {
+            let end = min(ids.count, start + room)
+            let window = tokenizer.framed(ids[start..<end], after: first)
+            let own = starts[positions.count...].prefix { end == ids.count || $0 < end - margin }
+            positions += own.map { offset + min(window.start + $0 - start, window.input.ids.count - 1) }
+            inputs.append(window.input)
+            offset += window.input.ids.count
+            start = end - 2 * margin
+        } while positions.count < words.count
+        return (inputs, positions)
+    }
+}
