@@ -101,6 +101,9 @@ let package = Package(
         .target(
             name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: optimised),
+.target(
+            name: "Predictors", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
+            swiftSettings: optimised),
         .target(
             name: "Remote",
             dependencies: [
@@ -130,7 +133,7 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
@@ -138,7 +141,7 @@ let package = Package(
         .target(
             name: "Improvement",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote", "Reports",
                 "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
@@ -161,7 +164,7 @@ let package = Package(
         .target(
             name: "Learning",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Remote", "Reports", "RunStore", "Serving",
+                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Predictors", "Remote", "Reports", "RunStore", "Serving",
                 "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
             ],
             swiftSettings: quick
@@ -262,7 +265,10 @@ let package = Package(
             name: "EmbeddingsTests", dependencies: ["Embeddings", "Autodidact", "LanguageModel", "Randomness", "Tensors", "Texts"],
             swiftSettings: quick
         ),
-        .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
+        .testTarget(
+            name: "PredictorsTests", dependencies: ["Predictors", "Autodidact", "Embeddings", "Randomness", "TaskLibrary", "Tensors", "TestSupport"],
+            swiftSettings: quick),
+.testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(
             name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Randomness", "SQLiteAccess", "TestSupport"],
             exclude: ["Fixtures"],
@@ -276,7 +282,7 @@ let package = Package(
         .testTarget(
             name: "ImprovementTests",
             dependencies: [
-                "Improvement", "Autodidact", "Backends", "Benchmarks", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
+                "Improvement", "Autodidact", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
                 "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors", "TestSupport",
             ],
             exclude: ["Fixtures"], swiftSettings: quick

@@ -1,3 +1,5 @@
+package import TaskLibrary
+package import Predictors
 package import Autodidact
 import Embeddings
 import Foundation
@@ -15,6 +17,34 @@ package func sentenceEncoder(named name: String, environment: RunEnvironment) as
         return try await EncoderName(name, on: try environment.shelf()).open(in: environment)
     } catch let error where !(error is CancellationError) {
         throw BadInput("--embeddings: \(errorMessage(for: error))")
+    }
+}
+
+extension RunEnvironment {
+    /// Fetches the encoder that `--embeddings` names, or else those that suit a job; one of these that cannot be had is reported.
+    ///
+    /// - Throws: `BadInput` if the named one cannot be used; `CancellationError`.
+    package func encoders(for job: Job, codec: AnswerCodec, named: String?) async throws -> [EncoderSource] {
+        if named == HashedWordEncoder.name { return [] }
+        let texts = job.answered(.train).map { codec.texts(in: $0.prompt).joined(separator: " ") }
+        var sources: [EncoderSource] = []
+        var failures: [String] = []
+        for name in named.map({ [$0] }) ?? EncoderChoice.names(for: texts, kind: codec.kind) {
+            do {
+                guard let folder = try await EncoderName(name, on: try shelf()).checkpoint(in: self) else {
+                    failures.append("an encoder at an endpoint cannot be trained or exported; name a folder or a model of the hub")
+                    continue
+                }
+                sources.append(EncoderSource(name: name, folder: folder))
+            } catch let error where !(error is CancellationError) {
+                if named != nil { throw BadInput("--embeddings: \(errorMessage(for: error))") }
+                failures.append(errorMessage(for: error))
+            }
+        }
+        if let first = failures.first {
+            notify("note: continuing without \(sources.isEmpty ? "an encoder" : "\(failures.count) of the encoders"): \(first)")
+        }
+        return sources
     }
 }
 
@@ -52,11 +82,23 @@ private enum EncoderName {
         }
     }
 
-    /// The files of an encoder in the cache; the hub is asked only if one of them may be missing.
-    private static func fetch(_ model: HubModelName, _ shelf: ModelShelf, _ environment: RunEnvironment) async throws -> HubSnapshot {
+    /// The folder of a local encoder, which may be a plain checkpoint of transformers; nil for an endpoint.
+    func checkpoint(in environment: RunEnvironment) async throws -> URL? {
+        let folder: URL
+        switch self {
+        case .folder(let own): folder = own
+        case .hub(let model, let shelf): folder = try await Self.fetch(model, shelf, environment, mayBePlain: true).folder
+        case .endpoint: return nil
+        }
+        _ = try EncoderConfiguration(checkpoint: folder)
+        return folder
+    }
+
+/// The files of an encoder in the cache; the hub is asked only if one of them may be missing.
+    private static func fetch(_ model: HubModelName, _ shelf: ModelShelf, _ environment: RunEnvironment, mayBePlain: Bool = false) async throws -> HubSnapshot {
         if let cached = shelf.cache.snapshot(of: model), cached.unknownFiles(among: EncoderConfiguration.files).isEmpty { return cached }
         let selection = HubSelection(adding: EncoderConfiguration.files + EncoderConfiguration.optionalFiles) {
-            _ = try EncoderConfiguration(folder: $0)
+            _ = try mayBePlain ? EncoderConfiguration(checkpoint: $0) : EncoderConfiguration(folder: $0)
         }
         return try await shelf.downloading(try HubSettings(environment: ProcessInfo.processInfo.environment), environment) {
             try await $0.fetch(model, selecting: selection)

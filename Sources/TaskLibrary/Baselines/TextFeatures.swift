@@ -4,7 +4,14 @@ import Foundation
 ///
 /// A term counts once in a text. Word terms and character terms are scaled to unit length separately, so that the many character terms do
 /// not outweigh the words. Terms are found by a fixed hash, so equal input gives equal vectors in every process.
-struct TextFeatures: Sendable {
+package struct TextFeatures: Sendable {
+    /// The way in which a text is divided into terms; stored models depend on it.
+    package enum Analyzer: Sendable {
+        case ngrams
+        /// The text is a list of terms with spaces between them.
+        case listed
+    }
+
     /// The features of one text: ids in order of first appearance, and the factors that scale each group to unit length.
     struct Vector: Sendable {
         let ids: [Int32]
@@ -21,18 +28,21 @@ struct TextFeatures: Sendable {
     let weights: [Float]
     /// The feature of each hash bucket; -1 if it has none.
     private let features: [Int32]
-    private let termLimit: Int
+    let termLimit: Int
+    private let analyzer: Analyzer
 
     /// Builds the vocabulary of the texts, and returns it with their vectors.
     ///
     /// - Parameters:
     ///   - termLimit: The most terms of each group that are taken from the start of a text. It is lowered if there are many texts.
     ///   - featureLimit: The most features; those that occur in the most texts are kept.
-    static func fit(_ texts: [String], termLimit: Int = .max, featureLimit: Int = .max) -> (features: TextFeatures, vectors: [Vector]) {
+    static func fit(_ texts: [String], analyzer: Analyzer = .ngrams, termLimit: Int = .max, featureLimit: Int = .max) -> (
+        features: TextFeatures, vectors: [Vector]
+    ) {
         let termLimit = max(100, min(termLimit, 1_000, 8_000_000 / max(1, texts.count)))
         var features = [Int32](repeating: -1, count: Terms.bucketCount)
         var (buckets, frequencies) = ([Int32](), [Int32]())
-        var terms = texts.map { Terms(of: $0, limit: termLimit) }
+        var terms = texts.map { Terms(of: $0, analyzer: analyzer, limit: termLimit) }
         for text in terms {
             for bucket in text.buckets {
                 if features[Int(bucket)] < 0 {
@@ -51,7 +61,7 @@ struct TextFeatures: Sendable {
             features[Int(bucket)] = isKept ? Int32(weights.count) : -1
             if isKept { weights.append(Float(1 + log(Double(1 + texts.count) / Double(1 + frequency)))) }
         }
-        let fitted = TextFeatures(weights: weights, features: features, termLimit: termLimit)
+        let fitted = TextFeatures(weights: weights, features: features, termLimit: termLimit, analyzer: analyzer)
         // Terms are released one text at a time, so that they and the vectors are never both in memory.
         var vectors: [Vector] = []
         while let text = terms.popLast() { vectors.append(fitted.vector(of: text)) }
@@ -59,7 +69,7 @@ struct TextFeatures: Sendable {
     }
 
     /// The vector of a text; terms outside the vocabulary are left out.
-    func vector(of text: String) -> Vector { vector(of: Terms(of: text, limit: termLimit)) }
+    func vector(of text: String) -> Vector { vector(of: Terms(of: text, analyzer: analyzer, limit: termLimit)) }
 
     private func vector(of terms: Terms) -> Vector {
         var (ids, wordCount, words, characters) = ([Int32](), 0, Float(0), Float(0))
@@ -89,6 +99,25 @@ struct TextFeatures: Sendable {
     }
 }
 
+extension TextFeatures {
+    /// The hash bucket of each feature.
+    var buckets: [Int] {
+        var buckets = [Int](repeating: 0, count: weights.count)
+        for (bucket, feature) in features.enumerated() where feature >= 0 { buckets[Int(feature)] = bucket }
+        return buckets
+    }
+
+    /// Stored features; nil if the parts do not fit together.
+    init?(buckets: [Int], weights: [Float], termLimit: Int, analyzer: Analyzer) {
+        guard buckets.count == weights.count, buckets.allSatisfy({ 0..<Terms.bucketCount ~= $0 }), 1...1_000 ~= termLimit else {
+            return nil
+        }
+        var features = [Int32](repeating: -1, count: Terms.bucketCount)
+        for (feature, bucket) in buckets.enumerated() { features[bucket] = Int32(feature) }
+        self.init(weights: weights, features: features, termLimit: termLimit, analyzer: analyzer)
+    }
+}
+
 /// The distinct terms at the start of a text as hash buckets: word terms first, in even buckets, then character terms, in odd ones.
 private struct Terms {
     static let bucketCount = 1 << 22
@@ -98,7 +127,12 @@ private struct Terms {
     private static let space: UInt32 = 0x20
     private static let seed: UInt64 = 0xCBF2_9CE4_8422_2325
 
-    init(of text: String, limit: Int) {
+    init(of text: String, analyzer: TextFeatures.Analyzer, limit: Int) {
+        guard analyzer == .ngrams else {
+            let hashes = text.utf8.split(separator: UInt8(Self.space)).map { $0.reduce(Self.seed) { Self.mix($0, UInt64($1)) } }
+            buckets = Self.distinct(hashes.map { Self.bucket($0) & ~1 })
+            return
+        }
         let scalars = Self.words(in: text, scalarLimit: 8 * limit)
         var (words, characters) = ([Int32](), [Int32]())
         var (start, previous) = (0, UInt64?.none)

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A cheap baseline for labels: multinomial logistic regression on `TextFeatures`.
+/// A linear model on `TextFeatures`: multinomial logistic regression, unless the caller gives another loss.
 ///
 /// It is trained by stochastic gradient descent in a fixed pseudo-random order, with a rate that falls linearly to zero. The limited number
 /// of steps is the only regularisation. Equal input gives equal probabilities.
@@ -31,25 +31,50 @@ package struct WordClassifier: Sendable {
     /// Without texts all classes are equally probable.
     package init(texts: [String], classes: [Int], classCount: Int) {
         precondition(classCount > 0 && texts.count == classes.count && classes.allSatisfy { 0..<classCount ~= $0 })
-        let width = (classCount + Lanes.scalarCount - 1) / Lanes.scalarCount, padded = width * Lanes.scalarCount
+        self.init(texts: texts, analyzer: .ngrams, outputs: classCount, totalRate: Self.totalRate) { (scores: [Lanes], row) in
+            var errors = Self.shares(of: scores, classCount: classCount)
+            errors[classes[row] / Lanes.scalarCount][classes[row] % Lanes.scalarCount] -= 1
+            return errors
+        }
+    }
+
+    /// Trains on texts by any loss, whose gradient `slopes` returns for the scores of a row.
+    package init(
+        texts: [String], analyzer: TextFeatures.Analyzer, outputs: Int, rateFactor: Float, slopes: ([Float], _ row: Int) -> [Float]
+    ) {
+        self.init(texts: texts, analyzer: analyzer, outputs: outputs, totalRate: rateFactor * Self.totalRate) { (scores: [Lanes], row) in
+            Self.lanes(slopes(Self.floats(scores[...], count: outputs), row)[...])
+        }
+    }
+
+    private init(
+        texts: [String], analyzer: TextFeatures.Analyzer, outputs classCount: Int, totalRate: Float,
+        errors: ([Lanes], _ row: Int) -> [Lanes]
+    ) {
+        let width = (classCount + Lanes.scalarCount - 1) / Lanes.scalarCount
+        let padded = width * Lanes.scalarCount
         let (features, vectors) = TextFeatures.fit(
-            texts, termLimit: Self.workLimit / (6 * padded * max(1, texts.count)), featureLimit: Self.weightLimit / padded)
+            texts, analyzer: analyzer, termLimit: Self.workLimit / (6 * padded * max(1, texts.count)),
+            featureLimit: Self.weightLimit / padded)
         (self.features, self.classCount, self.width) = (features, classCount, width)
         weights = Array(repeating: .zero, count: features.weights.count * width)
         biases = Array(repeating: .zero, count: width)
         let work = max(1, vectors.reduce(0) { $0 + $1.ids.count } * padded)
-        train(on: vectors, classes: classes, epochs: max(3, min(10, Self.workLimit / work)))
+        train(on: vectors, epochs: max(3, min(10, Self.workLimit / work)), totalRate: totalRate, errors: errors)
     }
+
+    /// The score of each output.
+    package func scores(of text: String) -> [Float] { Self.floats(scores(of: features.vector(of: text))[...], count: classCount) }
 
     /// The probability of each class; they sum to 1.
     package func probabilities(of text: String) -> [Double] {
-        let shares = shares(of: features.vector(of: text))
+        let shares = Self.shares(of: scores(of: features.vector(of: text)), classCount: classCount)
         let values = (0..<classCount).map { Double(shares[$0 / Lanes.scalarCount][$0 % Lanes.scalarCount]) }
         let sum = values.reduce(0, +)
         return values.map { $0 / sum }
     }
 
-    private mutating func train(on vectors: [TextFeatures.Vector], classes: [Int], epochs: Int) {
+    private mutating func train(on vectors: [TextFeatures.Vector], epochs: Int, totalRate: Float, errors: ([Lanes], Int) -> [Lanes]) {
         var (order, state) = (Array(vectors.indices), UInt64(1))
         let steps = epochs * vectors.count
         for epoch in 0..<epochs {
@@ -59,14 +84,12 @@ package struct WordClassifier: Sendable {
             }
             for (step, row) in order.enumerated() {
                 let remaining = Float(steps - epoch * vectors.count - step) / Float(steps)
-                learn(vectors[row], class: classes[row], rate: 2 * Self.totalRate / Float(max(epochs, 6)) * remaining)
+                learn(vectors[row], errors: errors(scores(of: vectors[row]), row), rate: 2 * totalRate / Float(max(epochs, 6)) * remaining)
             }
         }
     }
 
-    private mutating func learn(_ vector: TextFeatures.Vector, class target: Int, rate: Float) {
-        var errors = shares(of: vector)
-        errors[target / Lanes.scalarCount][target % Lanes.scalarCount] -= 1
+    private mutating func learn(_ vector: TextFeatures.Vector, errors: [Lanes], rate: Float) {
         for lane in 0..<width where max(errors[lane].max(), -errors[lane].min()) > Self.negligibleError {
             let step = errors[lane] * rate
             // Every text moves the biases, so they need a lower rate.
@@ -77,13 +100,19 @@ package struct WordClassifier: Sendable {
         }
     }
 
-    /// The softmax of the scores; zero beyond the last class.
-    private func shares(of vector: TextFeatures.Vector) -> [Lanes] {
+    private func scores(of vector: TextFeatures.Vector) -> [Lanes] {
         var scores = biases
         for (position, id) in vector.ids.enumerated() {
             let (value, start) = (features.weights[Int(id)] * vector.scale(at: position), Int(id) * width)
             for lane in 0..<width { scores[lane] += weights[start + lane] * value }
         }
+        return scores
+    }
+
+    /// The softmax of the scores; zero beyond the last class.
+    private static func shares(of scores: [Lanes], classCount: Int) -> [Lanes] {
+        var scores = scores
+        let width = scores.count
         for unused in classCount..<width * Lanes.scalarCount { scores[width - 1][unused % Lanes.scalarCount] = -.infinity }
         let highest = scores.reduce(-Float.infinity) { max($0, $1.max()) }
         var sum: Float = 0
@@ -97,5 +126,43 @@ package struct WordClassifier: Sendable {
         }
         for lane in 0..<width { scores[lane] /= sum }
         return scores
+    }
+
+    private static func floats(_ lanes: ArraySlice<Lanes>, count: Int) -> [Float] {
+        (0..<count).map { lanes[lanes.startIndex + $0 / Lanes.scalarCount][$0 % Lanes.scalarCount] }
+    }
+
+    private static func lanes(_ floats: ArraySlice<Float>) -> [Lanes] {
+        var lanes = [Lanes](repeating: .zero, count: (floats.count + Lanes.scalarCount - 1) / Lanes.scalarCount)
+        for (index, value) in floats.enumerated() { lanes[index / Lanes.scalarCount][index % Lanes.scalarCount] = value }
+        return lanes
+    }
+}
+
+// MARK: - Storage
+
+extension WordClassifier {
+    /// The whole model as named arrays; terms appear only as hash buckets.
+    package var arrays: [String: [Float]] {
+        [
+            "buckets": features.buckets.map { Float($0) }, "idf": features.weights, "term_limit": [Float(features.termLimit)],
+            "weight": features.weights.indices.flatMap { Self.floats(weights[($0 * width)...], count: classCount) },
+            "bias": Self.floats(biases[...], count: classCount),
+        ]
+    }
+
+    /// A stored model; nil if the arrays do not fit together.
+    package init?(arrays: [String: [Float]], analyzer: TextFeatures.Analyzer, outputs: Int) {
+        guard let buckets = arrays["buckets"]?.compactMap({ Int(exactly: $0) }), let idf = arrays["idf"],
+            let termLimit = arrays["term_limit"]?.first.flatMap({ Int(exactly: $0) }),
+            let features = TextFeatures(buckets: buckets, weights: idf, termLimit: termLimit, analyzer: analyzer),
+            let weight = arrays["weight"], weight.count == idf.count * outputs, let bias = arrays["bias"], bias.count == outputs,
+            arrays.values.joined().allSatisfy(\.isFinite)
+        else { return nil }
+        self.features = features
+        classCount = outputs
+        biases = Self.lanes(bias[...])
+        width = biases.count
+        weights = idf.indices.flatMap { Self.lanes(weight[$0 * outputs..<($0 + 1) * outputs]) }
     }
 }

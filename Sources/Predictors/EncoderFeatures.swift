@@ -1,0 +1,99 @@
+import Embeddings
+import Synchronization
+import Tensors
+
+/// An encoder as the source of the vectors that a task head reads.
+struct EncoderFeatures: Sendable {
+    /// The tokens of a row.
+    struct Tokens: Sendable {
+        let sequences: [BERT.Input]
+        /// The tokens whose hidden states the head reads, counted end to end; none if it reads whole texts.
+        var positions: [Int] = []
+        var isTruncated = false
+
+        var count: Int { sequences.reduce(0) { $0 + $1.ids.count } }
+    }
+
+    var checkpoint: EncoderCheckpoint
+    let input: TaskHead.Input
+
+    /// The length of a vector.
+    var width: Int { input.width(forHidden: checkpoint.model.width) }
+
+    func tokens(of example: Example) -> Tokens {
+        switch input {
+        case .sentence, .similarity:
+            let groups = input == .sentence ? [example.texts] : [[example.texts[0]], [example.texts.dropFirst().first ?? ""]]
+            let read = groups.map(checkpoint.input)
+            return Tokens(sequences: read.map(\.input), isTruncated: read.contains(where: \.isTruncated))
+        case .words, .passage:
+            let windows = checkpoint.windows(over: example.words.map(\.text), question: example.texts.dropLast().first)
+            return Tokens(sequences: windows.inputs, positions: (input == .passage ? [0] : []) + windows.positions)
+        }
+    }
+
+    /// The vectors of some rows, [positions, width].
+    func vectors(of rows: ArraySlice<Tokens>, on tape: Tape, dropout: ((Tensor) -> Tensor)? = nil) -> Tensor {
+        let sequences = rows.flatMap(\.sequences)
+        let states = checkpoint.model.hiddenStates(of: sequences, on: tape, dropout: dropout)
+        if input == .words || input == .passage {
+            let ranges = PackedSequences(lengths: rows.map(\.count)).ranges
+            return tape.rows(zip(rows, ranges).flatMap { row, range in row.positions.map { range.lowerBound + $0 } }, of: states)
+        }
+        let sums = PackedSequences(lengths: sequences.map(\.ids.count)).ranges.map { range in
+            let pooled = Array(checkpoint.poolsFirstToken ? range.prefix(1) : range)
+            return tape.matmul(Tensor(pooled.map { _ in 1 }, shape: [1, pooled.count]), tape.rows(pooled, of: states))
+        }
+        let gain = Tensor(Array(repeating: 1 / Float(states.width).squareRoot(), count: states.width), shape: [states.width])
+        let units = tape.rmsNorm(tape.concatRows(sums), gain: gain, epsilon: 1e-12)
+        if input == .sentence { return units }
+        let firsts = (0..<rows.count).map { 2 * $0 }
+        let product = tape.multiply(tape.rows(firsts, of: units), tape.rows(firsts.map { $0 + 1 }, of: units))
+        return tape.concatColumns([product, tape.reshape(tape.sumOverLast(product), to: [rows.count, 1])])
+    }
+
+    /// The vectors of some rows end to end, or their logits under a head, computed on all cores.
+    ///
+    /// - Throws: `CancellationError`.
+    func values(of rows: [Tokens], under head: TaskHead? = nil, cores: Cores) throws -> [Float] {
+        let shards = Self.shards(of: rows, tokens: 256)
+        let pools = PoolStack()
+        var values: [Float] = []
+        for first in stride(from: 0, to: shards.count, by: 8 * cores.count) {
+            try Task.checkCancellation()
+            let count = min(8 * cores.count, shards.count - first)
+            let results = Mutex([[Float]](repeating: [], count: count))
+            WorkerGroup.forEach(count, on: cores) { index, workers in
+                let own = pools.lending { vectors(of: rows[shards[first + index]], on: Tape(pool: $0, workers: workers)).values }
+                let result = head?.logits(of: own) ?? own
+                results.withLock { $0[index] = result }
+            }
+            values += results.withLock { $0.joined() }
+        }
+        return values
+    }
+
+    /// Groups consecutive rows so that no group has more than so many tokens, unless a single row has.
+    static func shards(of rows: [Tokens], tokens: Int) -> [Range<Int>] {
+        var starts: [Int] = []
+        var free = 0
+        for (index, row) in rows.enumerated() {
+            if row.count > free {
+                starts.append(index)
+                free = tokens
+            }
+            free -= row.count
+        }
+        return zip(starts, starts.dropFirst() + [rows.count]).map { $0..<$1 }
+    }
+}
+
+extension TaskHead {
+    /// The logits of vectors that lie end to end.
+    func logits(of vectors: [Float]) -> [Float] {
+        if vectors.isEmpty { return [] }
+        let tape = Tape(recording: false)
+        let product = tape.linear(Tensor(vectors, shape: [vectors.count / shape[1], shape[1]]), Tensor(weights, shape: shape))
+        return tape.adding(bias: Tensor(biases, shape: [biases.count]), to: product).values
+    }
+}

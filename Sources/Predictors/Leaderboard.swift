@@ -1,0 +1,119 @@
+import Autodidact
+import TaskLibrary
+import Tensors
+
+/// The models that a search has trained, their blend, and the choice among them on the validation rows.
+struct Leaderboard {
+    /// A trained model with its logits of the validation rows.
+    struct Entry {
+        /// Such as `frozen encoder`.
+        let kind: String
+        let card: Predictor.Card.Entry
+        let member: Member
+        let logits: [[Float]]
+        /// The seconds that it takes to answer a row.
+        let pace: Double
+    }
+
+    /// A predictor with its results on the validation rows.
+    struct Candidate {
+        let predictor: Predictor
+        /// The job's primary measure, or the accuracy.
+        let value: Double
+        let loss: Double
+        /// The seconds that it takes to answer a row.
+        let pace: Double
+        /// The contribution of each row to `value`.
+        fileprivate let statistics: [[Double]]
+    }
+
+    let examples: [Example]
+    private(set) var best: Candidate?
+    private var entries: [Entry] = []
+    private let rows: [Job.Row]
+    private let measure: JobMeasure?
+    private let codec: AnswerCodec
+    private let space: OutputSpace
+    private let cores: Cores
+
+    init(job: Job, codec: AnswerCodec, space: OutputSpace, cores: Cores) {
+        rows = job.answered(.heldOut)
+        examples = rows.map { Example($0, codec: codec) }
+        measure = JobMeasure.primary(for: job.header)
+        self.codec = codec
+        self.space = space
+        self.cores = cores
+    }
+
+    /// The validation loss of a model's logits at their best temperature.
+    func loss(of logits: [[Float]]) throws -> Double { try Blend([logits], on: examples, space: space).loss }
+
+    /// Adds a model, and returns it as a candidate, with a blend if it improves one.
+    mutating func add(_ entry: Entry) throws -> (alone: Candidate, blend: Candidate?) {
+        entries.append(entry)
+        var kept = entries
+        var loss = try blend(of: kept).loss
+        // Each member costs time in every answer, so it has to lower the loss by half a percent.
+        for member in entries where kept.count > 1 {
+            let others = kept.filter { $0.card.folder != member.card.folder }
+            guard !others.isEmpty, case let without = try blend(of: others).loss, without < 1.005 * loss else { continue }
+            kept = others
+            loss = without
+        }
+        let isNew = kept.count > 1 && kept.last?.card.folder == entry.card.folder
+        return (try candidate(of: [entry]), isNew ? try candidate(of: kept) : nil)
+    }
+
+    /// Makes a candidate the best if it is ahead, and returns whether it is.
+    ///
+    /// The measure decides. If the difference is within one standard error, the loss does, which is less noisy.
+    mutating func offer(_ candidate: Candidate) -> Bool {
+        if let best {
+            let lead = candidate.value - best.value
+            guard abs(lead) > standardError(of: candidate, against: best) + 1e-9 ? lead > 0 : candidate.loss < best.loss else { return false }
+        }
+        best = candidate
+        return true
+    }
+
+    private func standardError(of first: Candidate, against second: Candidate) -> Double {
+        guard let measure else { return Double(zip(first.statistics, second.statistics).count { $0 != $1 }).squareRoot() / Double(rows.count) }
+        let difference = measure.comparison(of: first.statistics, with: second.statistics).difference
+        return (difference.high - difference.low) / (2 * 1.96)
+    }
+
+    private func blend(of members: [Entry]) throws -> Blend { try Blend(members.map(\.logits), on: examples, space: space) }
+
+    private func candidate(of members: [Entry]) throws -> Candidate {
+        let blend = try blend(of: members)
+        var space = space
+        var statistics = statistics(of: blend.logits, in: space)
+        // The threshold that maximises F1 is half of that F1 if probabilities are calibrated (arXiv:1402.1892).
+        for _ in 0..<2 where space.kind == .labelSet && measure != nil {
+            space.threshold = max(0.1, value(of: statistics) / 2)
+            statistics = self.statistics(of: blend.logits, in: space)
+        }
+        var cards = members.map(\.card)
+        for index in cards.indices { cards[index].weight = blend.weights[index] }
+        let name = members.count == 1 ? members[0].kind : "blend of \(members.count) models"
+        return Candidate(
+            predictor: Predictor(Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
+            value: value(of: statistics), loss: blend.loss, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics)
+    }
+
+    private func statistics(of logits: [[Float]], in space: OutputSpace) -> [[Double]] {
+        rows.enumerated().map { index, row in
+            let response = codec.response(for: space.target(of: logits[index], for: examples[index]), to: row.prompt)
+            if let measure { return measure.statistics(of: response, reference: row.reference ?? "", prompt: row.prompt) }
+            return [response == examples[index].target.map { codec.response(for: $0, to: row.prompt) } ? 1 : 0]
+        }
+    }
+
+    private func value(of statistics: [[Double]]) -> Double {
+        measure?.value(of: statistics) ?? statistics.joined().reduce(0, +) / Double(max(1, statistics.count))
+    }
+}
+
+extension Example {
+    init(_ row: Job.Row, codec: AnswerCodec) { self.init(texts: codec.texts(in: row.prompt), target: codec.target(of: row), kind: codec.kind) }
+}

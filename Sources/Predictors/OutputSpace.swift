@@ -1,0 +1,128 @@
+import Foundation
+import TaskLibrary
+
+/// The meaning of a row's logits, and their loss; all learners of a job share it.
+///
+/// A row has `width` logits at each position. Labels, sets and scores have one position. Entities have one for each word, with the tags
+/// O, B-0, I-0, B-1 and so on. A passage has one for "no answer" and one for each word, with the logits of start and end.
+struct OutputSpace: Sendable, Hashable, Codable {
+    let kind: Target.Kind
+    let width: Int
+    /// A score is `mean + deviation * logit`.
+    private(set) var mean = 0.0
+    private(set) var deviation = 1.0
+    /// Whether a set may be empty, or a question unanswerable.
+    let allowsEmpty: Bool
+    /// The probability from which a label is in a set.
+    var threshold = 0.5
+    /// The most words of an answer in a passage.
+    private(set) var longestAnswer = 30
+
+    /// The space of a job with so many labels or types.
+    init(_ kind: Target.Kind, names: [String], training examples: [Example]) {
+        self.kind = kind
+        width = Self.outputNames(kind, names: names).count
+        allowsEmpty = examples.contains { $0.target == .labels([]) || $0.target == .spans([]) }
+        var scores: [Double] = []
+        for example in examples {
+            if case .score(let score) = example.target { scores.append(score) }
+            if kind == .passage { longestAnswer = max(longestAnswer, Self.answer(in: example).count) }
+        }
+        guard !scores.isEmpty else { return }
+        mean = scores.reduce(0, +) / Double(scores.count)
+        let variance = scores.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(scores.count)
+        deviation = variance > 0 ? variance.squareRoot() : 1
+    }
+
+    /// The names of the logits at one position.
+    static func outputNames(_ kind: Target.Kind, names: [String]) -> [String] {
+        switch kind {
+        case .label, .labelSet: names
+        case .score: ["score"]
+        case .entities: ["O"] + names.flatMap { ["B-" + $0, "I-" + $0] }
+        case .passage: ["start", "end"]
+        }
+    }
+
+    /// Divides the logits of several rows, which lie end to end.
+    func divided(_ logits: [Float], among examples: some Sequence<Example>) -> [[Float]] {
+        var start = 0
+        return examples.map { example in
+            let count = width * (example.words.count + (kind == .entities ? 0 : 1))
+            start += count
+            return Array(logits[start - count..<start])
+        }
+    }
+
+    /// The cross-entropy of a row's target, or half its squared error, with the gradient; zero if it has no target.
+    func loss(of logits: [Float], for example: Example, smoothing: Float = 0) -> (value: Double, slopes: [Float]) {
+        var slopes = logits
+        var value: Float = 0
+        switch example.target {
+        case nil:
+            slopes = logits.map { _ in 0 }
+        case .label(let label):
+            value = Self.crossEntropy(&slopes, at: stride(from: 0, to: width, by: 1), right: label, smoothing: smoothing)
+        case .labels(let labels):
+            for (label, logit) in logits.enumerated() {
+                let truth: Float = labels.contains(label) ? 1 : 0
+                value += max(logit, 0) - truth * logit + log1p(exp(-abs(logit)))
+                slopes[label] = 1 / (1 + exp(min(-logit, 30))) - truth
+            }
+        case .score(let score):
+            slopes[0] -= Float((score - mean) / deviation)
+            value = slopes[0] * slopes[0] / 2
+        case .spans where kind == .entities:
+            for (word, tag) in Self.tags(of: example).enumerated() {
+                let own = stride(from: word * width, to: (word + 1) * width, by: 1)
+                value += Self.crossEntropy(&slopes, at: own, right: word * width + tag, smoothing: smoothing)
+            }
+        case .spans:
+            let answer = Self.answer(in: example)
+            for (side, position) in [answer.lowerBound, answer.upperBound].enumerated() {
+                value += Self.crossEntropy(
+                    &slopes, at: stride(from: side, to: logits.count, by: 2), right: 2 * position + side, smoothing: 0)
+            }
+        }
+        return (Double(value), slopes)
+    }
+
+    /// The mean loss of some rows.
+    func loss(of logits: [[Float]], for examples: [Example]) -> Double {
+        zip(logits, examples).reduce(0) { $0 + loss(of: $1.0, for: $1.1).value } / Double(max(1, examples.count))
+    }
+
+    /// The right tag of each word.
+    static func tags(of example: Example) -> [Int] {
+        var tags = [Int](repeating: 0, count: example.words.count)
+        guard case .spans(let spans) = example.target else { return tags }
+        for span in spans {
+            guard let words = example.words(in: span) else { continue }
+            for word in words { tags[word] = 2 * span.type + (word == words.lowerBound ? 1 : 2) }
+        }
+        return tags
+    }
+
+    /// Returns the cross-entropy of a softmax over some logits, and replaces them with its gradient.
+    static func crossEntropy(_ values: inout [Float], at indices: StrideTo<Int>, right: Int, smoothing: Float) -> Float {
+        let highest = indices.reduce(-Float.infinity) { max($0, values[$1]) }
+        let gap = highest - values[right]
+        var sum: Float = 0
+        var count: Float = 0
+        for index in indices {
+            // The bound keeps gradients out of the subnormal range, in which arithmetic is slow.
+            values[index] = exp(max(values[index] - highest, -30))
+            sum += values[index]
+            count += 1
+        }
+        for index in indices { values[index] = values[index] / sum - smoothing / count }
+        values[right] -= 1 - smoothing
+        return gap + log(sum)
+    }
+
+    /// The positions of the answer in a passage.
+    private static func answer(in example: Example) -> ClosedRange<Int> {
+        guard case .spans(let spans) = example.target, let words = spans.first.flatMap(example.words) else { return 0...0 }
+        return words.lowerBound + 1...words.upperBound + 1
+    }
+}

@@ -1,0 +1,152 @@
+import Autodidact
+import Dispatch
+import Embeddings
+package import Foundation
+import LanguageModel
+package import TaskLibrary
+package import Tensors
+import Texts
+
+/// A predictor's answer to one row.
+package struct Prediction: Sendable, Hashable {
+    /// The answer in the form of the given ones.
+    package let response: String
+    /// The probability of the whole answer, at a temperature that validation rows chose; nil for scores.
+    package let confidence: Double?
+    /// The probability of each of the codec's names; nil unless answers are labels or sets.
+    package let probabilities: [Double]?
+    /// Whether an encoder has read only a part of the row.
+    package let isTruncated: Bool
+}
+
+/// A model that answers with a task head and writes no text: a linear model on words, an encoder, or a blend of such models.
+package struct Predictor: Sendable {
+    /// The file that describes a stored predictor; each member has a folder beside it.
+    struct Card: Sendable, Codable {
+        struct Entry: Sendable, Codable {
+            /// The kind of model with the encoder that it started from, for people.
+            let name: String
+            let folder: String
+            /// Nil for a linear model on words.
+            let input: TaskHead.Input?
+            /// The factor of its logits.
+            var weight: Float = 1
+        }
+
+        static let fileName = "autodidact-predictor.json"
+
+        var format = 1
+        let name: String
+        let codec: AnswerCodec
+        let output: OutputSpace
+        let members: [Entry]
+    }
+
+    private let card: Card
+    private let members: [Member]
+    private let cores: Cores
+    /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
+    private let queue = DispatchQueue(label: "autodidact.predictor")
+
+    /// The kind of model, such as `fine-tuned encoder`.
+    package var name: String { card.name }
+    package var codec: AnswerCodec { card.codec }
+
+    /// A SHA-256 that differs between predictors whose answers may.
+    package var identity: String {
+        let parts = card.members.map { "\($0.folder) \($0.weight)" } + codec.names + ["\(card.output.threshold) \(card.output.mean)"]
+        return ContentHash.hexadecimal(of: parts.joined(separator: "\n"))
+    }
+
+    init(_ card: Card, members: [Member], cores: Cores) {
+        self.card = card
+        self.members = members
+        self.cores = cores
+    }
+
+    /// Answers prompts; an answer does not depend on the other prompts, or on the number of cores.
+    ///
+    /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
+    package func predictions(for prompts: [String]) async throws -> [Prediction] {
+        var predictions: [Prediction] = []
+        while predictions.count < prompts.count {
+            try Task.checkCancellation()
+            let block = prompts[predictions.count...].prefix(16 * cores.count)
+            predictions += try await withCheckedThrowingContinuation { continuation in
+                queue.async { continuation.resume(with: Result { try predict(Array(block)) }) }
+            }
+        }
+        return predictions
+    }
+
+    private func predict(_ prompts: [String]) throws -> [Prediction] {
+        let space = card.output
+        let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind) }
+        let parts = try members.map { try $0.logits(of: examples, in: space, cores: cores) }
+        return try Blend.sum(parts.map(\.rows), weights: card.members.map(\.weight)).enumerated().map { row, logits in
+            guard logits.allSatisfy(\.isFinite) else { throw JobError("the weights of the \(name.shown) overflow; export the model again") }
+            let target = space.target(of: logits, for: examples[row])
+            var answered = examples[row]
+            answered.target = target
+            return Prediction(
+                response: codec.response(for: target, to: prompts[row]),
+                confidence: space.kind == .score ? nil : exp(-space.loss(of: logits, for: answered).value),
+                probabilities: space.probabilities(of: logits), isTruncated: parts.contains { $0.truncated.contains(row) })
+        }
+    }
+}
+
+// MARK: - Storage
+
+extension Predictor {
+    package static func exists(in folder: URL) -> Bool { FileManager.default.fileExists(atPath: folder.appending(path: Card.fileName).path) }
+
+    /// Reads a folder that `save` wrote.
+    ///
+    /// - Throws: `JobError` if it is damaged or of a later format; the errors of an encoder's files.
+    package init(folder: URL, cores: Cores) throws {
+        struct Version: Decodable { let format: Int }
+        let file = folder.appending(path: Card.fileName)
+        let card: Card
+        do {
+            let data = try ModelFile.text(at: file)
+            let format = try JSONDecoder().decode(Version.self, from: data).format
+            guard format == 1 else { throw JobError("\(file.path.shown) has format \(format), and this program reads 1; use a newer release") }
+            card = try JSONDecoder().decode(Card.self, from: data)
+        } catch is DecodingError {
+            throw Self.damage(of: file)
+        } catch let fault as ModelFileFault {
+            throw JobError("\(file.path.shown): \(fault.reason); export the model again, or restore a backup")
+        }
+        let space = card.output
+        let membersFit = card.members.allSatisfy { entry in
+            let readsRows = entry.input.map(space.inputs(forPairs: true).contains) ?? (space.kind != .passage)
+            return readsRows && entry.folder.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" }
+        }
+        guard membersFit, !card.members.isEmpty, space.kind == card.codec.kind, space.width > 0, space.longestAnswer > 0,
+            space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count
+        else { throw Self.damage(of: file) }
+        let members = try card.members.map { try Member(folder: folder.appending(path: $0.folder), input: $0.input, space: space) }
+        self.init(card, members: members, cores: cores)
+    }
+
+    /// Replaces the predictor in a folder; after a crash the folder holds the old one or the new one.
+    package func save(to folder: URL) throws {
+        let files = FileManager.default
+        for (entry, member) in zip(card.members, members) where !files.fileExists(atPath: folder.appending(path: entry.folder).path) {
+            let partial = folder.appending(path: entry.folder + ".partial")
+            try files.createDirectory(at: partial, withIntermediateDirectories: true)
+            try member.save(to: partial, names: OutputSpace.outputNames(codec.kind, names: codec.names))
+            try files.moveItem(at: partial, to: folder.appending(path: entry.folder))
+        }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
+        try encoder.encode(card).write(to: folder.appending(path: Card.fileName), options: .atomic)
+        let used = card.members.map(\.folder) + [Card.fileName]
+        for name in try files.contentsOfDirectory(atPath: folder.path) where !used.contains(name) {
+            try files.removeItem(at: folder.appending(path: name))
+        }
+    }
+
+    static func damage(of place: URL) -> JobError { JobError("\(place.path.shown) is damaged; export the model again, or restore a backup") }
+}

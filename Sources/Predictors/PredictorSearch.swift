@@ -1,0 +1,207 @@
+package import Autodidact
+import Embeddings
+package import Foundation
+import Randomness
+package import TaskLibrary
+package import Tensors
+import Texts
+
+/// A pretrained encoder on this machine.
+package struct EncoderSource: Sendable, Hashable {
+    package let name: String
+    package let folder: URL
+
+    package init(name: String, folder: URL) {
+        self.name = name
+        self.folder = folder
+    }
+}
+
+/// The search for a job's best predictor within a time limit: words, then frozen encoders, then fine-tuned ones while they gain.
+package struct PredictorSearch {
+    /// A model that was trained, or a blend, with its result on all held-out rows.
+    package struct Trial: Sendable, Hashable, Codable {
+        package let name: String
+        /// The job's primary measure, or the accuracy.
+        package let value: Double
+        package let n: Int
+        package let seconds: Double
+        /// The optimiser steps of a fine-tuned encoder.
+        package let steps: Int?
+    }
+
+    /// A frozen encoder with its head, from which fine-tuning can start.
+    private struct Start {
+        let name: String
+        let features: EncoderFeatures
+        let head: TaskHead
+        let loss: Double
+        /// The seconds that it takes to answer a row.
+        let pace: Double
+    }
+
+    /// The training rows that have a target, in random order.
+    private let examples: [Example]
+    private let testRows: Int
+    private let space: OutputSpace
+    private let key: SeedTree
+    private let cores: Cores
+    private let seconds: Double
+    private let elapsed: () -> Double
+    private let found: (Trial, Predictor?) throws -> Void
+    private var board: Leaderboard
+    private var notes: [String] = []
+
+    /// The share of the time up to which encoders after the first are tried frozen.
+    private static let frozenShare = 0.33
+    /// The cost of training on a row, in answers to it.
+    private static let trainingCost = 3.3
+
+    /// Starts the clock of a search.
+    ///
+    /// - Parameter found: Gets each trial, with its predictor if that is the best so far.
+    package init(
+        job: Job, codec: AnswerCodec, seed: UInt64, cores: Cores, seconds: Double, clock: any WorldClock,
+        found: @escaping (Trial, _ newBest: Predictor?) throws -> Void
+    ) {
+        let began = clock.monotonic()
+        let rows = job.answered(.train)
+        let key = SeedTree(root: seed)("predictors")
+        let order = rows.indices.map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }
+        examples = order.map { Example(rows[$0.row], codec: codec) }.filter { $0.target != nil }
+        testRows = job.answered(.sealed).count
+        space = OutputSpace(codec.kind, names: codec.names, training: examples)
+        board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
+        elapsed = { (clock.monotonic() - began) / .seconds(1) }
+        self.key = key
+        self.cores = cores
+        self.seconds = seconds
+        self.found = found
+        if examples.count < rows.count, let first = rows.first(where: { codec.target(of: $0) == nil }) {
+            notes.append(
+                "the cheap models leave out \(counted(rows.count - examples.count, "training row")) whose answer is not found in the text "
+                    + "(line \(first.line))")
+        }
+    }
+
+    /// Trains one model after another, and returns notes on all that was left out.
+    ///
+    /// - Parameter encoders: The first is always tried, and the others as the time allows.
+    package mutating func run(encoders: [EncoderSource]) throws -> [String] {
+        if examples.isEmpty { return notes }
+        if space.kind != .passage { try fitWords() }
+        var starts: [Start] = []
+        for encoder in encoders where !isSolved && (starts.isEmpty || elapsed() < Self.frozenShare * seconds) {
+            let checkpoint = try EncoderCheckpoint(folder: encoder.folder)
+            for input in space.inputs(forPairs: examples[0].texts.count > 1) {
+                let name = URL(fileURLWithPath: encoder.name).lastPathComponent + (input == .similarity ? " as bi-encoder" : "")
+                let features = EncoderFeatures(checkpoint: checkpoint, input: input)
+                if let start = try probe(features, name: name, isOptional: encoder != encoders[0]) { starts.append(start) }
+            }
+        }
+        if starts.isEmpty && !encoders.isEmpty && !isSolved { notes.append("the time is too short for an encoder to read these rows; give it more --time") }
+        try fineTune(starts)
+        return notes
+    }
+
+    /// Whether no model could be shown to be better than the best.
+    private var isSolved: Bool { board.best.map { $0.value > 1 - 1e-9 && $0.loss < 0.02 } ?? false }
+
+    /// The seconds for training a model of this pace, after its validation and any part of the final test beyond a tenth of the time.
+    private func secondsLeft(pace: Double) -> Double {
+        let test = Double(testRows) * (pace + (board.best?.pace ?? 0))
+        return seconds - elapsed() - Double(board.examples.count) * pace - max(0, test - 0.1 * seconds)
+    }
+
+    private mutating func fitWords() throws {
+        // About 5,000 texts or words are learned in a second.
+        let rows = firstExamples(positions: Int(max(5_000, min(300_000, 1_000 * seconds))))
+        if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
+        let model = WordModel(training: rows, in: space)
+        try enter(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits), began: 0)
+    }
+
+    /// Fits a head to a frozen encoder; nil if the time is too short, for an optional one to read all rows.
+    private mutating func probe(_ features: EncoderFeatures, name: String, isOptional: Bool) throws -> Start? {
+        let began = elapsed()
+        let tokens = board.examples.map(features.tokens)
+        let sample = Array(tokens[..<EncoderFeatures.shards(of: tokens, tokens: 512 * cores.count)[0].upperBound])
+        let sampled = elapsed()
+        var vectors = try features.values(of: sample, cores: cores)
+        let meanTokens = Double(tokens.reduce(0) { $0 + $1.count }) / Double(tokens.count)
+        let pace = (elapsed() - sampled) / Double(sample.reduce(0) { $0 + $1.count }) * meanTokens
+        let stored = features.input == .passage ? try features.checkpoint.storedHead(for: .passage, outputs: space.width) : nil
+        // A tagger gains little from a frozen encoder, whose head only has to start the fine-tuning.
+        let rows = stored != nil ? [] : firstExamples(positions: features.input == .words ? 8_000 : 50_000)
+        let fits = elapsed() + Double(rows.count + tokens.count) * pace <= Self.frozenShare * seconds
+        guard secondsLeft(pace: pace) > Double(min(rows.count, 64)) * pace, fits || !isOptional else { return nil }
+
+        let deadline = elapsed() + 0.8 * secondsLeft(pace: pace)
+        let work = LongWork("reading with \(name)", of: rows.count + tokens.count, "rows", isCountedBelow: false)
+        defer { work.end() }
+        let size = max(16, min(256, Int(4_096 / meanTokens)))
+        var blocks: [(examples: [Example], vectors: [Float])] = []
+        for first in stride(from: 0, to: rows.count, by: size) where first == 0 || elapsed() < deadline {
+            let block = Array(rows[first...].prefix(size))
+            blocks.append((block, try features.values(of: block.map(features.tokens), cores: cores)))
+            work.advance(by: block.count)
+        }
+        if blocks.count * size < rows.count { notes.append("frozen \(name) had time for \(blocks.count * size) of \(rows.count) rows") }
+        let cut = tokens.count(where: \.isTruncated)
+        if cut > 0 && !isOptional { notes.append("\(name) reads only the beginning of long rows: \(cut) of \(tokens.count) held-out rows are cut") }
+        vectors += try features.values(of: Array(tokens[sample.count...]), cores: cores)
+        func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }
+        let head = try stored ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head { try board.loss(of: logits(under: $0)) }
+        let validated = logits(under: head)
+        try enter(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace, began: began)
+        return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
+    }
+
+    /// Fine-tunes the best frozen encoder that has time for enough passes, or else the fastest, and then others while the loss falls.
+    private mutating func fineTune(_ frozen: [Start]) throws {
+        var starts = frozen.sorted { $0.loss < $1.loss }
+        while !isSolved, let fastest = starts.map(\.pace).min() {
+            let isFirst = starts.count == frozen.count
+            let affordable = starts.map { secondsLeft(pace: $0.pace) / max(Self.trainingCost * $0.pace, 1e-9) }
+            let enough = affordable.firstIndex { $0 >= (isFirst ? 2 : 1.5) * Double(examples.count) }
+            guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { return }
+            let start = starts.remove(at: index)
+            let settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
+            guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else { return }
+            let began = elapsed()
+            let before = board.best?.loss ?? .infinity
+            let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
+            let steps = try tuning.run(on: examples, key: key(named: start.name)) { secondsLeft(pace: start.pace) }
+            let member = Member.encoder(tuning.encoder, tuning.head)
+            let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
+            try enter(member, kind: "fine-tuned encoder", base: start.name, logits: logits, pace: start.pace, steps: steps, began: began)
+            if board.best?.loss ?? .infinity > 0.99 * before { return }
+        }
+    }
+
+    /// Reports a model, and the blend that it improves.
+    private mutating func enter(
+        _ member: Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0, steps: Int? = nil, began: Double
+    ) throws {
+        let name = base.map { "\(kind) \($0)" } ?? kind
+        guard logits.joined().allSatisfy(\.isFinite) else { return notes.append("the \(name) diverged, and is left out") }
+        let trained = elapsed()
+        let card = Predictor.Card.Entry(name: name, folder: member.folderName, input: member.input)
+        let added = try board.add(Leaderboard.Entry(kind: kind, card: card, member: member, logits: logits, pace: pace))
+        let trial = Trial(name: name, value: added.alone.value, n: logits.count, seconds: trained - began, steps: steps)
+        try found(trial, board.offer(added.alone) ? added.alone.predictor : nil)
+        guard let blend = added.blend else { return }
+        let blended = Trial(name: blend.predictor.name, value: blend.value, n: logits.count, seconds: elapsed() - trained, steps: nil)
+        try found(blended, board.offer(blend) ? blend.predictor : nil)
+    }
+
+    /// The first training rows, up to so many texts or words.
+    private func firstExamples(positions: Int) -> [Example] {
+        var count = 0
+        return Array(
+            examples.prefix { example in
+                defer { count += max(1, example.words.count) }
+                return count < positions
+            })
+    }
+}

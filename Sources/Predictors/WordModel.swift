@@ -1,0 +1,49 @@
+import TaskLibrary
+
+/// A linear model on the n-grams of a text, or for entities on each word's spelling and neighbours.
+struct WordModel: Sendable {
+    let classifier: WordClassifier
+    let space: OutputSpace
+
+    func logits(of example: Example) -> [Float] { Self.texts(of: example, in: space).flatMap(classifier.scores) }
+
+    static func analyzer(for space: OutputSpace) -> TextFeatures.Analyzer { space.kind == .entities ? .listed : .ngrams }
+
+    /// The classifier's input at each position; stored models depend on it.
+    private static func texts(of example: Example, in space: OutputSpace) -> [String] {
+        guard space.kind == .entities else { return [example.texts.joined(separator: "\n")] }
+        let words = ["^", "^"] + example.words.map { $0.text.lowercased() } + ["$", "$"]
+        let shapes = ["^", "^"] + example.words.map { shape(of: $0.text) } + ["$", "$"]
+        return (2..<words.count - 2).map { index in
+            var terms = (-2...2).map { "word\($0)=\(words[index + $0])" }
+            terms += (-2...1).map { "bigram\($0)=\(words[index + $0])_\(words[index + $0 + 1])" }
+            terms += (-1...0).map { "shapes\($0)=\(shapes[index + $0])_\(shapes[index + $0 + 1])" }
+            terms += [
+                "shape=\(shapes[index])", "prefix=\(words[index].prefix(3))", "suffix=\(words[index].suffix(3))", "first=\(words[2])",
+            ]
+            return terms.joined(separator: " ")
+        }
+    }
+
+    /// The classes of a word's first characters, such as `Xx` for a name and `00` for a number.
+    private static func shape(of word: String) -> String {
+        String(word.prefix(2).map { $0.isUppercase ? "X" : $0.isLetter ? "x" : $0.isNumber ? "0" : $0 })
+    }
+}
+
+extension WordModel {
+    /// Trains on rows with a target.
+    init(training examples: [Example], in space: OutputSpace) {
+        let tags = examples.flatMap(OutputSpace.tags)
+        self.space = space
+        classifier = WordClassifier(
+            texts: examples.flatMap { Self.texts(of: $0, in: space) }, analyzer: Self.analyzer(for: space), outputs: space.width,
+            rateFactor: space.kind == .score ? 0.03 : space.kind == .labelSet ? 0.3 : 1
+        ) { scores, row in
+            guard space.kind == .entities else { return space.loss(of: scores, for: examples[row]).slopes }
+            var slopes = scores
+            _ = OutputSpace.crossEntropy(&slopes, at: stride(from: 0, to: space.width, by: 1), right: tags[row], smoothing: 0)
+            return slopes
+        }
+    }
+}

@@ -1,0 +1,103 @@
+import Autodidact
+import Embeddings
+import Foundation
+import Randomness
+import Tensors
+import TestSupport
+import Testing
+
+@testable import Predictors
+@testable import TaskLibrary
+
+@Suite("Training and storing predictors")
+struct PredictorSearchTests {
+    /// An encoder with random weights, 12 wide, with 48 positions.
+    static let encoder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "ParityTests/Fixtures/encoders/wordpiece")
+
+    /// Texts of four letters, of which one is x or y.
+    static let texts: [String] = (0..<120).map { row in
+        var generator = SeedTree(root: 1)("row", row).generator
+        return (0..<4).map { $0 == row / 2 % 4 ? ["x", "y"][row % 2] : ["a", "e", "i", "m", "q", "u"][generator.index(below: 6)] }
+            .joined(separator: " ")
+    }
+
+    static func examples(_ kind: Target.Kind) -> [Example] {
+        texts.enumerated().map { row, text in
+            let start = 2 * (row / 2 % 4)
+            let span = Target.Span(start..<start + 1, type: kind == .passage ? 0 : row % 2)
+            return Example(texts: kind == .entities ? [text] : ["where", text], target: kind == .label ? .label(row % 2) : .spans([span]), kind: kind)
+        }
+    }
+
+    private func inFolder(_ work: (URL) async throws -> Void) async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        try await work(folder)
+        try FileManager.default.removeItem(at: folder)
+    }
+
+    @Test(
+        "fine-tuning lowers the loss, with equal bits on any number of cores and after saving",
+        arguments: [(Target.Kind.label, TaskHead.Input.sentence), (.label, .similarity), (.entities, .words), (.passage, .passage)])
+    func fineTuning(kind: Target.Kind, input: TaskHead.Input) async throws {
+        let examples = Self.examples(kind)
+        let space = OutputSpace(kind, names: ["x", "y"], training: examples)
+        let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: Self.encoder), input: input)
+        func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
+        let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
+        let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head { _ in 0 }
+        let tuned = try [1, 2].map { count in
+            let settings = FineTuning.Settings(rate: 0.01, batch: 16, mostSteps: 150)
+            let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
+            #expect(try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 } == 150)
+            return Member.encoder(tuning.encoder, tuning.head)
+        }
+        let after = try logits(of: tuned[0])
+        #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: .encoder(features, head)), for: examples))
+        #expect(try logits(of: tuned[1]) == after)
+        try await inFolder { folder in
+            try tuned[0].save(to: folder, names: OutputSpace.outputNames(kind, names: ["x", "y"]))
+            #expect(try logits(of: Member(folder: folder, input: input, space: space)) == after)
+        }
+    }
+
+    @Test("each word of a text beyond the context is read at its own token")
+    func windows() throws {
+        let checkpoint = try EncoderCheckpoint(folder: Self.encoder)
+        let words = Word.all(in: Self.texts.joined(separator: " ")).map(\.text)
+        let windows = checkpoint.windows(over: words, question: "where")
+        let ids = windows.inputs.flatMap(\.ids)
+        #expect(windows.inputs.allSatisfy { $0.ids.count <= 48 })
+        #expect(windows.positions.map { ids[$0] } == words.map { checkpoint.input(for: [$0]).input.ids[1] })
+    }
+
+    @Test("a search tries the cheapest model first, and its stored winner answers as the trained one")
+    func search() async throws {
+        let rows = Self.texts.enumerated().map { index, text in
+            // One wrong label keeps the search from ending at the first model.
+            let label = index % 2 == 0 || index == 1 ? "ex" : "why"
+            return Job.Row(line: index, prompt: text, reference: label, response: label, split: index < 20 ? .heldOut : .train)
+        }
+        let job = Job(header: Job.Header(name: "letters", kind: .labels, columns: JobColumns(), labels: ["ex", "why"]), rows: rows)
+        try await inFolder { folder in
+            var trials: [PredictorSearch.Trial] = []
+            var best: Predictor?
+            var search = PredictorSearch(job: job, codec: try #require(AnswerCodec(job)), seed: 1, cores: Cores(1), seconds: 1e6, clock: ManualClock()) {
+                trials.append($0)
+                try $1?.save(to: folder)
+                best = $1 ?? best
+            }
+            #expect(try search.run(encoders: [EncoderSource(name: "tiny", folder: Self.encoder)]) == [])
+            #expect(trials.map(\.name).filter { !$0.hasPrefix("blend") } == ["linear model on words", "frozen encoder tiny", "fine-tuned encoder tiny"])
+            #expect(trials[0].value == 0.95)
+            let answers = try await Predictor(folder: folder, cores: Cores(2)).predictions(for: ["a x e i", "u m y q"])
+            #expect(answers.map(\.response) == ["ex", "why"])
+            #expect(try await best?.predictions(for: ["u m y q"]) == [answers[1]])
+
+            let card = folder.appending(path: Predictor.Card.fileName)
+            try Data(String(contentsOf: card, encoding: .utf8).replacing(#""width" : 2"#, with: #""width" : 3"#).utf8).write(to: card)
+            #expect(throws: Predictor.damage(of: card)) { try Predictor(folder: folder, cores: Cores(1)) }
+        }
+    }
+}
