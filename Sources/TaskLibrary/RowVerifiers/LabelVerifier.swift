@@ -75,7 +75,7 @@ public struct LabelVerifier: Verifier, RowVerifier {
     }
 
     /// The response, also without surrounding quotes and without one full stop inside or outside of them.
-    private static func readings(of response: String) -> [String] {
+    static func readings(of response: String) -> [String] {
         func withoutStop(_ text: String) -> String? { text.last.map(fullStops.contains) == true ? String(text.dropLast()) : nil }
         func withoutQuotes(_ text: String) -> String? {
             guard let first = text.first, let last = text.dropFirst().last, quotes.contains("\(first)\(last)") else { return nil }

@@ -105,7 +105,9 @@ public struct VerifierName: Sendable, CustomStringConvertible {
     /// All kinds; a name means the first that owns it.
     static let kinds: [any RowVerifier.Type] = [
         AnswerVerifier.self, LabelVerifier.self, JSONValueVerifier.self, RegexVerifier.self, JSONSchemaVerifier.self,
-        PythonTestsVerifier.self, SQLVerifier.self, ToolCallVerifier.self, JudgeRowVerifier.self, CommandRowVerifier.self,
+        PythonTestsVerifier.self, SQLVerifier.self, ToolCallVerifier.self, TextVerifier.self, VerbatimVerifier.self,
+        LabelSetVerifier.self, ScoreVerifier.self, EntityVerifier.self, PassageVerifier.self, CalculationVerifier.self,
+        JudgeRowVerifier.self, CommandRowVerifier.self,
     ]
     /// The names that are words.
     public static let words = kinds.flatMap { $0.card.names }

@@ -1,0 +1,35 @@
+package import Autodidact
+import Texts
+
+/// A verifier of questions on a passage: SQuAD's exact match, with its F1 of words as partial credit.
+package struct PassageVerifier: ReferenceVerifier {
+    package static let card = RowVerifierCard(
+        names: ["passage"], summary: "passage (the response has the words of an answer, or is 'no answer' if the row lists none)",
+        check: "tries each row's answer as a response")
+
+    package let version = "passage/1"
+    package let isGraded: Bool? = true
+
+    package init() {}
+
+    package func verdict(onAnswer answer: String, reference: String) -> Verdict {
+        let references = TextVerifier.texts(in: reference)
+        let words = WordMeasures.answerWords(in: answer)
+        if references.contains(where: { WordMeasures.answerWords(in: $0) == words }) { return .correct }
+        return partly(WordMeasures.wordF1(of: answer, references: references), "the response is not the passage's answer")
+    }
+
+    /// The response to a question that the passage does not answer, and its reference.
+    package static let noAnswer = "no answer"
+
+    /// The row's answers; an empty list means that the question is unanswerable.
+    package func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
+        let stated = try row.requiredAnswer()
+        if stated.value.isNothing { throw .blank(field: stated.field) }
+        // A table has lists as text, but `[3]` may also be a part of the passage.
+        let isQuoted = row.prompt.contains(stated.value.anything)
+        let texts = TextVerifier.alternatives(in: isQuoted ? stated.value : stated.value.spelled)
+        guard let first = texts.first else { return (row.prompt, Self.noAnswer, Self.noAnswer) }
+        return (row.prompt, TextVerifier.reference(texts), first)
+    }
+}

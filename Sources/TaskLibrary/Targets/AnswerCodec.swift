@@ -1,0 +1,141 @@
+import Texts
+
+/// The conversion between a job's written answers and the targets of a task head; it holds no rows.
+package struct AnswerCodec: Sendable, Hashable, Codable {
+    /// The way in which answers are written.
+    enum Form: Sendable, Hashable, Codable {
+        case labels(form: LabelForm)
+        case score(form: ScoreForm)
+        case entities(form: EntityForm)
+        case passage
+    }
+
+    let form: Form
+    private let layout: PromptLayout
+
+    /// Infers the form from the answered rows; nil if no task head can give these answers.
+    package init?(_ job: Job) {
+        let rows = job.rows.filter { $0.reference != nil }
+        guard job.header.harness == nil, job.header.verifier == nil, !job.hasTools, !rows.isEmpty,
+            let found = Self.inferred(from: rows, header: job.header)
+        else { return nil }
+        form = found.form
+        layout = found.layout
+    }
+
+    /// The task head that gives these answers.
+    package var kind: Target.Kind {
+        switch form {
+        case .labels(let labels): labels.isSingle ? .label : .labelSet
+        case .score: .score
+        case .entities: .entities
+        case .passage: .passage
+        }
+    }
+
+    /// The labels or entity types; none for scores, and `answer` for passages.
+    package var names: [String] {
+        switch form {
+        case .labels(let labels): labels.names
+        case .score: []
+        case .entities(let entities): entities.names
+        case .passage: ["answer"]
+        }
+    }
+
+    /// An encoder's input: one text, the two of a pair, or question and passage.
+    ///
+    /// All prompts give the same number of texts; a missing part is an empty text.
+    package func texts(in prompt: String) -> [String] { layout.texts(in: prompt) }
+
+    /// A row's answer; nil if it has none, names an unknown label or type, or cannot be located in the text.
+    package func target(of row: Job.Row) -> Target? {
+        guard let reference = row.reference else { return nil }
+        switch form {
+        case .labels(let labels): return labels.target(of: row.response ?? reference)
+        case .score: return ScoreVerifier.number(in: reference).map { Target.score($0) }
+        case .entities(let entities): return entities.spans(of: row.response ?? reference, in: row.prompt).map { Target.spans($0) }
+        case .passage: return Self.passageSpans(of: row, layout: layout).map { Target.spans($0) }
+        }
+    }
+
+    /// Writes a target of the codec's kind in the form of the given answers; a score is clamped to their range.
+    package func response(for target: Target, to prompt: String) -> String {
+        switch (form, target) {
+        case (.labels(let labels), .label(let label)): return labels.response(for: [label])
+        case (.labels(let labels), .labels(let chosen)): return labels.response(for: chosen)
+        case (.score(let scores), .score(let score)): return scores.response(for: score)
+        case (.entities(let entities), .spans(let spans)): return entities.response(for: spans, in: prompt)
+        case (.passage, .spans(let spans)):
+            guard let span = spans.first else { return PassageVerifier.noAnswer }
+            return IndexedText(texts(in: prompt)[1]).text(in: span.range).withoutOuterSpace
+        default: preconditionFailure("a codec of kind \(kind) cannot write \(target)")
+        }
+    }
+
+    /// The least share of answers that must be found in their texts; a head that marks spans can give no others.
+    static let leastLocatedShare = 0.9
+
+    /// At most 1,000 rows, evenly spaced, because files are often ordered.
+    static func sample(of rows: [Job.Row]) -> [Job.Row] { stride(from: 0, to: rows.count, by: rows.count / 1_000 + 1).map { rows[$0] } }
+
+    private static func inferred(from rows: [Job.Row], header: Job.Header) -> (form: Form, layout: PromptLayout)? {
+        let layout = header.columns.prompt.count == 2 ? PromptLayout.columns(names: header.columns.prompt, isReversed: false) : .whole
+        let answers = rows.compactMap { $0.response ?? $0.reference }
+        switch header.kind {
+        case .labels:
+            guard header.labels.count > 1 else { return nil }
+            return (.labels(form: LabelForm(labels: header.labels, column: header.columns.answer ?? "")), layout)
+        case .labelSets:
+            guard let labels = LabelForm(sets: answers) else { return nil }
+            return (.labels(form: labels), layout)
+        case .scores:
+            guard let scores = ScoreForm(rows) else { return nil }
+            return (.score(form: scores), layout)
+        case .objects, .entities:
+            if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
+            guard let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities) else { return nil }
+            return (.entities(form: entities), .whole)
+        case .passages, .shortAnswers:
+            guard let parted = passageLayout(of: rows, header: header) else { return nil }
+            return (.passage, parted)
+        default: return nil
+        }
+    }
+
+    /// The division of prompts into a question and a passage that holds the answer; nil if there is none.
+    private static func passageLayout(of rows: [Job.Row], header: Job.Header) -> PromptLayout? {
+        let answerable = sample(of: rows.filter { $0.reference != PassageVerifier.noAnswer })
+        let columns = header.columns.prompt
+        var layouts: [PromptLayout] = [.questionLast, .questionFirst]
+        if columns.count > 1 { layouts = [.columns(names: columns, isReversed: false), .columns(names: columns, isReversed: true)] }
+        let counts = layouts.map { layout in
+            answerable.count { row in
+                let hasQuestion = header.kind == .passages || !layout.texts(in: row.prompt)[0].isEmpty
+                return hasQuestion && passageSpans(of: row, layout: layout) != nil
+            }
+        }
+        let best = counts[1] > counts[0] ? 1 : 0
+        return counts[best] > 0 && Double(counts[best]) >= leastLocatedShare * Double(answerable.count) ? layouts[best] : nil
+    }
+
+    /// The place of a row's answer in its passage; of several, the one with the most words of the question around it.
+    private static func passageSpans(of row: Job.Row, layout: PromptLayout) -> [Target.Span]? {
+        guard let reference = row.reference else { return nil }
+        if reference == PassageVerifier.noAnswer { return [] }
+        let texts = layout.texts(in: row.prompt)
+        let passage = IndexedText(texts[1])
+        for answer in [row.response ?? ""] + RightAnswers.all(in: reference) {
+            var places = passage.occurrences(of: answer)
+            if places.isEmpty { places = passage.occurrences(of: answer, ignoresCase: true) }
+            if places.contains(where: passage.isAtWordBoundaries) { places = places.filter(passage.isAtWordBoundaries) }
+            let asked = Set(IndexedText.words(in: texts[0]))
+            let overlaps = places.map { place -> Int in
+                let window = passage.text(in: (place.lowerBound - 80)..<(place.upperBound + 80))
+                return asked.intersection(IndexedText.words(in: window)).count
+            }
+            if let most = overlaps.max(), let best = overlaps.firstIndex(of: most) { return [Target.Span(places[best], type: 0)] }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,152 @@
+import Texts
+
+/// A job's entity types, and the way in which its entities are written.
+struct EntityForm: Sendable, Hashable, Codable {
+    /// The way in which one type is written as a member of an object.
+    private struct Field: Sendable, Hashable, Codable {
+        let name: String
+        let isList: Bool
+        let isNumeric: Bool
+        /// The JSON that stands for no entity; nil if the member is then left out.
+        let blank: String?
+    }
+
+    let names: [String]
+    private let notation: EntityAnswer.Notation
+    private let wrapper: String?
+    private let offsets: EntityOffsets
+    private let scheme: TagScheme?
+    private let fields: [Field]
+
+    /// Infers the form of answered rows; nil unless nearly all of their entities are parts of their texts.
+    ///
+    /// - Parameter mayOmitMembers: Whether a response is right without the members of entities that a head cannot predict.
+    init?(_ rows: [Job.Row], mayOmitMembers: Bool) {
+        let written: [String] = rows.map { $0.response ?? $0.reference ?? "" }
+        let parsed: [EntityAnswer?] = written.map { EntityAnswer($0) }
+        let answers: [EntityAnswer] = parsed.compactMap { $0 }
+        let filled = answers.filter { !$0.entities.isEmpty }
+        guard let usual = filled.compactMap(\.notation).commonestElement,
+            let example = parsed.firstIndex(where: { $0?.notation == usual }),
+            mayOmitMembers || !answers.contains(where: \.hasOtherMembers)
+        else { return nil }
+        let sample = AnswerCodec.sample(of: rows.indices.filter { parsed[$0]?.entities.isEmpty != true }.map { rows[$0] })
+        names = Set(filled.flatMap(\.entities).map { $0.type }).sorted()
+        wrapper = parsed[example]?.wrapper
+        notation = Self.ordered(usual, as: written[example])
+        fields = usual == .fields ? Self.inferredFields(of: answers, written: written) : []
+        if case .tags = usual {
+            scheme = TagScheme(answers.map(\.tags))
+            offsets = EntityOffsets(unit: .tokens)
+        } else {
+            scheme = nil
+            offsets = EntityOffsets.fitting(sample.map { row -> (entities: [EntityAnswer.Entity], text: IndexedText) in
+                let answer: String = row.response ?? row.reference ?? ""
+                return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
+            })
+        }
+        guard locatesMost(of: sample) else { return nil }
+    }
+
+    /// Whether answers are objects with single values, which are right only as a whole.
+    var isRecord: Bool { fields.contains { !$0.isList } }
+
+    /// The spans of an answer in the order of the text; nil if an entity has an unknown type or no place of its own.
+    func spans(of answer: String, in prompt: String) -> [Target.Span]? {
+        let text = IndexedText(prompt)
+        guard let stated = EntityAnswer(answer), stated.tags.count == (scheme == nil ? 0 : text.tokenRanges.count),
+            let ranges = offsets.ranges(of: stated.entities, in: text, isOrdered: notation != .fields)
+        else { return nil }
+        let types = stated.entities.compactMap { names.firstIndex(of: $0.type) }
+        guard types.count == ranges.count else { return nil }
+        return zip(ranges, types).map { Target.Span($0, type: $1) }.sorted { $0.range.lowerBound < $1.range.lowerBound }
+    }
+
+    /// Writes spans as an answer; a token, and a field with one value, go to the first span that claims them.
+    func response(for spans: [Target.Span], in prompt: String) -> String {
+        let text = IndexedText(prompt)
+        let units = offsets.units(of: text)
+        var entities: [EntityAnswer.Entity] = []
+        var next = 0
+        for span in spans {
+            guard let range = text.trimmed(span.range), let first = units[next...].firstIndex(where: { $0.overlaps(range) }),
+                let last = units.lastIndex(where: { $0.overlaps(range) })
+            else { continue }
+            next = last + 1
+            let part = text.text(in: units[first].lowerBound..<units[last].upperBound)
+            entities.append(EntityAnswer.Entity(type: names[span.type], text: part, start: first, end: offsets.includesEnd ? last : next))
+        }
+        let list: String
+        switch notation {
+        case .fields: return object(of: entities)
+        case .objects(let keys, let roles):
+            list = JSONLine.list(entities.map { JSONLine.object(keys: keys, values: Self.values(of: $0, roles: roles)) })
+        case .tuples(let roles): list = JSONLine.list(entities.map { JSONLine.list(Self.values(of: $0, roles: roles)) })
+        case .tags(let isList, let isQuoted):
+            let tags = scheme?.tags(for: entities, count: units.count) ?? []
+            list = isList ? JSONLine.list(isQuoted ? tags.map(\.jsonLiteral) : tags) : tags.joined(separator: " ")
+        }
+        return wrapper.map { JSONLine.object(keys: [$0], values: [list]) } ?? list
+    }
+
+    private func locatesMost(of rows: [Job.Row]) -> Bool {
+        let located = rows.count { spans(of: $0.response ?? $0.reference ?? "", in: $0.prompt) != nil }
+        return Double(located) >= AnswerCodec.leastLocatedShare * Double(rows.count)
+    }
+
+    private func object(of entities: [EntityAnswer.Entity]) -> String {
+        var keys: [String] = []
+        var values: [String] = []
+        for field in fields {
+            let texts: [String] = entities.filter { $0.type == field.name }.compactMap(\.text)
+            let found = texts.map { text -> String in
+                if field.isNumeric, let number = JSONNode(number: text) { return number.text }
+                return text.jsonLiteral
+            }
+            guard let first = found.first ?? field.blank else { continue }
+            keys.append(field.name)
+            values.append(field.isList ? JSONLine.list(found) : first)
+        }
+        return JSONLine.object(keys: keys, values: values)
+    }
+
+    private static func values(of entity: EntityAnswer.Entity, roles: [EntityAnswer.Role]) -> [String] {
+        roles.map { role -> String in
+            switch role {
+            case .text: return (entity.text ?? "").jsonLiteral
+            case .entityType: return entity.type.jsonLiteral
+            case .start: return "\(entity.start ?? 0)"
+            case .end: return "\(entity.end ?? 0)"
+            }
+        }
+    }
+
+    /// A notation of objects with its members in the order of an example.
+    private static func ordered(_ notation: EntityAnswer.Notation, as example: String) -> EntityAnswer.Notation {
+        guard case .objects(let keys, let roles) = notation else { return notation }
+        let places: [String.Index] = keys.map { example.firstRange(of: $0.jsonLiteral + ":")?.lowerBound ?? example.endIndex }
+        let order = keys.indices.sorted { places[$0] < places[$1] }
+        return .objects(keys: order.map { keys[$0] }, roles: order.map { roles[$0] })
+    }
+
+    /// The members of objects, in the order of the fullest answers.
+    private static func inferredFields(of answers: [EntityAnswer], written: [String]) -> [Field] {
+        var values: [String: [JSONNode]] = [:]
+        for answer in answers {
+            for (name, value) in answer.fields { values[name, default: []].append(value) }
+        }
+        let orders: [[String]] = written.map { answer in (JSONNode.parts(of: answer) ?? []).compactMap { $0.name } }
+        let names: [String] = orders.sorted { $0.count > $1.count }.flatMap { $0 }
+        var fields: [Field] = []
+        for name in names + values.keys.sorted() {
+            guard let all = values.removeValue(forKey: name) else { continue }
+            let blanks = all.filter { $0.isNothing || $0 == .array([]) }
+            let elements: [JSONNode] = all.flatMap { value -> [JSONNode] in value.elements ?? [value] }
+            let lists = all.count { $0.elements != nil }
+            let isNumeric = elements.allSatisfy { $0.isNothing || $0.text == $0.anything }
+            let blank = blanks.count > answers.count - all.count ? blanks.first?.text : nil
+            fields.append(Field(name: name, isList: 2 * lists > all.count, isNumeric: isNumeric, blank: blank))
+        }
+        return fields
+    }
+}

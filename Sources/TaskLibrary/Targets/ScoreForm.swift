@@ -1,0 +1,32 @@
+import Foundation
+
+/// The range and notation of a job's scores.
+struct ScoreForm: Sendable, Hashable, Codable {
+    let range: ClosedRange<Double>
+    private let decimals: Int
+    private let hasDecimalComma: Bool
+
+    /// The form of the rows' scores; nil if they have none.
+    init?(_ rows: [Job.Row]) {
+        let references = rows.compactMap(\.reference)
+        let scores = references.compactMap { ScoreVerifier.number(in: $0) }
+        guard let low = scores.min(), let high = scores.max() else { return nil }
+        decimals = min(12, references.map { ScoreVerifier.decimals(of: $0) }.max() ?? 0)
+        hasDecimalComma = rows.contains { row in
+            guard let written = row.response, let reference = row.reference else { return false }
+            return written.contains(",") && !written.contains(".") && reference.contains(".")
+        }
+        range = low...high
+    }
+
+    /// A score within the range, with no more decimals than the given ones.
+    func response(for score: Double) -> String {
+        let scale = pow(10, Double(decimals))
+        let clamped = min(max(score, range.lowerBound), range.upperBound)
+        let shortest = "\((clamped * scale).rounded() / scale)"
+        let text = ExactNumber(shortest)?.text ?? shortest
+        guard hasDecimalComma else { return text }
+        // Three digits after a comma would be read as thousands.
+        return text.replacing(".", with: ",") + (ScoreVerifier.decimals(of: text) == 3 ? "0" : "")
+    }
+}
