@@ -38,7 +38,7 @@ struct RowVerifierTests {
         #expect(
             VerifierName.words == [
                 "exact", "answer", "choice", "number", "math", "label", "json", "regex", "json-schema", "python-tests", "sql",
-                "tool-calls",
+                "tool-calls", "text", "verbatim", "label-set", "score", "entities", "passage", "calculation",
             ])
         for name in VerifierName.words + ["judge:MODEL", "executable"] { #expect(VerifierName.list.contains(name)) }
         let message = "\(TaskFileFault.noRule)"

@@ -1,0 +1,97 @@
+import Testing
+
+@testable import TaskLibrary
+
+@Suite("Answers as targets of a task head")
+struct AnswerCodecTests {
+    static func job(_ kind: JobKind, _ answers: [String], prompt: String = "a text", columns: [String] = []) -> Job {
+        let header = Job.Header(name: "rows", kind: kind, columns: JobColumns(prompt: columns), labels: kind == .labels ? answers : [])
+        var job = Job(header: header, rows: answers.map { Job.Row(line: 1, prompt: prompt, reference: $0, response: $0) })
+        job.header.codec = AnswerCodec(job)
+        return job
+    }
+
+    /// The targets of a job's rows, each of which must be written back as its row's answer, also by a stored codec.
+    private func targets(of job: Job) throws -> [Target] {
+        let stored = try Job(file: try job.file(), named: "rows")
+        let codec = try #require(stored.header.codec)
+        var found: [Target] = []
+        for row in job.rows {
+            let target = try #require(codec.target(of: row))
+            #expect(codec.response(for: target, to: row.prompt) == row.response)
+            found.append(target)
+        }
+        return found
+    }
+
+    static let sets: [[String]] = [
+        [#"["A", "C"]"#, #"["B"]"#, "[]"], ["a, c", "b", ""], ["a|c", "b, or so", ""], ["[3, 7]", "[5]", "[]"],
+        ["[1, 0, 1]", "[0, 1, 0]", "[0, 0, 0]"],
+        [#"{"z": 1, "y": 0, "x": 1}"#, #"{"z": 0, "y": 1, "x": 0}"#, #"{"z": 0, "y": 0, "x": 0}"#],
+    ]
+
+    @Test("sets come back in their notation", arguments: sets)
+    func labelSets(answers: [String]) throws {
+        let expected: [Target] = [.labels([0, 2]), .labels([1]), .labels([])]
+        #expect(try targets(of: Self.job(.labelSets, answers)) == expected)
+    }
+
+    @Test("labels and one-hot objects are single labels")
+    func labels() throws {
+        let expected: [Target] = [.label(0), .label(1)]
+        #expect(try targets(of: Self.job(.labels, ["Hot, dry", "wet"])) == expected)
+        #expect(try targets(of: Self.job(.objects, [#"{"a": true, "b": false}"#, #"{"a": false, "b": true}"#])) == expected)
+    }
+
+    @Test("scores keep their range and decimals, and pairs are read apart")
+    func scores() throws {
+        let codec = try #require(Self.job(.scores, ["0.25", "4"], columns: ["one", "two"]).header.codec)
+        let written: [String] = [-1.0, 1.2345, 9.0].map { codec.response(for: .score($0), to: "") }
+        #expect(written == ["0.25", "1.23", "4"])
+        #expect(codec.texts(in: "one: a\nb\ntwo: c") == ["a\nb", "c"])
+        #expect(codec.texts(in: "two: c") == ["", "c"])
+    }
+
+    static let entities: [String] = [
+        #"[{"text": "Al", "type": "a"}, {"text": "New Ulm", "type": "b"}]"#,
+        #"[{"entity": "a", "value": "Al", "start": 7, "end": 9}, {"entity": "b", "value": "New Ulm", "start": 13, "end": 20}]"#,
+        #"[[7, 9, "a"], [13, 20, "b"]]"#, #"[[7, 8, "a"], [13, 19, "b"]]"#, #"[[8, 10, "a"], [14, 21, "b"]]"#,
+        #"[[2, 3, "a"], [4, 6, "b"]]"#, #"{"entities": [[7, 9, "a"], [13, 20, "b"]]}"#, #"[["Al", "a"], ["New Ulm", "b"]]"#,
+        #"["O", "O", "B-a", "O", "B-b", "I-b"]"#, "O O I-a O I-b I-b", "O O U-a O B-b L-b", "O O a O b b",
+        #"{"b": ["New Ulm"], "c": [], "a": ["Al"]}"#, #"{"a": "Al", "b": "New Ulm"}"#,
+    ]
+
+    @Test("entities are located at word boundaries and come back in their notation", arguments: entities)
+    func located(answer: String) throws {
+        let expected = Target.spans([Target.Span(7..<9, type: 0), Target.Span(13..<20, type: 1)])
+        #expect(try targets(of: Self.job(.entities, [answer], prompt: "🚢 Also Al in New Ulm")) == [expected])
+    }
+
+    @Test("a repeated text is located in order, and a short field leaves a long one its place")
+    func repeated() throws {
+        let expected = Target.spans([Target.Span(0..<4, type: 1), Target.Span(9..<10, type: 0)])
+        for answer in [#"[["2 pm", "time"], ["2", "seats"]]"#, #"{"seats": 2, "time": "2 pm"}"#] {
+            #expect(try targets(of: Self.job(.objects, [answer], prompt: "2 pm for 2")) == [expected])
+        }
+    }
+
+    @Test("an answer is located in its passage, wherever the question stands")
+    func passages() throws {
+        let span = Target.spans([Target.Span(0..<3, type: 0)])
+        for prompt in ["Ida rows.\n\nWho rows?", "Who rows?\n\nIda rows."] {
+            let job = Self.job(.shortAnswers, ["Ida"], prompt: prompt)
+            #expect(try targets(of: job) == [span])
+            #expect(job.header.codec?.texts(in: prompt) == ["Who rows?", "Ida rows."])
+        }
+        let job = Self.job(.passages, ["Ida", PassageVerifier.noAnswer], prompt: "p: Ida rows.\nq: Who?", columns: ["p", "q"])
+        #expect(try targets(of: job) == [span, Target.spans([])])
+    }
+
+    @Test("answers that no head can give have no codec")
+    func others() {
+        #expect(Self.job(.objects, [#"{"mood": "glad"}"#]).header.codec == nil)
+        #expect(Self.job(.objects, [#"[{"text": "text", "type": "a", "id": 4}]"#]).header.codec == nil)
+        #expect(Self.job(.shortAnswers, ["text"]).header.codec == nil)
+        #expect(Self.job(.text, ["a text"]).header.codec == nil)
+    }
+}
