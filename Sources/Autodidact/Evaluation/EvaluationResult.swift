@@ -32,6 +32,8 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
     public internal(set) var measures: [MeasureResult]?
     /// The effect of each attempt; nil for a task of one attempt.
     public internal(set) var attempts: AttemptReport?
+    /// The task's primary measure, which the gate then compares in place of mean@k; nil unless the evaluation is greedy and stops early.
+    package var corpusScore: CorpusScore?
     /// Statistics of the responses; nil in older records.
     public let conduct: ResponseStatistics?
     /// The same policy's results on the run's protected tasks; empty if there are none.
@@ -75,6 +77,7 @@ extension EvaluationResult {
         calls = try container.decodeIfPresent(CallCounts.self, forKey: .calls)
         measures = try container.decodeIfPresent([MeasureResult].self, forKey: .measures)
         attempts = try container.decodeIfPresent(AttemptReport.self, forKey: .attempts)
+        corpusScore = try container.decodeIfPresent(CorpusScore.self, forKey: .corpusScore)
         guard outcomes.allSatisfy({ $0.judged <= samplesPerProblem }) else {
             throw DecodingError.dataCorruptedError(
                 forKey: .outcomes, in: container, debugDescription: "a problem has more than \(samplesPerProblem) judged samples")
@@ -201,6 +204,7 @@ extension EvaluationResult {
             tokens: tokens, meanTokens: meanTokens, unscorable: unscorable, cutOff: cutOff, conduct: conduct,
             skills: skills)
         (result.cutByContext, result.calls, result.measures, result.attempts) = (cutByContext, calls, measures, attempts)
+        result.corpusScore = corpusScore
         return result
     }
 }

@@ -14,6 +14,11 @@ package struct PairedOutcomes: Sendable, Hashable {
     package let lost: Int
     /// Whether both evaluations are of the same weights.
     package let areSameWeights: Bool
+    /// [P], candidate − incumbent in the pseudo-values of the corpus score; nil unless both evaluations have one.
+    private var scoreDifference_P: [Double]?
+
+    /// [P], the differences that the gate weighs.
+    var gain_P: [Double] { scoreDifference_P ?? difference_P }
 
     /// Joins two evaluations of one list of problems.
     ///
@@ -31,6 +36,9 @@ package struct PairedOutcomes: Sendable, Hashable {
         won = greedy.count { !$0.0 && $0.1 }
         lost = greedy.count { $0.0 && !$0.1 }
         areSameWeights = incumbent.weightsHash == candidate.weightsHash
+        if let before = incumbent.corpusScore, let after = candidate.corpusScore {
+            scoreDifference_P = zip(after.pseudoValues, before.pseudoValues).map { $0 - $1 }
+        }
     }
 
     /// Joins per-problem accuracies from two methods; requires at least one problem, and has no greedy results.

@@ -23,8 +23,8 @@ struct SequentialTest: Sendable {
 
     /// Whether the interim analysis with this number, from 1 up, settles the decision.
     func isDecided(_ pairs: PairedOutcomes, at analysis: Int) -> Bool {
-        let evidence = gate.weigh(pairs.difference_P, won: pairs.won, lost: pairs.lost, look: 1)
+        let evidence = gate.weigh(pairs.gain_P, won: pairs.won, lost: pairs.lost, look: 1)
         let isBetter = evidence.pValue <= evidence.level * Self.interimShare / Double(1 << analysis) && pairs.won >= pairs.lost
-        return isBetter || pairs.areSameWeights || SignFlipTest.pGreater(pairs.difference_P.map(-)) <= Self.futilityLevel
+        return isBetter || pairs.areSameWeights || Gate.pGreater(pairs.gain_P.map(-)) <= Self.futilityLevel
     }
 }

@@ -7,6 +7,7 @@ import Foundation
 ///
 /// **Target.** Passed iff (1) the lower end of the one-sided interval of the mean@k difference, at the level of this look, lies above
 /// `minimumImprovement`, and (2) greedy accuracy is not significantly worse (exact one-sided McNemar).
+/// If a greedy evaluation has the task's own measure, such as chrF, that takes the place of mean@k.
 ///
 /// **Interval.** The interval in (1) inverts the sign-flip test: its lower end exceeds m exactly when the test of "difference ≤ m"
 /// rejects, so the p-value decides. The test is exact under the null hypothesis at any level, even for the sparse differences of nearly
@@ -72,11 +73,12 @@ public struct Gate: Sendable, Hashable {
     ) throws(ComparisonError) -> GateDecision {
         let base = base ?? incumbent
         let pairs = try PairedOutcomes(incumbent: incumbent, candidate: candidate)
-        let evidence = weigh(pairs.difference_P, won: pairs.won, lost: pairs.lost, look: look)
+        let evidence = weigh(pairs.gain_P, won: pairs.won, lost: pairs.lost, look: look)
         let comparison = PairedComparison(pairs)
         let target = GateCheck(
             stage: .target, name: "target", isPassed: evidence.isPromotion,
-            finding: finding(evidence, pairs: pairs, comparison: comparison, samplesPerProblem: candidate.samplesPerProblem))
+            finding: finding(evidence, from: incumbent.corpusScore, to: candidate.corpusScore)
+                ?? finding(evidence, pairs: pairs, comparison: comparison, samplesPerProblem: candidate.samplesPerProblem))
         let skills = try skillChecks(base: base, incumbent: incumbent, candidate: candidate)
         let measures = measureChecks(base: base, incumbent: incumbent, candidate: candidate)
         let checks = try probeChecks(base: base, candidate: candidate) + concerns + skills + measures + [target]
@@ -86,12 +88,18 @@ public struct Gate: Sendable, Hashable {
             comparison: comparison, checks: checks)
     }
 
+    /// The sign-flip test for differences of any size; it does not depend on their scale.
+    static func pGreater(_ difference_P: [Double]) -> Double {
+        let largest = difference_P.map { abs($0) }.max() ?? 0
+        return SignFlipTest.pGreater(largest > 2 ? difference_P.map { $0 / largest } : difference_P)
+    }
+
     /// Computes the statistics that decide, without those that are only reported.
     ///
     /// `difference_P`: [P], candidate − incumbent.
     package func weigh(_ difference_P: [Double], won: Int, lost: Int, look: Int) -> GateEvidence {
         let excess_P = difference_P.map { $0 - settings.minimumImprovement }
-        let pValue = SignFlipTest.pGreater(excess_P)
+        let pValue = Self.pGreater(excess_P)
         return GateEvidence(
             look: look,
             level: level(ofLook: look),
@@ -147,10 +155,18 @@ extension Gate {
             + (evidence.isGreedyWorse ? ", p = \(probability(evidence.greedyP)) at level \(probability(evidence.greedyLevel))" : "")
     }
 
+    /// Describes the result by the task's own measure; nil if it has none.
+    private func finding(_ evidence: GateEvidence, from before: CorpusScore?, to after: CorpusScore?) -> String? {
+        guard let before, let after else { return nil }
+        let test = settings.needsProof ? " at level \(probability(evidence.level))" : ""
+        return "\(verdict(evidence))\(after.name) \(points(before.value)) → \(points(after.value)) points on "
+            + "\(counted(after.pseudoValues.count, "problem")), one-sided p = \(probability(evidence.pValue))\(test)"
+    }
+
     private func verdict(_ evidence: GateEvidence) -> String {
         switch (evidence.isBetter, evidence.isGreedyWorse) {
         case (true, false): settings.needsProof ? "better: " : "not behind, and no proof was asked for: "
-        case (false, false): settings.needsProof ? "not shown to be better: " : "behind: "
+        case (false, false): settings.needsProof ? "not shown to be better: " : settings.minimumImprovement > 0 ? "too little gain: " : "behind: "
         case (true, true): "better in samples but worse in greedy answers: "
         case (false, true): "not shown to be better, and worse in greedy answers: "
         }

@@ -1,0 +1,16 @@
+package import Autodidact
+
+extension JobTask: CorpusScoredTask {
+    /// The job's primary measure of these episodes.
+    package func corpusScore(of episodes: [Episode]) -> CorpusScore? {
+        guard !episodes.isEmpty, let measure = JobMeasure.primary(for: job.header) else { return nil }
+        return CorpusScore(measure.name, of: measure.statistics(ofEpisodes: episodes)) { measure.value(of: $0) }
+    }
+}
+
+extension JobMeasure {
+    /// The statistics of each episode's response.
+    package func statistics(ofEpisodes episodes: [Episode]) -> [[Double]] {
+        episodes.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.question.prompt) }
+    }
+}
