@@ -33,6 +33,7 @@ struct Baselines {
             let index = NearestNeighbor(texts: rows.map(\.prompt))
             responders.append(
                 ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
+            if job.header.kind == .text { responders.append(("copy of the input", { $0.conversation?.turns.last?.text ?? $0.prompt })) }
             return
         }
         let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)

@@ -12,31 +12,56 @@ struct ErrorAnalysis {
     let measured: FinalTest.Measurement
     /// The name of the model that the improvement began with.
     let startName: String
+    private let scoring: JobScoring
+    /// The improved model's answers.
+    private let answers: [JobScoring.Answer]
+    /// The answers of the start that got a verdict, each with that of the improved model.
+    private let pairs: [(before: JobScoring.Answer, after: JobScoring.Answer)]
+
+    init(job: JobTask, files: JobFiles, measured: FinalTest.Measurement, startName: String) {
+        let scoring = JobScoring(job.job.header)
+        let answers = measured.after.map { scoring.answer(in: $0) }
+        self.job = job
+        self.files = files
+        self.measured = measured
+        self.startName = startName
+        self.scoring = scoring
+        self.answers = answers
+        pairs = zip(measured.before, answers).filter { $0.0.verdict.reward != nil }.map { (before: scoring.answer(in: $0.0), after: $0.1) }
+    }
 
     private static let mostListed = 20
     private var kind: JobKind { job.job.header.kind }
-    /// The improved model's episodes that the verifier could judge.
-    private var judged: [Episode] { measured.after.filter { $0.verdict.reward != nil } }
+    /// The improved model's episodes; those without a verdict count as wrong.
+    private var judged: [Episode] { measured.after }
+    /// Whether the probability of a response says anything about its being right.
+    private var hasConfidence: Bool { kind != .text && kind != .scores && (measured.predictor == nil || job.job.header.codec?.kind != .score) }
 
     /// The figures of the result; the caller adds the improvement's names, stages and times.
     func result(beside baselines: Baselines, isChanged: Bool) async -> ImprovementResult {
         let judged = judged, right = judged.map(\.verdict.isCorrect)
-        let pairs = zip(measured.before, measured.after).filter { $0.verdict.reward != nil && $1.verdict.reward != nil }
         var result = ImprovementResult(
-            after: .init(isChanged ? "improved model" : "unchanged model", right: right),
-            before: .init(startName, right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect)))
+            after: scoring.score(isChanged ? "improved model" : "unchanged model", of: answers),
+            before: scoring.score(startName, of: pairs.map(\.before), improved: pairs.map(\.after)))
         for (name, respond) in baselines.responders {
-            var verdicts: [Bool] = []
+            var own: [JobScoring.Answer] = []
             for problem in judged.map(\.problem) {
-                verdicts.append(await job.verifier.verdict(on: job.row(of: problem).map(respond) ?? "", for: problem).isCorrect)
+                let response = job.row(of: problem).map(respond) ?? ""
+                let verdict = await job.verifier.verdict(on: response, for: problem)
+                own.append(scoring.answer(response, to: problem, isRight: verdict.isCorrect))
             }
-            result.baselines.append(.init(name, right: verdicts, improved: right))
+            result.baselines.append(scoring.score(name, of: own, improved: answers))
         }
+        if measured.before.isEmpty && !result.baselines.isEmpty { result.before = result.baselines.removeFirst() }
+        result.primaryMeasure = scoring.primary?.key
+        result.settleClaim()
         (result.kind, result.measure, result.testRows) = (
             job.job.header.isUnverified == true ? "goals" : kind.rawValue, measure, job.job.answered(.sealed).count
         )
         (result.parts, result.confusions) = partsAndConfusions()
-        result.errors = judged.filter { !$0.verdict.isCorrect }.prefix(Self.mostListed).compactMap {
+        var wrong = judged.filter { !$0.verdict.isCorrect }
+        if scoring.primary != nil { wrong.sort { ($0.verdict.reward ?? 0) < ($1.verdict.reward ?? 0) } }
+        result.errors = wrong.prefix(Self.mostListed).compactMap {
             row(of: $0, remark: $0.verdict.feedback)
         }
         result.suspects = suspects() + baselines.suspects
@@ -46,6 +71,9 @@ struct ErrorAnalysis {
         }
         result.calibrationError = measured.calibration.flatMap { calibration in
             Certainty(probabilities: judged.map { calibration.confidence(ofLogprob: $0.logprob) }, truths: right).calibrationError()
+        }
+        if measured.predictor != nil && hasConfidence {
+            result.calibrationError = Certainty(probabilities: judged.map { exp($0.logprob) }, truths: right).calibrationError()
         }
         return result
     }
@@ -59,19 +87,18 @@ struct ErrorAnalysis {
             tests.append(("new labels", { !old.contains($0.shownAnswer) }))
         }
         return tests.compactMap { group, holds in
-            func isMember(_ episode: Episode) -> Bool { episode.verdict.reward != nil && job.row(of: episode.problem).map(holds) == true }
-            let right = measured.after.filter(isMember).map(\.verdict.isCorrect)
-            let pairs = zip(measured.before, measured.after).filter { isMember($0) && isMember($1) }
-            if right.isEmpty { return nil }
+            let members = answers.filter { job.row(of: $0.problem).map(holds) == true }
+            let paired = pairs.filter { job.row(of: $0.after.problem).map(holds) == true }
+            if members.isEmpty { return nil }
             return ImprovementResult.Group(
-                name: group, after: .init("\(group): \(name)", right: right),
-                before: .init("\(group): \(startName)", right: pairs.map(\.0.verdict.isCorrect), improved: pairs.map(\.1.verdict.isCorrect))
-            )
+                name: group, after: scoring.score("\(group): \(name)", of: members),
+                before: scoring.score("\(group): \(startName)", of: paired.map(\.before), improved: paired.map(\.after)))
         }
     }
 
     private var measure: String {
         if job.job.header.harness != nil { return "one episode for each, decoded greedily" }
+        if let predictor = measured.predictor { return "answers of the \(predictor.name), judged by verifier \(job.job.header.verifierName)" }
         return switch job.responseSpace {
         case .ranking: "right if the model finds the chosen response more likely, per token, than the rejected one"
         case .labels where !measured.isAtEndpoint: "greedy answers, held to the set of labels"
@@ -87,10 +114,23 @@ struct ErrorAnalysis {
 
     /// Rows that the model has not trained on, and answers differently with a probability of nine in ten or more.
     private func suspects() -> [ImprovementResult.Row] {
-        guard kind != .preferences, job.job.header.harness == nil, !measured.isAtEndpoint else { return [] }
+        guard kind != .preferences, hasConfidence, job.job.header.harness == nil, !measured.isAtEndpoint else { return [] }
         let sure = (judged + measured.heldOut).filter { $0.verdict.reward != nil && !$0.verdict.isCorrect && exp($0.logprob) >= 0.9 }
         return sure.sorted { $0.logprob > $1.logprob }.prefix(Self.mostListed / 2).compactMap {
             row(of: $0, remark: "the model has not trained on this row, and gives the other answer \(Figures.percent(exp($0.logprob)))")
+        }
+    }
+
+    /// The labels of a response, or its entity types with their spans; nil if it cannot be read so.
+    private func items(of response: String, in row: Job.Row) -> [String: [Range<Int>]]? {
+        guard let codec = job.job.header.codec else { return nil }
+        var answered = row
+        answered.response = response
+        answered.reference = response
+        switch codec.target(of: answered) {
+        case .labels(let labels)?: return Dictionary(labels.map { (codec.names[$0], [Range<Int>]()) }) { first, _ in first }
+        case .spans(let spans)?: return Dictionary(grouping: spans) { codec.names[$0.type] }.mapValues { $0.map(\.range) }
+        default: return nil
         }
     }
 
@@ -100,7 +140,7 @@ struct ErrorAnalysis {
             if let part { parts[part] = ((parts[part]?.n ?? 0) + 1, (parts[part]?.right ?? 0) + (isRight ? 1 : 0)) }
             if !isRight { confusions[confusion(), default: 0] += 1 }
         }
-        for episode in judged where kind != .preferences {
+        for episode in judged where kind != .preferences && kind != .text && kind != .scores {
             let (reference, isRight) = (episode.problem.reference, episode.verdict.isCorrect)
             if job.job.header.harness != nil {
                 // The verdict of the rows' verifier follows a quotation of the agent's output.
@@ -117,6 +157,17 @@ struct ErrorAnalysis {
                     let error =
                         answered[field] == nil ? "field is missing" : expected[field] == nil ? "field should be absent" : "another value"
                     count(field, isRight: expected[field] == answered[field], confusion: [field, error])
+                }
+            } else if kind == .passages {
+                let isAnswerable = job.row(of: episode.problem)?.response != PassageVerifier.noAnswer
+                let answered = episode.response.withoutOuterSpace == PassageVerifier.noAnswer ? "no answer" : "a wrong text"
+                count(isAnswerable ? "answerable" : "unanswerable", isRight: isRight, confusion: [isAnswerable ? "an answer" : "no answer", answered])
+            } else if kind == .labelSets || kind == .entities {
+                guard let row = job.row(of: episode.problem), let expected = items(of: row.shownAnswer, in: row) else { continue }
+                let answered = isRight ? expected : items(of: episode.response, in: row) ?? [:]
+                for name in Set(expected.keys).union(answered.keys) {
+                    let error = answered[name] == nil ? "is missing" : expected[name] == nil ? "should be absent" : "other spans"
+                    count(name, isRight: expected[name] == answered[name], confusion: [name, error])
                 }
             } else if [.queries, .programs].contains(kind) {
                 let feedback = episode.verdict.feedback.split(separator: ":").prefix(2).joined(separator: ":")

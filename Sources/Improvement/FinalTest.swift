@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Predictors
 import Texts
 
 /// The one reading of the test rows, by the improved model and by its start, and the calibration of confidence on held-out rows.
@@ -9,11 +10,29 @@ struct FinalTest {
     let start: Start
     let budget: Budget
     var isAtEndpoint = false
+    /// The predictor that gives the improved answers, to all test rows whatever the budget; nil for a language model.
+    var predictor: TestedPredictor?
+    /// The language model's answers to held-out rows, beside those that the gates know.
+    var validated: [Episode] = []
+
+    /// The facts about a predictor that a result states.
+    struct TestedPredictor {
+        let name: String
+        /// Whether it is that of the continued result.
+        let isEarlier: Bool
+
+        init(_ predictor: Predictor, earlier: Predictor?) {
+            name = predictor.name
+            isEarlier = predictor.identity == earlier?.identity
+        }
+    }
 
     /// The model that the improvement began with.
     enum Start {
         /// It equals the improved model.
         case unchanged
+        /// There is none, and the first baseline takes its place.
+        case commonestAnswer
         /// It answers each block of rows right after the improved model, so a change of the weights behind an API affects both alike.
         case interleaved(GreedyAnswers)
         /// It answers last, since `restore` replaces the improved weights.
@@ -32,7 +51,7 @@ struct FinalTest {
     struct Measurement {
         /// The improved model on a random part of the test rows, or on all.
         let after: [Episode]
-        /// The base on the first of those.
+        /// The base on the first of those; empty if there is no base.
         let before: [Episode]
         /// The improved model on held-out rows.
         let heldOut: [Episode]
@@ -43,6 +62,7 @@ struct FinalTest {
         let unscorable: [String]
         /// Whether the model is behind an API, which gives no logprobs and cannot be held to labels.
         let isAtEndpoint: Bool
+        let predictor: TestedPredictor?
     }
 
     /// The rows that are answered however short the time is.
@@ -53,9 +73,9 @@ struct FinalTest {
     /// - Parameter known: The evaluations of the gates.
     func run(known: EvaluationCache) async throws -> Measurement {
         let family = improved.family
-        let isConstrained = if case .labels = family.responseSpace { !isAtEndpoint } else { false }
+        let isConstrained = if case .labels = family.responseSpace { !isAtEndpoint && predictor == nil } else { false }
         // Only `apply` states a confidence. It plays no episodes, and endpoints give no logprobs of greedy chat responses.
-        let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint
+        let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint && predictor == nil
         let plan =
             switch budget {
             case .time: (testShare: 0.62, calibrationShare: 0.55, calibrationRows: StagePlanner.calibrationRows)
@@ -63,7 +83,7 @@ struct FinalTest {
             }
 
         let tested = try improved.problems(.sealed, atMost: CountLimits.items)
-        let blocks = try await inBlocks(tested, "testing", share: plan.testShare) { problems in
+        let blocks = try await inBlocks(tested, "testing", share: predictor == nil ? plan.testShare : nil) { problems in
             let after = try await improved.episodes(on: problems)
             var before = after.map(Self.wrongIfUnscorable)
             if case .interleaved(let answers) = start { before = try await answers.episodes(on: problems) }
@@ -72,14 +92,17 @@ struct FinalTest {
         let played = blocks.flatMap(\.after)
 
         let heldOut = calibrates && !played.isEmpty ? try improved.problems(.heldOut, atMost: CountLimits.items) : []
-        var calibrating = heldOut.compactMap { known.greedy(of: weightsHash, on: $0) }
-        let missing = heldOut.filter { known.greedy(of: weightsHash, on: $0) == nil }
+        let answered = Dictionary(validated.map { ($0.problem.id, $0) }) { first, _ in first }
+        func answer(to problem: Problem) -> Episode? { answered[problem.id] ?? known.greedy(of: weightsHash, on: problem) }
+        var calibrating = heldOut.compactMap { answer(to: $0) }
+        let missing = heldOut.filter { answer(to: $0) == nil }
         let wanted = Array(missing.prefix(max(0, plan.calibrationRows - calibrating.count)))
         calibrating += try await inBlocks(
             wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
         ).joined()
 
         var before = blocks.flatMap(\.before)
+        if case .commonestAnswer = start { before = [] }
         if case .last(let answers, let restore) = start {
             try await restore()
             before = Array(try await inBlocks(played.map(\.problem), "testing the base", share: 1, answers.episodes).joined())
@@ -88,7 +111,7 @@ struct FinalTest {
         return Measurement(
             after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating, calibration: Calibration(of: calibrating),
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
-            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint)
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor)
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
@@ -99,9 +122,11 @@ struct FinalTest {
 
     /// Works on problems in their order, in blocks that are expected to fit into a share of the remaining budget.
     ///
-    /// - Parameter isRequired: Whether the first block is answered even if no time is left.
+    /// - Parameters:
+    ///   - share: Nil to work on all problems.
+    ///   - isRequired: Whether the first block is answered even if no time is left.
     private func inBlocks<Block>(
-        _ problems: [Problem], _ activity: String, share: Double, isRequired: Bool = true, _ work: ([Problem]) async throws -> Block
+        _ problems: [Problem], _ activity: String, share: Double?, isRequired: Bool = true, _ work: ([Problem]) async throws -> Block
     ) async throws -> [Block] {
         let progress = LongWork(activity, of: problems.count, "rows", isCountedBelow: false)
         defer { progress.end() }
@@ -115,6 +140,7 @@ struct FinalTest {
             }
             return finished
         }
+        guard let share else { return try await blocks { _ in 256 } }
         switch budget {
         case .time(let watch, let deadline):
             let began = watch.seconds

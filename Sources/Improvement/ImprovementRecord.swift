@@ -23,10 +23,10 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
-    /// 4 if the improvement has notes, and 5 if it continues a result or has its own verifier, since earlier releases must refuse those.
+    /// 6 for a new improvement; before that, 4 if it has notes, and 5 if it continues a result or has its own verifier.
     ///
     /// Formats 2 and 3 changed only the job file.
-    var format = 1
+    var format = 6
     let id: String
     /// Seconds since 1970.
     let createdAt: Double
@@ -34,7 +34,7 @@ struct ImprovementRecord: Sendable, Codable {
     var request: ImprovementRequest
     /// The files that the rows came from, as messages name them.
     let files: JobFiles
-    /// The very model, with its commit if it is from the hub.
+    /// The very model, with its commit if it is from the hub; empty if no language model is trained.
     let exactModel: String
     let header: Job.Header
     /// The system message; empty for the conversation format's default.
@@ -51,6 +51,11 @@ struct ImprovementRecord: Sendable, Codable {
     /// Turns the probability of a response into the chance that it is right; nil before the end, and for preferences.
     var calibration: Calibration?
     var result: ImprovementResult?
+    /// The progress of the predictors; nil if none competes.
+    var contest: PredictorContest.State?
+
+    /// Whether the held-out rows only choose among stages of training; in earlier formats they have to prove each gain.
+    var choosesByValidation: Bool { format >= 6 }
 
     /// The cost of answering one row without notes.
     var callCost: Spending?
@@ -88,9 +93,6 @@ extension ImprovementFolder {
     func record() throws -> ImprovementRecord { try record(as: ImprovementRecord.self) }
 
     func save(_ record: ImprovementRecord) throws {
-        var record = record
-        if record.request.means != .weights { record.format = 4 }
-        if record.request.from != nil || record.header.verifier != nil { record.format = 5 }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         try disk.writeAtomically(try encoder.encode(record), to: recordFile)

@@ -61,7 +61,13 @@ extension PreparedJob {
         let environment = host.environment
         let start = try request.start(in: environment)
         let exported = start == nil ? try request.model.flatMap { try environment.result(named: $0) } : nil
-        var reading = try start.map(TaskReading.init(continuing:)) ?? TaskReading(for: [exported])
+        var reading = try start.map { try TaskReading(continuing: $0) } ?? TaskReading(for: [exported])
+        var lacksRows = start != nil && start?.run == nil
+        if start == nil, let winner = try request.earlierWinner(in: environment) {
+            let rows = try winner.rows(in: environment)
+            lacksRows = rows == nil
+            reading = TaskReading(continuing: winner.header, rows: rows ?? [], known: try winner.knownRows())
+        }
         reading.known = reading.known.merging(notebook.knownRows)
         if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {
             reading.known = try teacher.knownRows().merging(reading.known)
@@ -70,7 +76,7 @@ extension PreparedJob {
         reading.isAtEndpoint = request.isAtEndpoint
         reading.seconds = request.seconds
         if let warning = reading.warning { environment.notify(warning) }
-        if case .exported? = start { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
+        if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
         let lost = Set(try exported?.card()?.job.labels ?? []).subtracting(job.header.labels)
         guard let first = lost.min() else { return }

@@ -16,6 +16,8 @@ public enum ImprovementMeans: String, Sendable, Hashable, Codable, CaseIterable 
     case notes
     /// First its system message, by notes, and then its weights.
     case notesAndWeights = "notes,weights"
+    /// No language model: a sentence encoder with a task head, or a linear model on words.
+    case encoder
 }
 
 /// A request to improve a model on a file within a time limit: all arguments of `autodidact improve`.
@@ -32,7 +34,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var file: String
     /// The time limit, from the start to the report; a model's download is not counted.
     public var seconds: Double
-    /// The model, named as for a run; nil chooses one by the time and the cores.
+    /// The model, named as for a run; nil chooses one by the time and the cores, and lets cheaper models compete with it.
     public var model: String?
     /// The result to continue, in place of `model`: a run, an improvement, `last`, or the folder of an exported model.
     ///
@@ -66,6 +68,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var harness: Harness?
 
     /// The part of the model that is improved; nil for notes if the model is behind an API, else weights.
+    ///
+    /// Cheaper models compete with the language model only if this and `model` are nil.
     public var by: ImprovementMeans?
     /// The most calls of an improvement by notes; nil for no limit, or `defaultCalls` at an endpoint if `tokens` is nil too.
     public var calls: Int?
@@ -81,8 +85,13 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var answers: String?
     /// The sentence encoder that chooses the rows to ask about and labels the others, or `words`; nil for all-MiniLM-L6-v2.
     ///
-    /// With this, `ask` or `answers`, the first stage is `aspl`.
+    /// With this, `ask` or `answers`, the first stage is `aspl`. If cheaper models compete, it is their encoder too.
     public var embeddings: String?
+
+    /// True if predictors compete for a job that they can learn; it is decided when the improvement starts.
+    var admitsPredictors: Bool?
+    /// The exact name of the continued result if a predictor answers for it; `from` then names its language model, or is nil.
+    var fromWinner: String?
 
     /// The time limit unless another is given: twenty minutes.
     public static let defaultSeconds = 1_200.0
@@ -141,7 +150,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
-        try await resolvingStart(in: environment).perform(environment: environment, began: began, store: store)
+        try await resolvingContest(in: environment).perform(environment: environment, began: began, store: store)
     }
 
     private func perform(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws
@@ -161,6 +170,10 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
                 let improver = try await Improver(starting: self, host: host, store: store)
                 began(improver.open.record.id)
                 return try await improver.finish()
+            case .encoder:
+                let improver = try await EncoderImprover(starting: self, host: host, store: store)
+                began(improver.open.record.id)
+                return try await improver.finish()
             case .notesAndWeights:
                 // The checks of training come first, so that no time goes into notes for a model that cannot follow them.
                 let open = try await Improver(starting: self, host: host, store: store).open
@@ -172,6 +185,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     private static func finish(_ open: OpenImprovement, isResumed: Bool) async throws -> ImprovementResult {
         let means = open.record.request.means
+        if means == .encoder { return try await EncoderImprover(resuming: open).finish() }
         if means == .notes { return try await NoteImprover(continuing: open).finish() }
         guard means == .notesAndWeights && open.record.noteEvaluationSeconds == nil else {
             return try await Improver(continuing: open, isResumed: isResumed).finish()
@@ -203,6 +217,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
             ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts),
             ("ask", ask, 1...ASPL.mostLabels),
         ])
+        if means == .encoder { return try checkNeedsNoLanguageModel() }
         if let askingOption, means == .notes {
             throw BadInput("\(askingOption) is for training, and this improves only the prompt; leave it out")
         }

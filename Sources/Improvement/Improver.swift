@@ -4,6 +4,7 @@ import Composition
 import Foundation
 import LanguageModel
 import Observability
+import Predictors
 import Remote
 import Reports
 import RunStore
@@ -21,6 +22,10 @@ final class Improver {
     private var evaluations = (temperature: String?.none, cache: EvaluationCache())
     /// The encoder with which rows were chosen; nil after a resumption, when the stage opens it anew.
     private var encoder: LabelEncoder?
+    /// The encoders of the predictors; nil after a resumption, when their search fetches them anew.
+    private var sources: [EncoderSource]?
+    /// The time of the baselines if predictors compete; it would otherwise use up the gates' share of the shorter limit.
+    private var baselineSeconds = 0.0
 
     private var record: ImprovementRecord { open.record }
     private var environment: RunEnvironment { open.environment }
@@ -37,9 +42,9 @@ final class Improver {
         environment.notify(prepared.job.summary())
         if request.means != .weights { try prepared.checkTakesNotesBeforeTraining() }
 
-        let spent = watch.seconds, asking = try await JobAsking(request, for: prepared, environment: environment)
-        // The encoder may have been downloaded.
-        if asking != nil { watch = Stopwatch(clock: clock, from: spent) }
+        let spent = watch.seconds
+        let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
+        let isContested = request.contestedCodec(of: prepared.job) != nil
         let name = try await request.fetchModels(environment: environment, pausing: &watch)
         try await asking?.label(&prepared, pausing: &watch)
         encoder = asking?.encoder
@@ -53,13 +58,20 @@ final class Improver {
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
             let enough = ImprovementRequest.advisedTime(least: least)
+            let cheaper = isContested ? "add --by encoder" : "take a smaller --model"
             throw BadInput(
                 "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
-                    + "and be tested on this machine; give it at least --time \(enough), or take a smaller --model")
+                    + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")
         }
+        sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         open = try OpenImprovement(
             request, of: prepared, opened: opened, model: model.trained.model, maximumTokens: limit, in: try openStore(), host: host,
             watch: watch)
+        if isContested {
+            let now = watch.seconds
+            let seconds = PredictorContest.searchSeconds(limit: request.seconds, leaving: least)
+            open.record.contest = PredictorContest.State(deadline: now + seconds, began: now)
+        }
         try open.save()
     }
 
@@ -71,9 +83,7 @@ final class Improver {
         try await open.restartPrograms(backend: model.backend)
         let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
-        guard isResumed else { return }
-        open.watch = Stopwatch(clock: clock, from: record.seconds)
-        environment.notify("Resuming \(record.id) with \(Figures.seconds(record.request.seconds - record.seconds)) left.")
+        if isResumed { open.resumeClock() }
     }
 
     private static func model(of record: ImprovementRecord, instruction: String, host: ProgramHost) async throws -> StageModel {
@@ -88,10 +98,15 @@ final class Improver {
 
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
+        try await PredictorContest(open: open).search(with: sources)
+        if let taken = record.contest?.seconds { planner.limit = max(planner.leastLimit(spent: 0), record.request.seconds - taken) }
+        let earlier = evaluationSeconds
         let baselines = open.baselines()
+        if record.contest != nil { baselineSeconds = evaluationSeconds - earlier }
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
+        planner.choosesByValidation = record.choosesByValidation
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }
@@ -100,8 +115,10 @@ final class Improver {
 
     private func nextStage() throws -> StagePlan {
         if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
-        let left = record.request.seconds - open.watch.seconds
-        return try planner.next(after: stages.map(\.summary), left: left, gateSpent: evaluationSeconds).get()
+        var left = record.request.seconds - open.watch.seconds
+        // The predictors' test may exceed the limit a little, rather than take the time that the first stage needs.
+        if let contest = record.contest { left = max(left - contest.testSeconds, stages.isEmpty ? min(left, planner.leastLimit(spent: 0)) : 0) }
+        return try planner.next(after: stages.map(\.summary), left: left, gateSpent: evaluationSeconds - baselineSeconds).get()
     }
 
     /// The request of the next stage; `counts` are those that a time budget has decided.
@@ -136,7 +153,9 @@ final class Improver {
                 try folder.removeCheckpoints(except: checkpoint.progress.step)
             }
         }
-        let sequences = (counts["recipe.stopAfter"] ?? counts["recipe.steps"] ?? 1) * model.defaults.batch
+        let batchKey = "recipe.sequencesPerStep"
+        let batch = (model.overrides[batchKey] ?? plan.settings[batchKey]).flatMap { Int($0) } ?? model.defaults.batch
+        let sequences = (counts["recipe.stopAfter"] ?? counts["recipe.steps"] ?? 1) * batch
         try open.add(
             plan, run: runID, summary: summary, request: try request(for: plan, counts: counts), began: began,
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
@@ -158,34 +177,37 @@ final class Improver {
         return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
     }
 
-    /// Notes how many of a handful of new training rows were learned, since no test row can show that.
-    private func noteFewNewRows(answeredBy answers: GreedyAnswers) async throws {
-        let new = open.job.problems.filter { $0.split == .train && open.job.row(of: $0)?.isOld != true }
-        guard open.start != nil, 1...16 ~= new.count, record.header.harness == nil else { return }
-        let right = try await answers.episodes(on: new).count(where: \.verdict.isCorrect)
-        let note = "the result gives your answer to \(right) of \(counted(new.count, "new or corrected training row"))"
-        open.record.notes.append(note)
-        environment.notify("note: " + note)
-    }
-
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let began = open.watch.seconds
         let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
         let weights = try open.store.incumbent(of: runID)
         let policy = model.trained.policy
         let improved = GreedyAnswers(family: open.task.family, policy: policy)
-        var start = FinalTest.Start.unchanged
-        if let answers = try await startAsItAnswers() ?? (weights.weightsHash == model.base.weightsHash ? nil : improved) {
-            start = .last(answers) { [base = model.base] in try await policy.restore(base) }
-        }
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let limit = record.request.seconds
-        let deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
+        let contest = PredictorContest(open: open)
+        let earlier = try contest.earlier()
+        var start = FinalTest.Start.unchanged
+        let base = earlier == nil ? try await startAsItAnswers() : nil
+        var deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
         try await policy.restore(weights)
-        try await noteFewNewRows(answeredBy: improved)
+        let cache = evaluations.cache
+        let hash = weights.weightsHash
+        let choice = try await contest.choose(
+            against: improved, known: { cache.greedy(of: hash, on: $0) }, seconds: 0.4 * (deadline - began))
+        if let earlier {
+            start = .interleaved(contest.answers(of: earlier))
+        } else if base != nil || choice.winner != nil || hash != model.base.weightsHash {
+            start = .last(base ?? improved) { [snapshot = model.base] in try await policy.restore(snapshot) }
+        }
+        // A language model that wins has had little time kept back for its test, and gets a part of the limit's tolerance.
+        if choice.winner == nil && !choice.heldOut.isEmpty { deadline += 0.1 * limit }
+        let winner = choice.winner.map { contest.answers(of: $0) } ?? improved
+        try await open.noteFewNewRows(answeredBy: winner)
         let test = FinalTest(
-            improved: improved, weightsHash: weights.weightsHash, start: start, budget: .time(open.watch, deadline: deadline))
-        let measured = try await test.run(known: evaluations.cache)
+            improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
+            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) }, validated: choice.heldOut)
+        let measured = try await test.run(known: cache)
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)

@@ -15,10 +15,13 @@ struct JobAsking {
     private let file: LabelFile?
     private let environment: RunEnvironment
 
-    /// Checks the job and the file of answers, and opens the encoder; nil if the request has none of the options.
-    init?(_ request: ImprovementRequest, for prepared: PreparedJob, environment: RunEnvironment) async throws {
+    /// Checks the job and the file of answers, and opens the encoder while the clock is stopped; nil if the request has none of the options.
+    init?(_ request: ImprovementRequest, for prepared: PreparedJob, environment: RunEnvironment, pausing watch: inout Stopwatch) async throws {
         guard let option = request.askingOption, let name = request.encoderName else { return nil }
         let (job, rows) = (prepared.job, prepared.files.rows)
+        let labelsRows = request.means != .encoder && job.header.kind == .labels && job.rows.contains { $0.reference == nil }
+        // The option then names only the predictors' encoder.
+        if option == "--embeddings" && !labelsRows && request.contestedCodec(of: job) != nil { return nil }
         guard job.header.kind == .labels, job.header.harness == nil else {
             let remedy = job.header.kind == .shortAnswers && job.header.harness == nil ? "add --kind labels if they are, or " : ""
             throw BadInput("\(option) is for labels, and the answers of \(rows) were not taken for labels; \(remedy)leave it out")
@@ -35,7 +38,9 @@ struct JobAsking {
         file = try request.answersPath.map { request.ask == nil ? LabelFile(reading: $0) : try LabelFile(extending: $0) }
         _ = try file?.answers()
         (self.request, self.environment) = (request, environment)
+        let spent = watch.seconds
         encoder = try await LabelEncoder(named: name, environment: environment)
+        watch = Stopwatch(clock: environment.world.clock, from: spent)
     }
 
     /// Asks until the file has as many answers as the request wants, while the clock is stopped, and adds them all to the job.
@@ -74,7 +79,7 @@ extension ImprovementRequest {
     var encoderName: String? { askingOption == nil ? nil : embeddings ?? LabelEncoder.defaultName }
 
     /// The file of answers; nil if none is read.
-    fileprivate var answersPath: String? {
+    var answersPath: String? {
         guard answers == nil && ask != nil else { return answers }
         let isFolder = FileManager.default.fileExists(atPath: file + "/")
         return (isFolder ? URL(fileURLWithPath: file).standardizedFileURL.path : file) + JobFiles.answersSuffix

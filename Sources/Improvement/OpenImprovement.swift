@@ -17,6 +17,8 @@ final class OpenImprovement {
     let task: OpenedTask
     /// The result that is continued; nil if the base model is the start.
     let start: TrainedResult?
+    /// The predictor that answers for the continued result; nil if there is none.
+    let earlierWinner: Winner?
     var watch: Stopwatch
     /// Keeps a second process from continuing the same improvement.
     private let lock: StoredLedger
@@ -24,16 +26,19 @@ final class OpenImprovement {
 
     var environment: RunEnvironment { host.environment }
     var job: JobTask { task.job }
+    /// The name of the result that is continued; nil if there is none.
+    private var from: String? { record.request.fromWinner ?? start?.name }
     /// Whether it starts with notes: the user's, or those of the run that it continues.
     var hasFirstNotes: Bool { record.request.notes != nil || start?.run?.manifest.hasNotes == true }
 
     /// Writes the folder of a new improvement, whose input has been accepted; the caller saves the record.
     init(
-        _ request: ImprovementRequest, of prepared: PreparedJob, opened: OpenedTask, model: ModelName, maximumTokens: Int,
+        _ request: ImprovementRequest, of prepared: PreparedJob, opened: OpenedTask, model: ModelName?, maximumTokens: Int,
         in store: RunStore, host: ProgramHost, watch: Stopwatch
     ) throws {
         let job = opened.job
         start = try request.start(in: host.environment)
+        earlierWinner = try request.earlierWinner(in: host.environment)
         let (world, bytes) = (host.environment.world, try prepared.job.file()), now = world.clock.secondsSince1970()
         folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
         lock = try store.ledger(folder.id)
@@ -41,7 +46,7 @@ final class OpenImprovement {
         if let preferences = prepared.preferences { try world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
         task = opened.saved(as: job.job.header, path: folder.jobFile.path, bytes: bytes)
         record = ImprovementRecord(
-            id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model.exactName,
+            id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model?.exactName ?? "",
             header: prepared.job.header, instruction: prepared.instruction, maximumTokens: maximumTokens, notes: prepared.notes,
             contradictions: prepared.contradictions)
         self.store = store
@@ -55,6 +60,7 @@ final class OpenImprovement {
         lock = try store.ledger(folder.id)
         task = try OpenedTask(storedJob: folder.jobFile.path, programs: host).with(maximumTokens: record.maximumTokens)
         start = try record.request.start(in: host.environment)
+        earlierWinner = try record.request.earlierWinner(in: host.environment)
         watch = Stopwatch(clock: host.environment.world.clock, from: record.seconds)
     }
 
@@ -66,6 +72,18 @@ final class OpenImprovement {
             try store.run(stage.summary.runID).manifest.versions["verifier"] != task.family.verifier.version
         else { return }
         throw BadInput("the programs or documents of \(record.id) have changed; put the old ones back and resume, or start anew")
+    }
+
+    /// Sets the clock back to the last record, and reports the time that is left.
+    func resumeClock() {
+        watch = Stopwatch(clock: environment.world.clock, from: record.seconds)
+        environment.notify("Resuming \(record.id) with \(Figures.seconds(max(0, record.request.seconds - record.seconds))) left.")
+    }
+
+    /// Reports a remark, and keeps it for the result.
+    func note(_ text: String) {
+        record.notes.append(text)
+        environment.notify("note: " + text)
     }
 
     func save() throws {
@@ -119,6 +137,10 @@ final class OpenImprovement {
             "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
             "evaluation.stopsEarly": "true", "retention.tasks": "",
         ]) { $1 }
+        // No sample of free text equals its reference, so the gate of notes too needs the primary measure of greedy answers.
+        if record.header.kind == .text && JobMeasure.primary(for: record.header) != nil {
+            settings.merge(["evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]) { $1 }
+        }
         let own = recipe.settingLines.map(\.key)
         settings.merge(overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
         settings.merge(counts.mapValues { "\($0)" }) { $1 }
@@ -166,6 +188,11 @@ final class OpenImprovement {
             recipe: plan.recipe, source: plan.source, runID: runID, generation: generation, baseline: summary.before,
             seconds: watch.seconds - began,
             command: (["autodidact", "run"] + printed.arguments.map(\.shellWord)).joined(separator: " ") + places)
+        if let before = summary.before.corpusScore, let after = generation.evaluation.corpusScore,
+            let measure = JobMeasure.primary(for: record.header)
+        {
+            stage.measureText = "\(measure.name) \(measure.text(of: before.value)) → \(measure.text(of: after.value))"
+        }
         if plan.ceilings != nil {
             stage.hasFinalist = generation.candidateHash != summary.before.weightsHash
             stage.isCut = request.settings.contains { $0.hasPrefix("recipe.stopAfter=") }
@@ -177,27 +204,48 @@ final class OpenImprovement {
         let outcome =
             stage.hasFinalist == false
             ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
-            : "was \(stage.isPromoted ? "kept" : "refused"): \(Figures.percent(stage.before)) → \(Figures.percent(stage.after)) of "
+            : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) of "
                 + "\(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(stage.reason))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
     }
 
     // MARK: The result
 
-    /// The result of the test that began at `began` and measured the incumbent of a run.
-    func result(of measured: FinalTest.Measurement, run runID: String, beside baselines: Baselines, ending: String, began: Double)
+    /// Notes how many of a handful of new training rows were learned, since no test row can show that.
+    func noteFewNewRows(answeredBy answers: GreedyAnswers) async throws {
+        guard from != nil, record.header.harness == nil else { return }
+        let job = job
+        let new = job.problems.filter { $0.split == .train && job.row(of: $0)?.isOld != true }
+        guard 1...16 ~= new.count else { return }
+        let right = try await answers.episodes(on: new).count(where: \.verdict.isCorrect)
+        note("the result gives your answer to \(right) of \(counted(new.count, "new or corrected training row"))")
+    }
+
+    /// The result of the test that began at `began`; `runID` names the language model's run, if there is one.
+    func result(of measured: FinalTest.Measurement, run runID: String?, beside baselines: Baselines, ending: String, began: Double)
         async throws -> ImprovementResult
     {
         let stages = record.stages.map(\.summary)
         record.calibration = measured.calibration
         let analysis = ErrorAnalysis(
-            job: job, files: record.files, measured: measured, startName: start == nil ? "base model" : "earlier result")
-        var result = await analysis.result(beside: baselines, isChanged: stages.contains(where: \.isPromoted))
-        if let start {
-            result.from = start.name
-            result.groups = analysis.groups(oldLabels: try start.card()?.job.labels ?? [], as: result.after.name)
+            job: job, files: record.files, measured: measured, startName: from == nil ? "base model" : "earlier result")
+        let isChanged = measured.predictor.map { !$0.isEarlier } ?? stages.contains(where: \.isPromoted)
+        var result = await analysis.result(beside: baselines, isChanged: isChanged)
+        if let from {
+            result.from = from
+            let labels = try earlierWinner?.header.labels ?? start?.card()?.job.labels ?? []
+            result.groups = analysis.groups(oldLabels: labels, as: result.after.name)
+        } else if record.contest == nil && record.header.codec != nil {
+            result.encoderCommand = record.request.encoderCommand
         }
-        (result.id, result.runID, result.weightsHash) = (record.id, runID, try store.run(runID).weightsHash)
+        result.id = record.id
+        if let runID {
+            result.runID = runID
+            result.weightsHash = try store.run(runID).weightsHash
+        }
+        result.winner = measured.predictor?.name
+        if measured.predictor?.isEarlier == true { result.keepsEarlier = true }
+        if let trials = record.contest?.trials, !trials.isEmpty { result.trials = trials }
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
         if let reason = measured.unscorable.first {

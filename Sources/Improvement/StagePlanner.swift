@@ -68,8 +68,8 @@ struct StagePlanner: Sendable {
     let isOpenEnded: Bool
     let defaults: TrainingDefaults
     var costs: RowCosts
-    /// The whole time limit.
-    let limit: Double
+    /// The time limit, without the time of predictors.
+    var limit: Double
 
     /// Whether rows are played as episodes in a harness.
     var isPlayed = false
@@ -77,6 +77,8 @@ struct StagePlanner: Sendable {
     var rehearsed = 0
     /// Whether the stages continue a result.
     var continues = false
+    /// Whether the gate keeps whatever is ahead in greedy answers, and leaves the proof to the final test.
+    var choosesByValidation = false
     /// The stages of notes that came before.
     var earlier: [ImprovementResult.Stage] = []
     /// The sentence encoder whose classifier labels the rows without an answer; nil if the user asked for none.
@@ -143,14 +145,24 @@ struct StagePlanner: Sendable {
         // The first gain is large and the base slow. Later gains are small, and several samples measure them more precisely.
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
+        if choosesByValidation {
+            plan.settings.merge(Self.choice) { $1 }
+            // Exact matches must not overrule the primary measure.
+            plan.settings["gate.greedyLevel"] = "0"
+            // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
+            let teachesItself = [OnlineRFT.card.slug, PseudoLabels.card.slug, GRPO.card.slug].contains(plan.recipe)
+            if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
+        }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
+    /// The settings by which greedy answers on the held-out rows choose a stage; a few rows could not prove its gain.
+    private static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
+
     /// The settings by which given answers continue a result; docs/COMPARE.md has their measurements.
     private func continuation(seconds: Double) -> [String: String] {
-        // A few held-out rows cannot prove the gain of new answers, so their greedy accuracy chooses, and the final test proves.
-        var settings = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
+        var settings = Self.choice
         if isPlayed { return settings }
         // New rows get three fifths of the batches, but none is drawn more than twenty times as often as an old one.
         let weight = 20 * Double(given - rehearsed)
@@ -179,8 +191,10 @@ struct StagePlanner: Sendable {
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
-        let (practises, labels) = (unsolved >= 16 || isOpenEnded, unlabelled >= 16)
-        if let encoder, labels, pays(ASPL.self) {
+        let practises = unsolved >= 16 || isOpenEnded
+        // The most probable of its own texts are the shortest, and of its own scores the commonest.
+        let labels = unlabelled >= 16 && kind != .text && kind != .scores
+        if let encoder, kind == .labels, labels, pays(ASPL.self) {
             // It learns the given answers too, and the classifier's labels are better than those of the policy that imitates it.
             return runs(of: ASPL.self).isEmpty ? (selfPacedLearning(by: encoder), 1) : nil
         }
@@ -215,9 +229,13 @@ struct StagePlanner: Sendable {
     private func rate(_ factor: Double) -> String { String(format: "%.2g", factor * defaults.rate) }
 
     /// Six passes over the given answers, but enough steps for few rows, within 25 passes.
+    ///
+    /// Free text is soon learned by heart, and gets three passes, or up to six.
     private var fineTuningSteps: Int {
         let perPass = Double(given) / Double(defaults.batch)
-        return max(1, Int(min(max(6 * perPass, min(150, 25 * perPass)), Double(CountLimits.items))))
+        let usual: Double = (kind == .text ? 3 : 6) * perPass
+        let most: Double = (kind == .text ? 6 : 25) * perPass
+        return max(1, Int(min(max(usual, min(150, most)), Double(CountLimits.items))))
     }
 
     private func fineTuning(rate factor: Double = 1) -> StagePlan {

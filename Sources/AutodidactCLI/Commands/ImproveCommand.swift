@@ -12,8 +12,8 @@ struct ImproveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "improve", abstract: "Make a model better at the rows of a file, within a time limit. Start here.",
         discussion: """
-            It recognises the job from the rows, trains in stages that each have to pass a test on held-out rows, and ends with the \
-            accuracy on rows that it never trained on, beside the base model and cheap baselines. 'autodidact apply' then answers new rows.
+            It recognises the job from the rows, trains in stages, keeps the model that is best on held-out rows, and ends with one \
+            test on rows that it never trained on, beside the base model and cheap baselines. 'autodidact apply' then answers new rows.
 
             For a model behind an API, or with --by notes, it improves the prompt: verified examples, then instructions, rules and plans. \
             Its budget of time, calls and tokens is never exceeded.

@@ -19,7 +19,8 @@ struct AskingOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The sentence encoder that chooses those rows and labels the others, or 'words' for none. "
-                + "(default: \(LabelEncoder.defaultName))", valueName: "model"))
+                + "Without --model it is also the encoder that competes. "
+                + "(default: \(LabelEncoder.defaultName); to compete, one for the rows' language)", valueName: "model"))
     var embeddings: String?
 
     var isGiven: Bool { ask != nil || answers != nil || embeddings != nil }

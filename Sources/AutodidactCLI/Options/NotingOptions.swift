@@ -5,7 +5,8 @@ import Improvement
 struct NotingOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The part to improve: weights, notes, or notes,weights. (default: notes behind an API, else weights)", valueName: "part"),
+            "The part to improve: weights, notes, or notes,weights; or encoder, which trains no language model. "
+                + "(default: notes behind an API, else weights; without --model, encoders compete)", valueName: "part"),
         transform: Self.means)
     var by: ImprovementMeans?
 
@@ -30,7 +31,7 @@ struct NotingOptions: ParsableArguments {
 
     private static func means(_ text: String) throws -> ImprovementMeans {
         guard let means = ImprovementMeans(rawValue: text.lowercased().filter { !$0.isWhitespace }) else {
-            throw ValidationError("write weights, notes, or notes,weights")
+            throw ValidationError("write encoder, weights, notes, or notes,weights")
         }
         return means
     }

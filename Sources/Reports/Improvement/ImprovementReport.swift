@@ -7,7 +7,8 @@ extension ImprovementResult {
 
     /// A sentence if the interval of the gain excludes zero and the exact test, which decides the headline, does not.
     private var disagreement: String {
-        guard let p = before.pValue, p >= 0.05, before.difference?.low ?? 0 > 0 else { return "" }
+        let measured = primary(before)
+        guard let p = measured.pValue, p >= 0.05, measured.difference?.low ?? 0 > 0 else { return "" }
         return " The gain rests on too few rows for the exact test that decides the headline; more test rows could prove it."
     }
 
@@ -18,8 +19,21 @@ extension ImprovementResult {
             ? "a random \(after.n) of \(testRows) test rows, as many as the \(budget == nil ? "time" : "budget") allowed"
             : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
-        return "Measured\(computed) on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
+        return "Measured\(winner == nil ? computed : "") on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
+    }
+
+    /// The sentences that name the model which answers, and the baselines which do as well.
+    private var verdicts: [String] {
+        guard trials != nil else { return baselineVerdicts }
+        let loser = winner != nil && !runID.isEmpty ? " The language model did not win; it is run \(runID)." : ""
+        return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + baselineVerdicts
+    }
+
+    /// The measures of a score that do not carry the claim.
+    private func others(of score: Score) -> [MeasuredValue] {
+        let key = primary(score).key
+        return ((score.measures ?? []) + [score.accuracyAsMeasure]).filter { $0.key != key }
     }
 
     /// The condition under which the stages can be repeated.
@@ -38,16 +52,14 @@ extension ImprovementResult {
         func columns(_ names: [String], figures: Range<Int>) -> [TextColumn] {
             names.enumerated().map { TextColumn($1, isRightAligned: figures.contains($0)) }
         }
-        let scoreRows = scores.map { score in
-            [
-                score.name, Figures.percent(score.accuracy.value), Figures.interval(score.accuracy), "\(score.n)",
-                score.difference.map { "\(Figures.signed($0.value)) \(Figures.interval($0))" } ?? "",
-            ]
+        let scoreRows = scores.map { score -> [String] in
+            let measured = primary(score)
+            return [score.name, measured.text, measured.intervalText ?? "", "\(score.n)", measured.differenceText ?? ""]
         }
         let stageRows = stages.map { stage in
             [
                 "\(stage.source) (\(stage.recipe))", Figures.seconds(stage.seconds),
-                stage.hasFinalist == false ? "" : "\(Figures.percent(stage.before)) → \(Figures.percent(stage.after))",
+                stage.hasFinalist == false ? "" : stage.course,
                 stage.hasFinalist == false ? "" : "\(stage.n)", stage.decision,
             ]
         }
@@ -57,36 +69,45 @@ extension ImprovementResult {
                 "export \(id) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(id)",
             ]
         var uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
-        if let from, before.beatsImprovedModel { uses = [["next", "keep using \(from); 'last' now names the worse result"]] }
+        if let from, beatsImprovedModel(before) { uses = [["next", "keep using \(from); 'last' now names the worse result"]] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
         let more = budget == nil ? "more --time" : "a larger budget",
             larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
         let afresh = from == nil ? "" : "correct the old rows that contradict the new ones; or "
-        let advice = [["next", "\(afresh)give it \(more) or more rows, \(help), or \(larger)"]]
+        let further = stages.isEmpty ? "" : ", \(help), or \(larger)"
+        let advice = [["next", "\(afresh)give it \(more) or more rows\(further)"]]
         let noted = [
             budget.map { ["spent", $0.sentence] },
             stages.contains { $0.isPromoted && $0.writesNotes } ? notebook.map { ["notes", "\($0.sentence): \($0.file)"] } : nil,
         ]
-        let facts = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
-        let blocks = [
-            headline,
-            table(
-                columns: columns(["", "accuracy", "", "n", "lead of the improved model"], figures: 1..<4), rows: scoreRows, color: color),
-            ([basis] + baselineVerdicts).joined(separator: "\n"),
-            table(columns: columns(["stage", "time", "held-out accuracy", "n", "gate"], figures: 1..<4), rows: stageRows, color: color),
-            "These commands repeat the stages bit for bit\(condition):\n"
-                + stages.map { "  " + visible($0.command) }.joined(separator: "\n"),
-            table(columns: columns(["", ""], figures: 0..<0), rows: facts, color: color),
-        ]
+        var facts: [[String]] = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
+        if let encoderCommand, baselines.contains(where: beatsImprovedModel) { facts.append(["or", visible(encoderCommand) + options]) }
+        let heads = ["", primary(after).name, "", "n", "lead of the improved model"]
+        var blocks = [headline, table(columns: columns(heads, figures: 1..<4), rows: scoreRows, color: color)]
+        if case let names = others(of: after).map(\.name), !names.isEmpty {
+            let rows: [[String]] = scores.map { [$0.name] + others(of: $0).map(\.fullText) }
+            blocks.append(table(columns: columns([""] + names, figures: 1..<names.count + 1), rows: rows, color: color))
+        }
+        blocks.append(([basis] + verdicts).joined(separator: "\n"))
+        if let trials {
+            let rows: [[String]] = trials.map { [$0.name, Figures.seconds($0.seconds), $0.text, "\($0.n)"] }
+            blocks.append(table(columns: columns(["trial", "time", "held-out rows", "n"], figures: 1..<4), rows: rows, color: color))
+        }
+        if !stages.isEmpty {
+            let measured = primaryMeasure == nil ? "held-out accuracy" : "held-out rows"
+            blocks.append(table(columns: columns(["stage", "time", measured, "n", "gate"], figures: 1..<4), rows: stageRows, color: color))
+            let lines = stages.map { "  " + visible($0.command) }.joined(separator: "\n")
+            blocks.append("These commands repeat the stages bit for bit\(condition):\n" + lines)
+        }
+        blocks.append(table(columns: columns(["", ""], figures: 0..<0), rows: facts, color: color))
         return blocks.joined(separator: "\n\n")
     }
 
     /// The result as a section of a model card, in Markdown.
     public var cardSection: String {
-        let rows = scores.map { "| \($0.name) | \(Figures.percent($0.accuracy.value)) \(Figures.interval($0.accuracy)) | \($0.n) |" }
-        return
-            (["## Result of the improvement", "", headline + ". " + basis, "", "| | accuracy | n |", "|---|---|---|"] + rows + [""]
-            + baselineVerdicts).joined(separator: "\n")
+        let rows = scores.map { "| \($0.name) | \(primary($0).fullText) | \($0.n) |" }
+        let head = ["## Result of the improvement", "", "\(headline). \(basis)", "", "| | \(primary(after).name) | n |", "|---|---|---|"]
+        return (head + rows + [""] + verdicts).joined(separator: "\n")
     }
 
     /// The result as one HTML page that needs no network.
@@ -98,10 +119,12 @@ extension ImprovementResult {
             tag("body") {
                 tag("main") {
                     summarySection
-                    stageSection
+                    measureSection
+                    trialSection
+                    if !stages.isEmpty { stageSection }
                     notesSection
                     partSections
-                    Self.rowSection("Errors", note: "Test rows that the improved model got wrong, drawn at random.", errors, other: "model")
+                    Self.rowSection("Errors", note: errorNote, errors, other: "model")
                     if let play {
                         HTMLReport.section("Episodes", note: "Test rows turn by turn, first those whose verdict changed.") {
                             play.examples.map(HTMLReport.example)
@@ -111,37 +134,82 @@ extension ImprovementResult {
                             "Given answers that look wrong",
                             note: "Check these rows; a wrong answer in the file teaches and measures wrongly.", suspects, other: "instead")
                     }
-                    HTMLReport.section(
-                        "Repeat it",
-                        note:
-                            "In this order, these commands end with the same "
-                            + "\(budget == nil ? "weights" : "notes"), \(weightsHash.prefix(16))\(condition)."
-                    ) {
-                        stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
-                    }
+                    if !stages.isEmpty { commandSection }
                 }
             }
         }
         return Markup.document(root)
     }
 
+    private var errorNote: String {
+        primaryMeasure == nil ? "Test rows that the improved model got wrong, drawn at random." : "The test rows with the lowest scores."
+    }
+
+    private var commandSection: Markup {
+        let product = budget == nil ? "weights" : "notes"
+        return HTMLReport.section(
+            "Repeat it", note: "In this order, these commands end with the same \(product), \(weightsHash.prefix(16))\(condition)."
+        ) {
+            stages.map { stage in tag("pre", class: "command") { Markup(text: stage.command) } }
+        }
+    }
+
+    @MarkupBuilder private var measureSection: Markup {
+        if after.measures != nil {
+            HTMLReport.section("Other measures") {
+                HTMLReport.table(
+                    [.text("measure"), .text(""), .figures("value"), .figures("improved model minus this")], rows: measureRows)
+            }
+        }
+    }
+
+    private var measureRows: [[Markup]] {
+        var rows: [[String]] = []
+        for key in others(of: after).map(\.key) {
+            for score in scores {
+                for value in others(of: score) where value.key == key {
+                    rows.append([value.name, score.name, value.fullText, value.differenceText ?? ""])
+                }
+            }
+        }
+        return rows.map { row in row.map { Markup(text: $0) } }
+    }
+
+    @MarkupBuilder private var trialSection: Markup {
+        if let trials {
+            HTMLReport.section("Trials", note: "The models that competed on the held-out rows. \(timeSpent).") {
+                HTMLReport.table(
+                    [.text("model"), .figures("time"), .figures("result"), .figures("n")],
+                    rows: trials.map { ["\($0.name)", "\(Figures.seconds($0.seconds))", "\($0.text)", "\($0.n)"] })
+            }
+        }
+    }
+
+    private var leadSentence: String {
+        let own = primary(after)
+        return (primaryMeasure == nil ? "\(own.fullText) of its answers are right" : "\(own.name) \(own.fullText)") + ", n = \(after.n)."
+    }
+
+    private func cells(of score: Score) -> [Markup] {
+        let measured = primary(score)
+        var value = Markup(text: measured.fullText)
+        var lead = Markup(text: measured.differenceText ?? "")
+        if primaryMeasure == nil {
+            value = HTMLReport.share(score.accuracy)
+            lead = score.difference.map(HTMLReport.difference) ?? .empty
+        }
+        return [Markup(text: score.name), value, "\(score.n)", lead, Markup(text: measured.pValue.map(Figures.pValue) ?? "")]
+    }
+
     private var summarySection: Markup {
         tag("header") {
-            tag("p", class: "kicker") { "Autodidact · \(model) on \(file) · \(id)" }
+            tag("p", class: "kicker") { "Autodidact · \(winner ?? model) on \(file) · \(id)" }
             tag("h1") { Markup(text: headline) }
-            tag("p", class: "lead") {
-                "\(Figures.percent(after.accuracy.value)) \(Figures.interval(after.accuracy)) of its answers are right, n = \(after.n)."
-            }
-            baselineVerdicts.map { verdict in tag("p", class: "notice") { Markup(text: verdict) } }
+            tag("p", class: "lead") { Markup(text: leadSentence) }
+            verdicts.map { verdict in tag("p", class: "notice") { Markup(text: verdict) } }
             HTMLReport.table(
-                [.text(""), .figures("accuracy"), .figures("n"), .figures("lead of the improved model"), .figures("p")],
-                rows: scores.map { score in
-                    [
-                        Markup(text: score.name), HTMLReport.share(score.accuracy), "\(score.n)",
-                        score.difference.map(HTMLReport.difference) ?? .empty,
-                        Markup(text: score.pValue.map(Figures.pValue) ?? ""),
-                    ]
-                })
+                [.text(""), .figures("\(primary(after).name)"), .figures("n"), .figures("lead of the improved model"), .figures("p")],
+                rows: scores.map { cells(of: $0) })
             tag("p", class: "legend") { Markup(text: basis) }
             tag("h3") { "The rows" }
             ([job] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
@@ -156,17 +224,16 @@ extension ImprovementResult {
     private var stageSection: Markup {
         HTMLReport.section(
             "Stages",
-            note: "Greedy accuracy on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")"
+            note: "Greedy answers on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")"
         ) {
             HTMLReport.table(
-                [.text("learned from"), .figures("time"), .figures("before"), .figures("after"), .figures("n"), .text("gate")],
+                [.text("learned from"), .figures("time"), .figures("before → after"), .figures("n"), .text("gate")],
                 rows: stages.map { stage in
                     let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") {
                         Markup(text: stage.decision)
                     }
                     return [
-                        "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(Figures.percent(stage.before))",
-                        "\(Figures.percent(stage.after))", "\(stage.n)",
+                        "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(stage.course)", "\(stage.n)",
                         Markup([
                             verdict,
                             tag("div", class: "reason") {
@@ -180,7 +247,7 @@ extension ImprovementResult {
 
     @MarkupBuilder private var partSections: Markup {
         if !parts.isEmpty {
-            let unit = kind == "objects" ? "field" : "label"
+            let unit = kind == "objects" ? "field" : kind == "entities" ? "type" : kind == "passages" ? "kind of question" : "label"
             HTMLReport.section("Accuracy by \(unit)", note: "The lowest first.") {
                 HTMLReport.table(
                     [.text("\(unit)"), .figures("accuracy"), .figures("right"), .figures("rows")],

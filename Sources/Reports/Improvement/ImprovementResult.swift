@@ -14,9 +14,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public let difference: Estimate?
         /// The exact two-sided McNemar p-value of that difference.
         public let pValue: Double?
-
-        /// Whether the exact test shows it to be ahead; the interval is too narrow if only a few rows differ.
-        var beatsImprovedModel: Bool { (difference?.value ?? 0) < 0 && (pValue ?? 1) < 0.05 }
+        /// The measures of the job's field; nil if it has only accuracy.
+        public package(set) var measures: [MeasuredValue]?
 
         /// The score of some verdicts; `improved` holds the improved model's on the same rows, or on more that begin with them.
         package init(_ name: String, right: [Bool], improved: [Bool]? = nil) {
@@ -55,6 +54,11 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public package(set) var hasFinalist: Bool?
         /// For a stage of notes, whether the budget ended its search.
         public package(set) var isCut: Bool?
+        /// The primary measure before and after the stage, for people; nil if the gate compared accuracy.
+        public package(set) var measureText: String?
+
+        /// The figures that the gate compared.
+        package var course: String { measureText ?? "\(Figures.percent(before)) → \(Figures.percent(after))" }
 
         /// Whether the stage wrote notes, and trained no weights.
         package var writesNotes: Bool { hasFinalist != nil }
@@ -69,6 +73,31 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
             (self.recipe, self.source, self.runID, self.seconds, self.command) = (recipe, source, runID, seconds, command)
             (isPromoted, reason) = (generation.decision.outcome == .promoted, generation.decision.explanation)
             (n, before, after) = (baseline.outcomes.count, baseline.greedyAccuracy().value, generation.evaluation.greedyAccuracy().value)
+        }
+    }
+
+    /// A model that competed on the held-out rows.
+    public struct Trial: Sendable, Hashable, Codable {
+        /// The model, such as `fine-tuned encoder` or `language model`.
+        public let name: String
+        /// Its primary measure, or its accuracy.
+        public let value: Double
+        /// That value for people.
+        public let text: String
+        /// The held-out rows that it answered.
+        public let n: Int
+        /// The seconds that it took.
+        public let seconds: Double
+        /// The optimiser steps of a fine-tuned encoder; nil for other models.
+        public let steps: Int?
+
+        package init(name: String, value: Double, text: String, n: Int, seconds: Double, steps: Int?) {
+            self.name = name
+            self.value = value
+            self.text = text
+            self.n = n
+            self.seconds = seconds
+            self.steps = steps
         }
     }
 
@@ -140,9 +169,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     /// The improvement's name in the store.
     public var id = ""
-    /// The run whose incumbent is the improved model; `apply`, `export` and `serve` take it.
+    /// The run whose incumbent is the improved language model, even if that did not win; empty if none was trained.
     public var runID = ""
-    /// SHA-256 of the improved model's trained weights.
+    /// SHA-256 of the improved language model's trained weights; empty if none was trained.
     public var weightsHash = ""
     /// The base model as it was named.
     public var model = ""
@@ -198,6 +227,21 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var from: String?
     /// The old and the new test rows apart, and the old and the new labels if some were added; nil unless a result was continued.
     public var groups: [Group]?
+
+    /// The predictor that won on the held-out rows, and that `after` measures; nil if the language model answers.
+    public var winner: String?
+    /// The models that competed, in order; nil if only a language model was improved.
+    public var trials: [Trial]?
+    /// True if the winner is the predictor of the continued result.
+    public var keepsEarlier: Bool?
+    /// The key of the measure that carries the claim; nil for accuracy.
+    public var primaryMeasure: String?
+    /// Whether the test shows a gain over `before` at the two-sided level of 5 %; nil in results of earlier releases.
+    public var isProved: Bool?
+    /// The test rows that would show a difference of the measured size four times in five; nil if it is significant or zero.
+    public var rowsToDecide: Int?
+    /// The command that trains cheap models on the same rows; nil if they have competed, or cannot.
+    public var encoderCommand: String?
 
     /// A part of the test rows of a continued improvement.
     public struct Group: Sendable, Hashable, Codable {
@@ -256,34 +300,6 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     package init(after: Score, before: Score) { (self.after, self.before) = (after, before) }
 
-    /// Whether any stage passed the gate.
-    public var isChanged: Bool { stages.contains(where: \.isPromoted) }
-
-    /// The conclusion about the model, in a few words.
-    public var headline: String {
-        guard isChanged else { return "Unchanged: no stage passed the gate" }
-        guard let difference = before.difference, let p = before.pValue, p < 0.05 else { return "No improvement shown on the test rows" }
-        let start = from == nil ? "base model" : "earlier result"
-        return "\(difference.value > 0 ? "Better" : "Worse") than the \(start) on rows it had never seen"
-            + (difference.value > 0 ? reservation : "")
-    }
-
-    /// The end of the headline if a continued model has lost on a group of rows, or if its old labels were not tested.
-    private var reservation: String {
-        let groups = groups ?? []
-        if let lost = groups.first(where: \.before.beatsImprovedModel) { return ", but worse on the \(lost.name)" }
-        let names = groups.map(\.name)
-        return names.contains("new labels") && !names.contains("old labels") ? ", but not tested on the old labels" : ""
-    }
-
-    /// A sentence for each baseline that is at least as accurate as the improved model.
-    public var baselineVerdicts: [String] {
-        baselines.filter { $0.accuracy.value >= after.accuracy.value && $0.accuracy.value > 0 }.map { baseline in
-            let figures = "\(Figures.percent(baseline.accuracy.value)) against \(Figures.percent(after.accuracy.value))"
-            if baseline.accuracy.value == after.accuracy.value { return "The \(baseline.name) does as well as the model: \(figures)." }
-            guard baseline.beatsImprovedModel else { return "The \(baseline.name) is ahead, but within the noise: \(figures)." }
-            let remedy = budget == nil ? "give the model more time or take a larger one" : "take a larger model or --teacher"
-            return "The \(baseline.name) wins: \(figures). Use that, or \(remedy)."
-        }
-    }
+    /// Whether a new predictor won, or else any stage passed the gate.
+    public var isChanged: Bool { winner == nil ? stages.contains(where: \.isPromoted) : keepsEarlier != true }
 }

@@ -1,0 +1,163 @@
+import Autodidact
+import Composition
+import Foundation
+import Predictors
+import Reports
+import RunStore
+import TaskLibrary
+import Texts
+
+/// The predictors' part of an improvement: their search, and the choice between the best of them and the language model.
+struct PredictorContest {
+    /// The recorded progress.
+    struct State: Sendable, Codable {
+        /// The time on the improvement's clock at which the search ends.
+        let deadline: Double
+        var trials: [ImprovementResult.Trial] = []
+        /// The seconds that the language model cannot use: those of the search and of the predictors' test; nil while it searches.
+        var seconds: Double?
+        /// The part of them that is kept back for the test.
+        var testSeconds = 0.0
+        /// The time on that clock at which the search began.
+        let began: Double
+    }
+
+    let open: OpenImprovement
+
+    /// The most of the time limit that the search takes if a language model follows.
+    static let searchShare = 0.7
+    /// The same if none follows; the rest is for the baselines and the test.
+    static let soleShare = 0.88
+    /// The held-out rows on which any lead of the language model counts.
+    private static let enoughRows = 200
+
+    private var environment: RunEnvironment { open.environment }
+    private var folder: URL { open.folder.predictorFolder }
+
+    /// The seconds of a search that leaves a language model the time limit `least`, with a margin for its next measurement.
+    static func searchSeconds(limit: Double, leaving least: Double) -> Double { max(0, min(searchShare * limit, limit - 1.3 * least)) }
+
+    /// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
+    static func displaces(lead: Double, pValue: Double, n: Int, of all: Int) -> Bool {
+        lead > 1e-9 && (n >= min(all, enoughRows) || pValue < 0.05)
+    }
+
+    /// The best predictor so far; nil if there is none, or if the language model has won.
+    func best() throws -> Predictor? { Predictor.exists(in: folder) ? try Predictor(folder: folder, cores: environment.cores) : nil }
+
+    /// The predictor of the continued result; nil if there is none.
+    func earlier() throws -> Predictor? { try open.earlierWinner?.predictor(cores: environment.cores) }
+
+    func answers(of predictor: Predictor) -> GreedyAnswers {
+        GreedyAnswers(family: open.task.family, policy: PredictorPolicy(predictor, header: open.record.header), isUnconstrained: true)
+    }
+
+    /// Runs the search unless it is finished; after a stop it starts again, and has to beat the predictor that was saved.
+    ///
+    /// - Parameter fetched: The encoders; nil to fetch them again.
+    func search(with fetched: [EncoderSource]?) async throws {
+        guard let state = open.record.contest, state.seconds == nil, let codec = open.record.header.codec else { return }
+        let request = open.record.request
+        let job = open.job.job
+        var encoders = fetched ?? []
+        if fetched == nil {
+            var watch = open.watch
+            encoders = try await request.fetchEncoders(for: job, environment: environment, pausing: &watch)
+            open.watch = watch
+        }
+        let left = max(0, state.deadline - open.watch.seconds)
+        if left > 0 || request.means == .encoder && state.trials.isEmpty {
+            environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
+            let saved: Double = state.trials.map(\.value).max() ?? -.infinity
+            let search = PredictorSearch(job: job, codec: codec, encoders: encoders, seed: request.seed, cores: environment.cores)
+            try await search.run(seconds: left, clock: environment.world.clock) { trial, newBest in
+                if let newBest, trial.value > saved { try newBest.save(to: folder) }
+                try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
+            }
+        } else if state.trials.isEmpty {
+            open.note("the language model needs all the time, so no cheap model was tried; give it more --time, or add --by encoder")
+        }
+        try Task.checkCancellation()
+        var testSeconds = try await enterEarlier()
+        if request.means != .encoder, let predictor = try best() {
+            let answers = answers(of: predictor)
+            let sample = try answers.problems(.heldOut, atMost: 32)
+            let began = open.watch.seconds
+            _ = try await answers.episodes(on: sample)
+            let rows = job.answered(.sealed).count + job.answered(.heldOut).count
+            testSeconds += (open.watch.seconds - began) * Double(rows) / Double(sample.count)
+        }
+        let seconds = open.watch.seconds - state.began + testSeconds
+        open.record.contest?.testSeconds = testSeconds
+        open.record.contest?.seconds = seconds
+        try open.save()
+    }
+
+    /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
+    ///
+    /// - Parameters:
+    ///   - known: The language model's answer to a problem, if a gate has asked for it.
+    ///   - seconds: The time for further answers.
+    /// - Returns: The predictor if it has won, and the language model's answers.
+    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, seconds: Double) async throws
+        -> (winner: Predictor?, heldOut: [Episode])
+    {
+        guard let predictor = try best() else { return (nil, []) }
+        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
+        let scoring = JobScoring(open.record.header)
+        var own = problems.prefix { known($0) != nil }.compactMap(known)
+        var rival: [Episode] = []
+        var asked = 0
+        var spent = 0.0
+        var next = max(0, 16 - own.count)
+        var comparison = (lead: 0.0, pValue: 1.0)
+        repeat {
+            let block = Array(problems.dropFirst(own.count).prefix(next))
+            if !block.isEmpty {
+                let began = open.watch.seconds
+                own += try await model.episodes(on: block)
+                asked += block.count
+                spent += open.watch.seconds - began
+            }
+            rival += try await answers(of: predictor).episodes(on: Array(problems[rival.count..<own.count]))
+            comparison = scoring.comparison(of: own, with: rival)
+            let affordable: Double = asked == 0 ? 16 : (seconds - spent) * Double(asked) / max(spent, 1e-9)
+            next = seconds > spent ? Int(min(affordable, Double(own.count))) : 0
+        } while own.count < problems.count && next >= 4 && comparison.pValue >= 0.01
+
+        let name = "language model"
+        let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
+        open.record.contest?.trials.removeAll { $0.name == name }
+        try add(name, value: scoring.value(of: own), n: own.count, seconds: training, steps: nil)
+        let figures = "the \(predictor.name) has \(scoring.text(of: scoring.value(of: rival))) on the same rows"
+        guard Self.displaces(lead: comparison.lead, pValue: comparison.pValue, n: own.count, of: problems.count) else {
+            environment.notify("The language model is not \(comparison.lead > 1e-9 ? "clearly " : "")ahead: \(figures).")
+            return (predictor, own)
+        }
+        environment.notify("The language model wins: \(figures).")
+        try FileManager.default.removeItem(at: folder)
+        return (nil, own)
+    }
+
+    /// Lets the continued result's predictor compete, so that the result is never behind it, and returns the seconds of its test.
+    private func enterEarlier() async throws -> Double {
+        guard let predictor = try earlier() else { return 0 }
+        let answers = answers(of: predictor)
+        let began = open.watch.seconds
+        let episodes = try await answers.episodes(on: try answers.problems(.heldOut, atMost: CountLimits.items))
+        let seconds = open.watch.seconds - began
+        let value = JobScoring(open.record.header).value(of: episodes)
+        let trials = open.record.contest?.trials ?? []
+        if trials.allSatisfy({ $0.value < value - 1e-9 }) { try predictor.save(to: folder) }
+        try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
+        return seconds * Double(open.job.job.answered(.sealed).count) / Double(episodes.count)
+    }
+
+    /// Records and reports a trial.
+    private func add(_ name: String, value: Double, n: Int, seconds: Double, steps: Int?) throws {
+        let text = JobScoring(open.record.header).text(of: value)
+        open.record.contest?.trials.append(ImprovementResult.Trial(name: name, value: value, text: text, n: n, seconds: seconds, steps: steps))
+        try open.save()
+        environment.notify("Tried \(name): \(text) on \(counted(n, "held-out row")), \(Figures.seconds(seconds))")
+    }
+}

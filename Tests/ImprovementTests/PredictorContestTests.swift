@@ -1,0 +1,124 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import RunStore
+import TaskLibrary
+import Testing
+
+@testable import Improvement
+
+@Suite("The choice among predictors, stages and the language model")
+struct PredictorContestTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    /// An environment that cancels its task at a note.
+    private func environment(stoppingAt stop: String? = nil) -> RunEnvironment {
+        RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk())) { note in
+            if let stop, note.hasPrefix(stop) { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }
+        }
+    }
+
+    private func request(_ words: [String] = ["late", "paid", "torn"], rows count: Int = 120) throws -> ImprovementRequest {
+        let rows = (0..<count).map { (row: Int) -> String in
+            let word = words[row % words.count]
+            return "\(word) \(row),\(word.prefix(1))x"
+        }
+        var request = ImprovementRequest(file: try scratch.write("\(words[0]).csv", ["text,label"] + rows), seconds: 600)
+        request.embeddings = "words"
+        return request
+    }
+
+    @Test("without a language model the best predictor survives a stop, is tested on all rows, and is continued")
+    func encoderAlone() async throws {
+        let store = try scratch.store()
+        var first = try request()
+        first.by = .encoder
+        let stopping = environment(stoppingAt: "Tried")
+        let stopped = Task { [first] in try await first.run(in: store, environment: stopping) }
+        await #expect(throws: CancellationError.self) { try await stopped.value }
+        #expect(try store.winner(named: "last")?.isFinished == false)
+
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
+        #expect(result.winner != nil && result.runID.isEmpty && result.stages.isEmpty)
+        #expect(result.after.n == result.testRows && result.after.accuracy.value == 1)
+        #expect(result.headline.hasPrefix("Better than the commonest answer") && result.isProved == true, "\(result.text())")
+        #expect(result.trials?.first?.value == 1 && !result.text().contains("repeat the stages"))
+
+        var next = try request(["cold", "warm"])
+        next.from = "last"
+        let continued = try await next.run(in: store, environment: environment())
+        #expect(continued.from == result.id && continued.after.accuracy.value == 1, "\(continued.text())")
+        let earlier: [Double]? = continued.groups?.map(\.before.accuracy.value)
+        #expect(earlier == [1, 0, 1, 0])
+    }
+
+    @Test("the language model is still trained, after a stop too, and does not displace a predictor that is as good")
+    func contest() async throws {
+        let store = try scratch.store()
+        var both = try request(rows: 48)
+        // The built-in model stands in for the one that would be downloaded.
+        both.model = "seedling"
+        both.admitsPredictors = true
+        both.settings = ["recipe.sequencesPerStep=1"]
+        let stopping = environment(stoppingAt: "Stage 1 was")
+        let stopped = Task { [both] in try await both.run(in: store, environment: stopping) }
+        await #expect(throws: CancellationError.self) { try await stopped.value }
+        let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
+        #expect(result.winner != nil && result.winner == result.trials?.first?.name, "\(result.text())")
+        #expect(result.trials?.last?.name == "language model" && result.before.name == "base model")
+        #expect(try store.run(result.runID).weightsHash == result.weightsHash)
+        #expect(result.stages.first?.command.contains("gate.confidence=0.5") == true)
+    }
+
+    @Test("an option for a language model is refused if none is trained")
+    func refusals() async throws {
+        var wrong = try request()
+        wrong.by = .encoder
+        wrong.instruction = "Sort them."
+        let message = await refusal { _ = try await wrong.run(in: try scratch.store(), environment: environment()) }
+        #expect(message.hasPrefix("--instruction is for a language model"))
+    }
+
+    @Test("the search leaves the language model its least time, and that needs a clear lead to win")
+    func rules() {
+        let seconds = [10.0, 50, 100].map { PredictorContest.searchSeconds(limit: 100, leaving: $0).rounded() }
+        #expect(seconds == [70, 35, 0])
+        #expect(PredictorContest.displaces(lead: 0.02, pValue: 1, n: 50, of: 50))
+        #expect(PredictorContest.displaces(lead: 0.4, pValue: 0.01, n: 32, of: 500))
+        #expect(!PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500))
+    }
+
+    @Test("a gain on three of 75 rows is not proved, and 200 rows would decide")
+    func unproved() throws {
+        let all = Array(repeating: true, count: 75)
+        var result = ImprovementResult(after: .init("model", right: all), before: .init("base", right: (0..<75).map { $0 >= 3 }, improved: all))
+        result.winner = "model"
+        result.settleClaim()
+        let rows = try #require(result.rowsToDecide)
+        #expect(result.isProved == false && (200...220).contains(rows))
+        #expect(result.headline.hasPrefix("Gain not proved: ahead") && result.headline.hasSuffix("about \(rows) would decide"))
+    }
+
+    @Test("self-teaching has to gain, is not planned for text and scores, and keeps its proof in stored improvements")
+    func plans() throws {
+        let json =
+            #"{"recipe":"sft","source":"","runID":"","isPromoted":true,"reason":"","n":9,"before":0,"after":0,"seconds":1,"command":""}"#
+        let given = try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8))
+        func second(_ kind: JobKind, isNew: Bool = true) throws -> StagePlan {
+            var planner = StagePlanner(
+                kind: kind, given: 200, unsolved: kind == .calculations ? 500 : 0, unlabelled: 500, heldOut: 100, testRows: 100,
+                isOpenEnded: false, defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8),
+                costs: RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 10, limit: 20, space: .open), limit: 1_200)
+            planner.choosesByValidation = isNew
+            return try planner.next(after: [given], left: 1_000, gateSpent: 0).get()
+        }
+        let practice = try second(.calculations)
+        #expect(practice.recipe == "online-rft" && practice.settings["gate.minimumImprovement"] == "0.0001")
+        #expect(try second(.labels, isNew: false).settings["gate.confidence"] == nil)
+        #expect(throws: StagePlanner.Ending.self) { try second(.text) }
+        #expect(throws: StagePlanner.Ending.self) { try second(.scores) }
+    }
+}
