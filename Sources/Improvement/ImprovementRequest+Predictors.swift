@@ -18,10 +18,10 @@ extension ImprovementRequest {
         guard model == nil, by == nil || by == .encoder else {
             if by == .encoder { try checkNeedsNoLanguageModel() }
             request = try resolvingStart(in: environment)
-            if let name = from ?? model { try environment.noteWinner(of: name) }
+            if let name = from ?? model { try environment.noteWinner(of: name, prefersRuns: from != nil) }
             return request
         }
-        if let from, let winner = try environment.winner(named: from) {
+        if let from, let winner = try environment.winner(named: from, prefersRuns: true) {
             guard winner.isFinished || winner.name != winner.improvement else {
                 throw BadInput("improvement \(winner.name) is not finished; finish it with 'autodidact improve --resume \(winner.name)'")
             }
@@ -45,7 +45,7 @@ extension ImprovementRequest {
     /// The predictor that answers for the continued result; nil if there is none.
     func earlierWinner(in environment: RunEnvironment) throws -> Winner? {
         guard let fromWinner else { return nil }
-        guard let winner = try environment.winner(named: fromWinner) else {
+        guard let winner = try environment.winner(named: fromWinner, prefersRuns: true) else {
             throw BadInput("--from: '\(fromWinner.shown)' no longer holds the model that is continued; put it back, or start anew")
         }
         return winner

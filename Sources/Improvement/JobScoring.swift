@@ -22,7 +22,7 @@ struct JobScoring {
     }
 
     func answer(_ response: String, to problem: Problem, isRight: Bool) -> Answer {
-        let statistics = measures.map { $0.statistics(of: response, reference: problem.reference, prompt: problem.question.prompt) }
+        let statistics = measures.map { $0.statistics(of: response, reference: problem.reference, prompt: problem.prompt) }
         return Answer(problem: problem, isRight: isRight, statistics: statistics)
     }
 

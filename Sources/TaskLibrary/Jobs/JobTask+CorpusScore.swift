@@ -11,6 +11,6 @@ extension JobTask: CorpusScoredTask {
 extension JobMeasure {
     /// The statistics of each episode's response.
     package func statistics(ofEpisodes episodes: [Episode]) -> [[Double]] {
-        episodes.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.question.prompt) }
+        episodes.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.prompt) }
     }
 }
