@@ -18,7 +18,7 @@ struct EncoderImprover {
         let environment = host.environment
         var watch = Stopwatch(clock: environment.world.clock)
         var prepared = try await PreparedJob(request, host: host)
-        environment.notify(prepared.job.summary())
+        for line in prepared.introduction { environment.notify(line) }
         guard let codec = prepared.job.header.codec else {
             throw BadInput(
                 "--by encoder is for labels, label sets, scores, entities and answers in a passage, judged without --verifier, and the "

@@ -17,9 +17,7 @@ extension ImprovementRequest {
         var request = self
         guard model == nil, by == nil || by == .encoder else {
             if by == .encoder { try checkNeedsNoLanguageModel() }
-            request = try resolvingStart(in: environment)
-            if let name = from ?? model { try environment.noteWinner(of: name, prefersRuns: from != nil) }
-            return request
+            return try resolvingStart(in: environment)
         }
         if let from, let winner = try environment.winner(named: from, prefersRuns: true) {
             guard winner.isFinished || winner.name != winner.improvement else {

@@ -15,6 +15,7 @@ extension ImprovementRequest {
         var request = self
         // `last` will soon mean this improvement.
         request.teacher = try teacher.map { try environment.result(named: $0)?.run?.id ?? $0 }
+        if fromWinner == nil, let name = from ?? model { try environment.noteWinner(of: name, prefersRuns: from != nil) }
         guard let name = try from ?? model.flatMap({ try environment.result(named: $0)?.run?.id }) else { return request }
         if from != nil && model != nil { throw BadInput("--from names the model; leave --model out") }
         let result = try Self.result(named: name, in: environment)

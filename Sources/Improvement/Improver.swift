@@ -39,7 +39,7 @@ final class Improver {
         let (environment, clock) = (host.environment, host.environment.world.clock)
         var (request, watch) = (request, Stopwatch(clock: clock))
         var prepared = try await PreparedJob(request, host: host)
-        environment.notify(prepared.job.summary())
+        for line in prepared.introduction { environment.notify(line) }
         if request.means != .weights { try prepared.checkTakesNotesBeforeTraining() }
 
         let spent = watch.seconds

@@ -15,7 +15,7 @@ struct JobAsking {
     private let file: LabelFile?
     private let environment: RunEnvironment
 
-    /// Checks the job and the file of answers, and opens the encoder while the clock is stopped; nil if the request has none of the options.
+    /// Checks the job and the file of answers, and opens the encoder off the clock; nil if the request has none of the options.
     init?(_ request: ImprovementRequest, for prepared: PreparedJob, environment: RunEnvironment, pausing watch: inout Stopwatch) async throws {
         guard let option = request.askingOption, let name = request.encoderName else { return nil }
         let (job, rows) = (prepared.job, prepared.files.rows)

@@ -33,7 +33,7 @@ struct JobScoring {
         var score = ImprovementResult.Score(name, right: answers.map(\.isRight), improved: improved?.map(\.isRight))
         guard !measures.isEmpty, !answers.isEmpty else { return score }
         score.measures = measures.enumerated().map { index, measure in
-            measure.measured(statistics: answers.map { $0.statistics[index] }, improved: improved?.map { $0.statistics[index] })
+            measure.measured(rows: answers.map { $0.statistics[index] }, improved: improved?.map { $0.statistics[index] })
         }
         return score
     }
@@ -56,18 +56,5 @@ struct JobScoring {
         let won = zip(episodes, others).count { $0.verdict.isCorrect && !$1.verdict.isCorrect }
         let lost = zip(episodes, others).count { !$0.verdict.isCorrect && $1.verdict.isCorrect }
         return (value(of: episodes) - value(of: others), McNemarTest.pTwoSided(won: won, lost: lost))
-    }
-}
-
-extension JobMeasure {
-    fileprivate func measured(statistics rows: [[Double]], improved: [[Double]]?) -> MeasuredValue {
-        func interval(_ estimate: Estimate) -> String { "[\(text(of: estimate.low)), \(text(of: estimate.high))]" }
-        let found = estimate(of: rows)
-        let paired = improved.map { comparison(of: $0, with: rows) }
-        var measured = MeasuredValue(
-            key: key, name: name, text: text(of: found.value), value: found, difference: paired?.difference, pValue: paired?.pValue)
-        measured.intervalText = interval(found)
-        measured.differenceText = measured.difference.map { "\($0.value < 0 ? "" : "+")\(text(of: $0.value)) \(interval($0))" }
-        return measured
     }
 }

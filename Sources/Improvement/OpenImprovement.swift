@@ -44,6 +44,7 @@ final class OpenImprovement {
         lock = try store.ledger(folder.id)
         try world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
         if let preferences = prepared.preferences { try world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
+        try earlierWinner?.recordRows(in: folder)
         task = opened.saved(as: job.job.header, path: folder.jobFile.path, bytes: bytes)
         record = ImprovementRecord(
             id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model?.exactName ?? "",
@@ -137,10 +138,6 @@ final class OpenImprovement {
             "generations": "1", "seed": "\(record.request.seed &+ UInt64(record.stages.count))", "evaluation.sealedProblems": "0",
             "evaluation.stopsEarly": "true", "retention.tasks": "",
         ]) { $1 }
-        // No sample of free text equals its reference, so the gate of notes too needs the primary measure of greedy answers.
-        if record.header.kind == .text && JobMeasure.primary(for: record.header) != nil {
-            settings.merge(["evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]) { $1 }
-        }
         let own = recipe.settingLines.map(\.key)
         settings.merge(overrides.filter { !$0.key.hasPrefix("recipe.") || own.contains($0.key) }) { $1 }
         settings.merge(counts.mapValues { "\($0)" }) { $1 }

@@ -34,6 +34,9 @@ package struct CorpusScore: Sendable, Hashable, Codable {
 
 /// A task whose field may report another measure than accuracy.
 package protocol CorpusScoredTask {
+    /// Whether exact matches are so rare that every gate compares that measure, and not only a greedy one that stops early.
+    var isAlwaysScored: Bool { get }
+
     /// The score of one episode on each of some problems; nil if the task's measure is accuracy, or without episodes.
     func corpusScore(of episodes: [Episode]) -> CorpusScore?
 }

@@ -32,7 +32,7 @@ public struct EvaluationResult: Sendable, Hashable, Codable {
     public internal(set) var measures: [MeasureResult]?
     /// The effect of each attempt; nil for a task of one attempt.
     public internal(set) var attempts: AttemptReport?
-    /// The task's primary measure, which the gate then compares in place of mean@k; nil unless the evaluation is greedy and stops early.
+    /// The task's primary measure, which the gate then compares in place of mean@k; see `CorpusScoredTask`.
     package var corpusScore: CorpusScore?
     /// Statistics of the responses; nil in older records.
     public let conduct: ResponseStatistics?

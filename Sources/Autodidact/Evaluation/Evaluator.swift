@@ -172,8 +172,8 @@ public struct Evaluator: Sendable {
         }
         if filling > 0 { result.cutByContext = filling }
         result.calls = CallCounts(of: all)
-        if settings.stopsEarly && settings.temperature == 0 {
-            result.corpusScore = (family as? any CorpusScoredTask)?.corpusScore(of: greedy)
+        if let task = family as? any CorpusScoredTask, task.isAlwaysScored || settings.stopsEarly && settings.temperature == 0 {
+            result.corpusScore = task.corpusScore(of: greedy.isEmpty ? samples.compactMap(\.first) : greedy)
         }
         if case let measures = family.measures, !measures.isEmpty { result.measures = measures.map { MeasureResult($0, of: samples) } }
         result.attempts = family.layer(AttemptsTask.self).map { AttemptReport(of: $0, samples: samples, greedy: separate) }

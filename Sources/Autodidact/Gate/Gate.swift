@@ -7,7 +7,7 @@ import Foundation
 ///
 /// **Target.** Passed iff (1) the lower end of the one-sided interval of the mean@k difference, at the level of this look, lies above
 /// `minimumImprovement`, and (2) greedy accuracy is not significantly worse (exact one-sided McNemar).
-/// If a greedy evaluation has the task's own measure, such as chrF, that takes the place of mean@k.
+/// If an evaluation has the task's own measure, such as chrF, that takes the place of mean@k.
 ///
 /// **Interval.** The interval in (1) inverts the sign-flip test: its lower end exceeds m exactly when the test of "difference ≤ m"
 /// rejects, so the p-value decides. The test is exact under the null hypothesis at any level, even for the sparse differences of nearly

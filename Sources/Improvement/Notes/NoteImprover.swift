@@ -39,7 +39,7 @@ final class NoteImprover {
         }
         var prepared = try await PreparedJob(request, notebook: notebook, host: host)
         if isContinued { prepared.update(&notebook) }
-        environment.notify(prepared.job.summary())
+        for line in prepared.introduction { environment.notify(line) }
         if let system = notebook.notes(of: .system).first?.text, system != prepared.instruction {
             if request.instruction == nil { prepared.instruction = system } else { notebook.keep(Note(.system, prepared.instruction)) }
             environment.notify(

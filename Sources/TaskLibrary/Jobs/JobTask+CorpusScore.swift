@@ -1,6 +1,9 @@
 package import Autodidact
 
 extension JobTask: CorpusScoredTask {
+    /// True for free text and scores.
+    package var isAlwaysScored: Bool { job.header.kind == .text || job.header.kind == .scores }
+
     /// The job's primary measure of these episodes.
     package func corpusScore(of episodes: [Episode]) -> CorpusScore? {
         guard !episodes.isEmpty, let measure = JobMeasure.primary(for: job.header) else { return nil }
