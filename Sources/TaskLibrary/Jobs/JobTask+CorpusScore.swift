@@ -1,0 +1,19 @@
+package import Autodidact
+
+extension JobTask: CorpusScoredTask {
+    /// True for free text and scores.
+    package var isAlwaysScored: Bool { job.header.kind == .text || job.header.kind == .scores }
+
+    /// The job's primary measure of these episodes.
+    package func corpusScore(of episodes: [Episode]) -> CorpusScore? {
+        guard !episodes.isEmpty, let measure = JobMeasure.primary(for: job.header) else { return nil }
+        return CorpusScore(measure.name, of: measure.statistics(ofEpisodes: episodes)) { measure.value(of: $0) }
+    }
+}
+
+extension JobMeasure {
+    /// The statistics of each episode's response.
+    package func statistics(ofEpisodes episodes: [Episode]) -> [[Double]] {
+        episodes.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.prompt) }
+    }
+}
