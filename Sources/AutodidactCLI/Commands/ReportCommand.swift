@@ -26,6 +26,11 @@ struct ReportCommand: ParsableCommand {
         for case (let path?, let option) in [(path, "--output"), (plot, "--plot")] { _ = try OutputPath.file(path, for: option) }
         let options = self.store
         let store = try options.openExisting()
+        if plot == nil, let winner = try store.winner(named: name), winner.isFinished, winner.runID == nil {
+            let report = try store.writeReport(of: name, to: path)
+            try output.console.show(["runID": "", "improvement": winner.improvement, "report": report], text: report)
+            return
+        }
         let run = try store.run(named: name)
         let id = run.id
         let report = try store.writeReport(of: name, to: path, places: CommandPlaces(store: options, model: run.manifest.model))

@@ -68,7 +68,8 @@ extension RunsCommand {
                 let origin = improvement.map { "\n\nThis run is a stage of improvement \($0.id)." } ?? ""
                 try console.show(WithImprovement(shown.json, improvement), text: shown.text + origin)
             case .improvement(let improvement, let run):
-                let places = CommandPlaces(store: store, model: improvement.model)
+                let isPredictorAlone = run == nil && improvement.folder.hasPredictor
+                let places = isPredictorAlone ? CommandPlaces(store: store.repeated) : CommandPlaces(store: store, model: improvement.model)
                 try console.show(
                     WithImprovement(try run.map { try shown($0, in: opened).json }, improvement),
                     text: improvement.text(places: places, color: console.color))
@@ -147,9 +148,10 @@ extension RunsCommand {
                 ? OutputPath.newFile(destination, for: what) : OutputPath.newFolder(destination, for: what)
             let entry = try store.archive(named: name, to: file, notify: output.console.note)
             let archived = entry.improvement.map { "improvement \($0)" } ?? "run \(entry.runID)"
+            let mark = entry.gated || entry.runID.isEmpty ? "" : " (ungated)"
             try output.console.show(
                 entry,
-                text: "archived \(archived)\(entry.gated ? "" : " (ungated)"): \(file.path) (\(counted(entry.episodes, "episode")), "
+                text: "archived \(archived)\(mark): \(file.path) (\(counted(entry.episodes, "episode")), "
                     + "\(counted(entry.artifacts, "artifact")), verified)")
         }
     }

@@ -7,14 +7,15 @@ extension StoredImprovement {
     /// Its row in the list of runs: the stages count as generations, and the accuracy is that of the final test.
     var row: [String] {
         let course = result.map { "\(Figures.percent($0.before.accuracy.value)) → \(Figures.percent($0.after.accuracy.value))" }
-        return [id, "\(state.rawValue) improvement", "\(finishedStages)", course ?? "–", Figures.seconds(seconds), model]
+        return [id, "\(state.rawValue) improvement", "\(finishedStages)", course ?? "–", Figures.seconds(seconds), result?.winner ?? model]
     }
 
     /// Its result as `improve` printed it, or its progress.
     func text(places: CommandPlaces, color: TerminalColor) -> String {
         if let result { return "improvement \(id)\n\n" + result.text(places: places, color: color) }
         let progress = "improvement \(id) is \(state.rawValue), after \(counted(finishedStages, "stage")) and \(Figures.seconds(seconds))"
-        return progress + (state == .running ? "" : "; resume with: autodidact improve --resume \(id)\(places.store)\(places.models)")
+        let resumption = state == .running ? "" : "; resume with: autodidact improve --resume \(id)\(places.store)\(places.models)"
+        return progress + resumption + (folder.hasPredictor ? "\napply, eval and serve answer with its best predictor so far" : "")
     }
 
     private var finishedStages: Int { stages.count { $0.state == .finished } }
@@ -25,7 +26,7 @@ struct WithImprovement: Encodable {
     private let run: (any Encodable)?
     private let improvement: StoredImprovement?
 
-    /// - Parameter run: Nil for an improvement that has no stage yet.
+    /// - Parameter run: Nil for an improvement that has no stage.
     init(_ run: (any Encodable)?, _ improvement: StoredImprovement?) {
         self.run = run
         self.improvement = improvement

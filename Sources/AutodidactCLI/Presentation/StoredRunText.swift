@@ -90,15 +90,17 @@ func runTable(_ runs: [RunOverview], improvements: [StoredImprovement] = [], wid
         TextColumn("run"), TextColumn("state"), TextColumn("generations", isRightAligned: true), TextColumn("mean@k", isRightAligned: true),
         TextColumn("time", isRightAligned: true), TextColumn("model"),
     ]
-    var rows = improvements.filter(\.stages.isEmpty).map(\.row)
+    var withoutStages = improvements.filter(\.stages.isEmpty)
+    var rows: [[String]] = []
     for run in runs {
+        while let next = withoutStages.first, next.createdAt >= run.manifest.createdAt { rows.append(withoutStages.removeFirst().row) }
         let owner = improvements.first { $0.hasStage(run.id) }
         if let owner, owner.stages.first?.id == run.id { rows.append(owner.row) }
         let entry = RunEntry(run)
         let standing = entry.standing + (owner == nil ? "" : ", a stage")
         rows.append([entry.runID, standing, "\(entry.generations)", entry.course, Figures.seconds(entry.seconds), entry.model])
     }
-    return table(columns: columns, rows: rows, width: width, color: color)
+    return table(columns: columns, rows: rows + withoutStages.map(\.row), width: width, color: color)
 }
 
 /// The progress of an unfinished run as text; `places` are the options that locate its store and its model.

@@ -1,5 +1,5 @@
 import Autodidact
-import Foundation
+package import Foundation
 import LanguageModel
 import Reports
 import RunStore
@@ -11,6 +11,23 @@ protocol VersionedFile: Codable {
     static var currentFormat: Int { get }
 }
 
+/// A folder with files of ours, or a GGUF file with their texts, whose header is parsed once.
+package struct CardSource: Sendable {
+    package let url: URL
+    /// The texts by their keys; nil for a folder.
+    fileprivate let metadata: [String: String]?
+
+    init(_ url: URL) throws {
+        self.url = url
+        guard url.pathExtension.lowercased() == "gguf", SystemDisk().exists(url), !ModelShelf.isFolder(url) else {
+            metadata = nil
+            return
+        }
+        let keys = [RowDigests.metadataKey, JobCard.metadataKey, JudgeCard.metadataKey]
+        do { metadata = try GGUFConversion.texts(keys, in: url) } catch { throw BadInput("\(error)") }
+    }
+}
+
 private struct FormatField: Decodable {
     let format: Int
 }
@@ -20,20 +37,22 @@ extension VersionedFile {
     static var metadataKey: String { fileName.replacing("-", with: ".") }
 
     /// The file's text in a folder or a GGUF file; nil if that has none.
-    static func text(in place: URL) throws -> String? {
-        if place.pathExtension.lowercased() == "gguf", SystemDisk().exists(place), !ModelShelf.isFolder(place) {
-            do { return try GGUFConversion.text(metadataKey, in: place) } catch { throw BadInput("\(error)") }
-        }
-        let path = place.appendingPathComponent(fileName).path
+    static func text(in source: CardSource) throws -> String? {
+        if let metadata = source.metadata { return metadata[metadataKey] }
+        let path = source.url.appendingPathComponent(fileName).path
         return FileManager.default.fileExists(atPath: path) ? try InputFile(path, kind: "file").text(most: 256 << 20) : nil
     }
 
     /// Reads the file in a folder or a GGUF file; nil if that has none.
     ///
     /// - Throws: `BadInput` if it is damaged or of a later format.
-    static func load(from folder: URL) throws -> Self? {
+    static func load(from folder: URL) throws -> Self? { try load(from: try CardSource(folder)) }
+
+    /// The same for a source that is open already.
+    static func load(from source: CardSource) throws -> Self? {
+        let folder = source.url
         let path = folder.appendingPathComponent(fileName).path
-        guard let data = try text(in: folder).map({ Data($0.utf8) }) else { return nil }
+        guard let data = try text(in: source).map({ Data($0.utf8) }) else { return nil }
         do {
             let format = try JSONDecoder().decode(FormatField.self, from: data).format
             guard format == currentFormat else {

@@ -1,5 +1,6 @@
 public import Autodidact
 public import Reports
+import TaskLibrary
 import Tensors
 
 /// The accuracy of a model on held-out problems, and its comparison with a second model if one was named.
@@ -29,12 +30,18 @@ public struct EvalOutcome: Sendable, Encodable {
         let count = measurements.map(\.result.outcomes.count).min() ?? 0
         let leftOut = measurements.reduce(0) { $0 + $1.leftOut }
         let results = measurements.map { $0.result.outcomes.count > count ? $0.result.restricted(toFirst: count) : $0.result }
+        let measures: [JobMeasure] = (task.family as? JobTask).map { JobMeasure.all(for: $0.job.header) } ?? []
+        let greedy = measurements.map { Array($0.greedy.prefix(count)) }
         func json(_ place: Int) -> EvalResultJSON {
             var json = EvalResultJSON(
                 model: names[place], task: task.family.card.slug, result: results[place], leftOut: leftOut,
                 votedBy: task.file?.votedBy, notes: measurements[place].conditions + measurements[place].notes)
             let computed = PrecisionInForce(of: models[place])
             (json.precision, json.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
+            json.winner = (models[place] as? PredictorPolicy)?.name
+            if !measures.isEmpty, !greedy[place].isEmpty {
+                json.jobMeasures = measures.map { $0.measured(greedy[place], improved: place == 0 ? nil : greedy[0]) }
+            }
             return json
         }
         (summary, result) = (json(0), results[0])

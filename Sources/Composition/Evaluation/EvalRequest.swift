@@ -18,7 +18,7 @@ import Texts
 /// print(outcome.summary.meanAtK.value, "on", outcome.summary.n, "problems")
 /// ```
 public struct EvalRequest: Sendable, Hashable, Codable {
-    /// The model, named as in `ModelRequest`.
+    /// The model, named as in `ModelRequest`; an improvement answers with its winner, unless an option needs its language model.
     public var model: String
     /// The task; with `test`, all rows of that file are answered as `apply` answers them, and `name` may be nil.
     public var task: TaskRequest
@@ -56,7 +56,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         (self.model, self.task, self.problems, self.samplesPerProblem) = (model, task, problems, samplesPerProblem)
     }
 
-    /// Measures mean@k, pass@k and greedy accuracy.
+    /// Measures mean@k, pass@k and greedy accuracy, and for a recognised job the measures of its field.
     ///
     /// - Parameter receive: Gets the outcome before cached endpoint answers are deleted. If an endpoint fails midway, it gets the outcome
     ///   of the finished problems before the error is thrown.
@@ -66,7 +66,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         environment: RunEnvironment = RunEnvironment(), receive: (EvalOutcome) throws -> Void = { _ in }
     ) async throws -> EvalOutcome {
         try validate(solvedBy: nil)
-        return try await prepared(solvedBy: nil, in: environment) { work, _ in
+        return try await prepared(solvedBy: nil, takingWinners: true, in: environment) { work, _ in
             let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
             let outcome = try self.outcome(of: measurements, by: work)
             try receive(outcome)
@@ -147,26 +147,27 @@ public struct EvalRequest: Sendable, Hashable, Codable {
 
     /// Opens the task and the models for `measure`, and deletes the cached endpoint answers if it succeeds.
     ///
-    /// - Parameter purpose: Keeps the cached answers apart from those of an evaluation.
+    /// - Parameters:
+    ///   - purpose: Keeps the cached answers apart from those of an evaluation.
+    ///   - takingWinners: Whether `measure` needs only responses, which a predictor can give.
     func prepared<Outcome>(
-        solvedBy option: String?, for purpose: String = "", in environment: RunEnvironment,
+        solvedBy option: String?, for purpose: String = "", takingWinners: Bool = false, in environment: RunEnvironment,
         _ measure: (PreparedEvaluation, ProgramHost) async throws -> Outcome
     ) async throws -> Outcome {
         try await environment.fetchJudges(of: task.verifier, rewardsAmong: settings)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
             let (asked, room) = endpointLimit
             let listing = try responses.map { path throws(BadInput) in try OutputPath.newFile(path, for: "--responses") }
-            let named = [model, compare].compactMap(\.self)
-            let results = try named.map { try environment.result(named: $0) }
-            let bases = zip(named, results).map { $1?.run?.manifest.model ?? $0 }
+            let named = try evaluatedModels(takingWinners: takingWinners, in: environment)
+            let bases = named.map { $0.result?.run?.manifest.model ?? $0.name }
             programs.pluginModel = try PluginModel.open(at: bases[0])
             if bases.count > 1, PluginModel.exists(at: bases[1]) != (programs.pluginModel != nil) {
                 throw BadInput("only one of --model and --compare is a model of numbers; compare two models of one kind")
             }
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
             let adapted = try adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
-            let improvements = try zip(named, results).map { try Self.improvementID(named: $0, of: $1) }
-            var rows = try await EvaluatedTask(asked, for: results, improvements: improvements, adapter: adapted, host: programs)
+            let improvements = named.map(\.improvement)
+            var rows = try await EvaluatedTask(asked, for: named, adapter: adapted, host: programs)
             let form = try TaskForm(among: settings)
             var opened = try rows.task(of: 0).posed(in: form, programs: programs)
             try opened.family.card.check(levels: levels)
@@ -182,30 +183,29 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if task.test != nil { usual.problems = CountLimits.items }
             let given = try notes.map { try GivenNotes(file: $0, for: opened, levels: levels, problems: problems ?? usual.problems) }
             var models: [ResolvedModel] = []
-            for (name, result) in zip(named, results) {
-                let base = try await environment.model(named: result?.run?.manifest.exactModel ?? name)
-                models.append(ResolvedModel(base: base, result: result))
-            }
+            for entry in named where entry.winner == nil { models.append(try await environment.resolve(entry.name)) }
             let names = models.map(\.base)
             let backend = try RemoteSettings.resolved(settings.filter { !TaskForm.owns($0) }, for: names, judge: opened.judgePlace)
             // With and without notes a model gets different requests, so one file can keep the answers to both.
             let hasNotes = given != nil || models.contains { $0.run?.manifest.hasNotes == true }
-            let asking = hasNotes && names.first?.name == names.last?.name ? [names[0]] : names
+            let asking = hasNotes && names.first?.name == names.last?.name ? Array(names.prefix(1)) : names
             let file = try AnswerFile.open(
                 for: purpose + (hasNotes ? "notes " : "") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
-            let policies = try await policies(models, on: rows, backend: backend, keeping: file?.answers, host: programs)
+            let policies = try await policies(named, resolved: models, on: rows, backend: backend, keeping: file?.answers, host: programs)
             if try rows.fit(to: policies.map(\.policy), notify: environment.notify) {
                 opened.pendingJudging?.changeDemand { $0 = nil }
                 opened = try rows.task(of: 0).posed(in: form, programs: programs)
             }
             let checked: Split? = (task.test != nil || opened.rows is JobTask) ? .heldOut : nil
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels, in: checked) }
-            try opened.expectJudges(
-                policies.map(\.policy), of: models[0], levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
+            if let first = models.first {
+                try opened.expectJudges(
+                    policies.map(\.policy), of: first, levels: levels, problems: problems ?? usual.problems, notify: environment.notify)
+            }
             try await programs.prepare(judging: opened, backend: backend)
             if let note = opened.note { environment.notify(note) }
             // A form, such as attempts, holds its task, and so gives both models the labels of the first.
-            let compared = models.count > 1 && opened.family is JobTask ? try rows.task(of: 1) : opened
+            let compared = named.count > 1 && opened.family is JobTask ? try rows.task(of: 1) : opened
             let work = PreparedEvaluation(
                 task: opened, comparedTask: compared, levels: levels, policies: policies, improvements: improvements, notes: given,
                 settings: EvaluationSettings(
@@ -214,12 +214,6 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 maximumTokens: room, listing: listing, environment: environment)
             return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
-    }
-
-    /// The id of the improvement that a model's name denotes; nil for other models, also for a stage that is named by its own id.
-    private static func improvementID(named name: String, of result: TrainedResult?) throws -> String? {
-        guard case .stored(let run, let store)? = result, !run.id.hasPrefix(name) else { return nil }
-        return try store.improvement(withStage: run)?.id
     }
 
     private var taskName: String { task.test ?? task.name ?? RunRequest.defaultTask }
@@ -235,18 +229,25 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         return (unlimited, task.maximumTokens)
     }
 
-    /// Opens the named models.
+    /// Opens the named models; `models` are the language models among them.
     private func policies(
-        _ models: [ResolvedModel], on rows: EvaluatedTask, backend: BackendSettings, keeping answers: KeptAnswers?, host: ProgramHost
+        _ named: [EvaluatedModel], resolved models: [ResolvedModel], on rows: EvaluatedTask, backend: BackendSettings,
+        keeping answers: KeptAnswers?, host: ProgramHost
     ) async throws -> [MeasuredPolicy] {
         let names = models.map(\.base)
-        if names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: names[0].name) }
+        if let first = names.first, names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: first.name) }
         try host.environment.checkKeys(for: names)
         var options = ResolvedModel.Options(conversation: conversation)
         options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
         options.precision = try precision ?? adapter.map { try Precision(testedWithAdapter: $0) }
         var measured: [MeasuredPolicy] = []
-        for (place, model) in models.enumerated() {
+        var remaining = models
+        for (place, entry) in named.enumerated() {
+            if let winner = entry.winner {
+                measured.append(try MeasuredPolicy(winner, environment: host.environment))
+                continue
+            }
+            let model = remaining.removeFirst()
             options.adapter = place == 0 ? adapter : nil
             options.jobInstruction = rows.instruction(of: place)
             var policy = try await MeasuredPolicy(model, options, settings: backend, host: host)

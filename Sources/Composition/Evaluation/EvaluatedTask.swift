@@ -18,24 +18,25 @@ struct EvaluatedTask {
     /// The end of each prompt, by the place of a model that learned each row as one user's message, as in job files of format 1.
     private var flatEndings: [Int: String] = [:]
 
-    /// - Parameters:
-    ///   - improvements: The id of each model that was named as an improvement.
-    ///   - adapter: The exported adapter of the first model.
-    init(
-        _ request: TaskRequest, for models: [TrainedResult?], improvements: [String?], adapter: TrainedResult?, host: ProgramHost
-    ) async throws {
-        results = [adapter ?? models[0]] + models.dropFirst()
-        cards = try results.map { try $0?.card() }
+    /// - Parameter adapter: The exported adapter of the first model.
+    init(_ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, host: ProgramHost) async throws {
+        let firstCard = try adapter == nil ? models[0].card : adapter?.card()
+        results = [adapter ?? models[0].result] + models.dropFirst().map(\.result)
+        cards = [firstCard] + models.dropFirst().map(\.card)
         limit = request.maximumTokens ?? host.pluginModel?.responseTokens
         isTest = request.test != nil
-        var reading = try TaskReading(for: [adapter] + models)
+        let hasWinner = models.contains { $0.winner != nil }
+        var reading = try TaskReading(for: hasWinner ? [adapter] : [adapter] + models.map(\.result))
+        for model in models where hasWinner { reading.known = try model.knownRows().merging(reading.known) }
         reading.learned = cards.compactMap(\.self).first
         if let path = request.test {
             opened = try await host.testRows(of: request, in: path, for: reading)
+        } else if hasWinner {
+            opened = try await host.task(recognising: try Self.request(request, of: models[0]), levels: [], for: reading)
         } else {
-            opened = try await host.task(try Self.request(request, of: models[0], improvement: improvements[0]), for: reading)
+            opened = try await host.task(try Self.request(request, of: models[0]), for: reading)
         }
-        for case (let card?, let improvement) in zip(cards, improvements) where !card.job.labels.isEmpty {
+        for case (let card?, let improvement) in zip(cards, models.map(\.improvement)) where !card.job.labels.isEmpty {
             let labels = Set(card.job.labels)
             let unknown = (opened.rows as? JobTask)?.job.answered(.heldOut).compactMap(\.response).filter { !labels.contains($0) } ?? []
             guard let first = unknown.first else { continue }
@@ -52,7 +53,7 @@ struct EvaluatedTask {
         var hasShrunk = false
         for (place, policy) in policies.enumerated() {
             if let card = cards[place], card.isRecognised, card.job.columns.isFlat == true {
-                let isPlain = try card.job.kind != .preferences && policy.prompt(for: "1").last == policy.encode("1").last
+                let isPlain = try card.job.kind != .preferences && policy.hasPlainPrompts()
                 flatEndings[place] = isPlain ? "\n" : ""
             }
             let overlong = try task(of: place).overlongHeldOut(for: policy, notify: notify)
@@ -73,7 +74,8 @@ struct EvaluatedTask {
             task = opened.with(rows: prompted.with(labels: card.job.labels))
         }
         // Another tokenizer may need more tokens for a label, and the labels end the responses anyway.
-        let learned = cards[place] == nil && !card.job.labels.isEmpty ? 0 : card.maximumTokens
+        let hasOthersLabels = cards[place] == nil && !card.job.labels.isEmpty
+        let learned = hasOthersLabels || !card.hasLanguageModel ? 0 : card.maximumTokens
         return try task.with(maximumTokens: limit ?? learned)
     }
 
@@ -96,10 +98,11 @@ struct EvaluatedTask {
     }
 
     /// The request, with a run's own built-in task if it names none.
-    private static func request(_ given: TaskRequest, of model: TrainedResult?, improvement: String?) throws(BadInput) -> TaskRequest {
-        guard given.name == nil, let run = model?.run else { return given }
-        guard run.manifest.taskFile == nil else {
-            let name = improvement.map { "improvement \($0)" } ?? "run \(run.id)"
+    private static func request(_ given: TaskRequest, of model: EvaluatedModel) throws(BadInput) -> TaskRequest {
+        let stored = model.result?.run
+        guard given.name == nil, stored != nil || model.winner != nil else { return given }
+        guard let run = stored, run.manifest.taskFile == nil else {
+            let name = model.improvement.map { "improvement \($0)" } ?? "run \(stored?.id ?? model.name)"
             throw BadInput("\(name) learned from a file; name new rows with --test FILE, or its own file with --task FILE")
         }
         var request = given

@@ -27,7 +27,9 @@ struct PreparedEvaluation: Sendable {
     var models: [AnsweringModel] {
         policies.enumerated().map { place, policy in
             let name = improvements[place] ?? policy.name
-            guard let notes, place == 0 || policy.runID == nil else { return AnsweringModel(policy, named: name) }
+            guard let notes, place == 0 || policy.runID == nil, !(policy.policy is PredictorPolicy) else {
+                return AnsweringModel(policy, named: name)
+            }
             return AnsweringModel(policy, named: name, with: notes, isCompared: place > 0)
         }
     }

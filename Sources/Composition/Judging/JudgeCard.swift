@@ -49,9 +49,12 @@ public struct JudgeCard: Sendable, Hashable, Codable, VersionedFile {
     /// The card in a model's folder; nil if it has none.
     ///
     /// - Throws: `BadInput` if the file is damaged or has a newer format.
-    package static func read(in folder: URL) throws -> JudgeCard? {
-        guard let card = try load(from: folder) else { return nil }
-        guard (0...CountLimits.repetitions).contains(card.question.reasonTokens) else { throw damage(in: folder) }
+    package static func read(in folder: URL) throws -> JudgeCard? { try read(in: try CardSource(folder)) }
+
+    /// The same for a source that is open already.
+    static func read(in source: CardSource) throws -> JudgeCard? {
+        guard let card = try load(from: source) else { return nil }
+        guard (0...CountLimits.repetitions).contains(card.question.reasonTokens) else { throw damage(in: source.url) }
         return card
     }
 

@@ -63,13 +63,25 @@ extension ConversationEncoder {
     }
 }
 
+extension Policy {
+    /// Whether a prompt ends with the user's own text, so that a response would run into it.
+    package func hasPlainPrompts() throws -> Bool { try prompt(for: "1").last == encode("1").last }
+}
+
+extension TaskFile {
+    /// Whether the file is gone or has changed.
+    package func isLost() throws -> Bool {
+        guard FileManager.default.fileExists(atPath: path) else { return true }
+        return try InputFile(path, kind: "task file").contentHash() != contentHash
+    }
+}
+
 extension RunManifest {
     /// Reports that the run's form of system messages is a guess, if the file that shows it is gone or has changed.
     package func noteGuessedSystemMessages(to notify: (String) -> Void) throws {
         // The job files of those releases have no system messages.
-        guard rows == nil, let file = taskFile, !file.path.hasSuffix(".job") else { return }
+        guard rows == nil, let file = taskFile, !file.path.hasSuffix(".job"), try file.isLost() else { return }
         let exists = FileManager.default.fileExists(atPath: file.path)
-        if exists, try InputFile(file.path, kind: "task file").contentHash() == file.contentHash { return }
         notify(
             "note: '\(file.path.shown)' \(exists ? "has changed" : "is gone"); if its rows had system messages, restore it, so that the "
                 + "model gets them as in run \(runID)")

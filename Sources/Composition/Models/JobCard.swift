@@ -10,6 +10,7 @@ package struct JobCard: Sendable, VersionedFile {
     static let currentFormat = 1
 
     private var format = Self.currentFormat
+    /// Empty in the card of a predictor alone.
     package let runID: String
     /// The id of the improvement whose result these weights are; nil for other runs.
     package let improvement: String?
@@ -35,6 +36,22 @@ package struct JobCard: Sendable, VersionedFile {
     /// Whether the rows were recognised as a job, and not read by a named or implied verifier.
     package var isRecognised: Bool { job.columns.isTaskFile != true }
 
+    /// False for the card of a predictor alone, whose token limit means nothing.
+    var hasLanguageModel: Bool { !runID.isEmpty }
+
+    /// The card of an improvement's predictor, which calibrates its own confidence.
+    init(ofPredictorIn folder: ImprovementFolder) throws {
+        let record = try folder.record(as: Record.self)
+        runID = ""
+        improvement = folder.id
+        weightsHash = ""
+        job = record.header
+        instruction = record.instruction
+        maximumTokens = JSONLTask.defaultMaximumTokens
+        isTested = record.result != nil
+        isPlayed = false
+    }
+
     /// The card of a stored run; nil if its task is built in.
     init?(of run: RunOverview, in store: RunStore) throws {
         let manifest = run.manifest
@@ -49,7 +66,8 @@ package struct JobCard: Sendable, VersionedFile {
         weightsHash = run.weightsHash
         instruction = try manifest.recordedInstruction
         maximumTokens = try manifest.recordedMaximumTokens() ?? JSONLTask.defaultMaximumTokens
-        isTested = record?.result?.weightsHash == run.weightsHash
+        // If a predictor won, the test and its calibration are those of the predictor.
+        isTested = record?.result?.weightsHash == run.weightsHash && record?.result?.winner == nil
         calibration = isTested ? record?.calibration : nil
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
         improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
@@ -63,9 +81,11 @@ package struct JobCard: Sendable, VersionedFile {
     }
 
     /// The card in an exported folder; nil if it has none.
-    static func read(in folder: URL) throws -> JobCard? {
-        guard let card = try load(from: folder) else { return nil }
-        guard 1...CountLimits.repetitions ~= card.maximumTokens, card.calibration?.steps.isEmpty != true else { throw damage(in: folder) }
+    static func read(in source: CardSource) throws -> JobCard? {
+        guard let card = try load(from: source) else { return nil }
+        guard 1...CountLimits.repetitions ~= card.maximumTokens, card.calibration?.steps.isEmpty != true else {
+            throw damage(in: source.url)
+        }
         return card.portable
     }
 
@@ -98,6 +118,7 @@ package struct JobCard: Sendable, VersionedFile {
     /// The fields of an improvement's record that are read here.
     private struct Record: Decodable {
         let header: Job.Header
+        let instruction: String
         let calibration: Calibration?
         let result: ImprovementResult?
     }

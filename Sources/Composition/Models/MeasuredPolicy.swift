@@ -2,6 +2,7 @@ package import Autodidact
 package import Backends
 import Foundation
 import LanguageModel
+import Predictors
 import Randomness
 package import Remote
 import Reports
@@ -29,6 +30,14 @@ package struct MeasuredPolicy: Sendable {
     /// A local model.
     package init(_ embedded: EmbeddedPolicy) async {
         self.init(policy: embedded, weightsHash: await embedded.weightsHash)
+    }
+
+    /// Opens the predictor of an improvement.
+    init(_ winner: Winner, environment: RunEnvironment) throws {
+        let predictor = try winner.predictor(cores: environment.cores)
+        if let note = winner.note { environment.notify(note) }
+        self.init(
+            policy: PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction), weightsHash: predictor.identity)
     }
 
     /// Opens any model for inference.

@@ -6,6 +6,7 @@ import Reports
 package import RunStore
 import TaskLibrary
 package import Tensors
+import Texts
 
 /// The meaning of a model's name in any command: a named model, a folder, an address, a run, an improvement or `last`.
 package struct ResolvedModel: Sendable {
@@ -16,7 +17,7 @@ package struct ResolvedModel: Sendable {
 
     /// The choices that a command makes when it opens a model for inference.
     package struct Options: Sendable {
-        /// The conversation format; `auto` follows a run's own, else the chat template.
+        /// The conversation format; `auto` follows a run's or an export's own, else the chat template.
         package var conversation: String
         /// False if `auto` means the chat template for a run too.
         package var keepsRunFormat = true
@@ -57,20 +58,28 @@ package struct ResolvedModel: Sendable {
     /// The card of a trained judge; nil for other models.
     package func judgeCard() throws -> JudgeCard? {
         if case .stored(let run, let store)? = result { return try JudgeCard(of: run, in: store) }
+        if case .exported(let source)? = result { return try JudgeCard.read(in: source) }
         guard case .here(let place) = base else { return nil }
         return try JudgeCard.read(in: place.folder)
     }
 
     /// The conversation format under these options.
-    package func conversation(_ options: Options) throws -> String {
-        guard let run, options.keepsRunFormat, options.conversation == ConversationFormat.automatic else { return options.conversation }
-        return try RecordedAsking(of: run.manifest).format
+    package func conversation(_ options: Options) throws -> String { try prompting(options).format }
+
+    /// The format, and the instruction of an export whose card holds both, since its chat template cannot write them.
+    private func prompting(_ options: Options) throws -> (format: String, instruction: String?) {
+        guard options.conversation == ConversationFormat.automatic else { return (options.conversation, nil) }
+        if let run { return (try options.keepsRunFormat ? RecordedAsking(of: run.manifest).format : options.conversation, nil) }
+        let export = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) } ?? result
+        guard let card = try export?.card(), let format = card.conversation else { return (options.conversation, nil) }
+        return (format, card.instruction)
     }
 
     /// Reads the weights of a local model; those of a run are prompted as in the run, and its notes are left out.
     package func localPolicy(_ options: Options = Options(), environment: RunEnvironment) throws -> EmbeddedPolicy {
         let place = try localPlace()
-        let format = try conversation(options)
+        let asked = try prompting(options)
+        let format = asked.format
         if case .stored(let run, let store)? = result, !run.manifest.hasNotes {
             if options.adapter != nil { throw BadInput("--adapter needs the model that it belongs to, and '\(run.id)' is a run") }
             try run.manifest.noteGuessedSystemMessages(to: environment.notify)
@@ -83,13 +92,10 @@ package struct ResolvedModel: Sendable {
         }
         let precision = try options.precision ?? (options.weights == .changing ? .exact : Precision(testedWithAdapter: options.adapter))
         let opened = try OpenedModel(place, weights: options.weights, precision: precision)
-        // The card of an export has the format and the instruction if its chat template cannot write them.
-        let export = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) } ?? result
-        let card = run == nil && format == ConversationFormat.automatic ? try export?.card() : nil
-        let policy = try opened.policy(environment.cores, conversation: card?.conversation ?? format, adapterFolder: options.adapter)
-        guard let instruction = card?.conversation == nil ? options.jobInstruction : card?.instruction else { return policy }
+        let policy = try opened.policy(environment.cores, conversation: format, adapterFolder: options.adapter)
+        guard let instruction = asked.instruction ?? options.jobInstruction else { return policy }
         // As in `improve`: without a line break a question would run into its answer.
-        let endsLines = card?.conversation == nil && format == ConversationFormat.automatic && policy.conversation.format == .plain
+        let endsLines = asked.instruction == nil && format == ConversationFormat.automatic && policy.conversation.format == .plain
         let encoder = endsLines ? try opened.conversation(ConversationFormat.lines.name) : policy.conversation
         return EmbeddedPolicy(
             policy.model, name: policy.name, conversation: encoder.instructed(instruction), adapter: policy.adapter, cores: policy.cores)
@@ -100,8 +106,39 @@ extension RunEnvironment {
     /// The run or the export that a model's name denotes, without any download; nil for other models.
     ///
     /// - Parameter prefersRuns: Whether a run takes precedence over a model or a folder of the same name.
-    /// - Throws: `BadInput` for an improvement that is not finished; `StoreError`.
+    /// - Throws: `BadInput` for an improvement that is not finished, and for a predictor without a language model; `StoreError`.
     package func result(named name: String, prefersRuns: Bool = false) throws -> TrainedResult? {
+        switch try location(of: name, prefersRuns: prefersRuns) {
+        case nil: return nil
+        case .store(let store)?: return .stored(try store.finishedResult(named: name), store)
+        case .path(let url)?:
+            if let winner = try Winner(exportedTo: url), winner.runID == nil { throw Winner.refusal(of: "'\(name.shown)'") }
+            return try TrainedResult(exportedTo: url)
+        }
+    }
+
+    /// The predictor that answers for an improvement, finished or not, or for its export; nil otherwise, also for a stage's own id.
+    package func winner(named name: String, prefersRuns: Bool = false) throws -> Winner? {
+        switch try location(of: name, prefersRuns: prefersRuns) {
+        case nil: return nil
+        case .store(let store)?: return try store.winner(named: name)
+        case .path(let url)?: return try Winner(exportedTo: url)
+        }
+    }
+
+    /// Reports that a name's language model is used, if a predictor did better.
+    package func noteWinner(of name: String, prefersRuns: Bool = false) throws {
+        guard let found = try winner(named: name, prefersRuns: prefersRuns) else { return }
+        notify("note: this uses the language model of improvement \(found.improvement.shown), which did not win; a predictor did")
+    }
+
+    private enum Location {
+        case store(RunStore)
+        case path(URL)
+    }
+
+    /// The store that has a name, or else the path that it would denote; nil for an address.
+    private func location(of name: String, prefersRuns: Bool) throws -> Location? {
         if name.isEmpty || ModelName.isRemote(name) { return nil }
         let folder = try shelf().models.first { $0.name == name }?.folder ?? URL(fileURLWithPath: name).standardizedFileURL
         let isModel = SystemDisk().exists(folder)
@@ -110,15 +147,16 @@ extension RunEnvironment {
         let needsStore = !isModel && (name == "last" || RunStore.resemblesID(name))
         var store: RunStore?
         do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where !needsStore {}
-        guard let store, try store.has(name) else { return try TrainedResult(exportedTo: folder) }
-        return .stored(try store.finishedResult(named: name), store)
+        guard let store, try store.has(name) else { return .path(folder) }
+        return .store(store)
     }
 
-    /// Resolves a name, and downloads the model if it is on the hub and not in the cache.
+    /// Resolves a name to a language model, and downloads that if it is on the hub and not in the cache.
     ///
     /// - Parameter option: The option that errors name; nil for `--model`.
     package func resolve(_ name: String, for option: String? = nil, prefersRuns: Bool = false) async throws -> ResolvedModel {
         let result = try result(named: name, prefersRuns: prefersRuns)
+        if result != nil { try noteWinner(of: name, prefersRuns: prefersRuns) }
         try await shelf().fetch([result?.run?.manifest.exactModel ?? name], environment: self)
         do { return try resolved(name, as: result) } catch {
             // For a name that looks like an id, the store's error suggests the nearest.

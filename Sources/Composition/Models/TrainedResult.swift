@@ -9,20 +9,21 @@ package enum TrainedResult: Sendable {
     /// The incumbent of a run.
     case stored(RunOverview, RunStore)
     /// The folder of `export --model` or `export --adapter`, or the file of `export --gguf`.
-    case exported(URL)
+    case exported(CardSource)
 
     /// The export at a path; nil if there is none.
     init?(exportedTo url: URL) throws {
         let hasLineage = SystemDisk().exists(url.appendingPathComponent(WeightsRecord.lineageFile))
-        guard try hasLineage || RowDigests.text(in: url) != nil else { return nil }
-        self = .exported(url)
+        let source = try CardSource(url)
+        guard try hasLineage || RowDigests.text(in: source) != nil else { return nil }
+        self = .exported(source)
     }
 
     /// A name that keeps its meaning: the run's id, or the folder's absolute path.
     package var name: String {
         switch self {
         case .stored(let run, _): run.id
-        case .exported(let folder): folder.path
+        case .exported(let source): source.url.path
         }
     }
 
@@ -33,7 +34,7 @@ package enum TrainedResult: Sendable {
     package func card() throws -> JobCard? {
         switch self {
         case .stored(let run, let store): try JobCard(of: run, in: store)
-        case .exported(let folder): try JobCard.read(in: folder)
+        case .exported(let source): try JobCard.read(in: source)
         }
     }
 
@@ -41,10 +42,10 @@ package enum TrainedResult: Sendable {
     package func knownRows() throws -> KnownRows {
         switch self {
         case .stored(let run, let store): return try store.knownRows(of: run.manifest)
-        case .exported(let folder):
+        case .exported(let source):
             var unknown = KnownRows()
             unknown.isComplete = false
-            return try RowDigests.load(from: folder)?.rows ?? unknown
+            return try RowDigests.load(from: source)?.rows ?? unknown
         }
     }
 

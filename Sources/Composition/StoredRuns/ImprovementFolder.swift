@@ -1,5 +1,6 @@
 package import Autodidact
 package import Foundation
+import Predictors
 package import Reports
 package import RunStore
 import Texts
@@ -13,6 +14,9 @@ package struct ImprovementFolder: Sendable {
     package var jobFile: URL { url.appendingPathComponent(Self.jobName) }
     package var notesFile: URL { url.appendingPathComponent("notes.md") }
     package var reportFile: URL { url.appendingPathComponent("report.html") }
+    /// The best predictor so far; the folder exists only while a predictor answers for the improvement.
+    package var predictorFolder: URL { url.appendingPathComponent(Winner.folderName) }
+    package var hasPredictor: Bool { Predictor.exists(in: predictorFolder) }
 
     static let jobName = "task.job"
 
@@ -78,8 +82,8 @@ package struct ImprovementFolder: Sendable {
         let data = try SystemDisk().read(recordFile)
         do {
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard [1, 4, 5].contains(format) else {
-                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1, 4 and 5; use a newer release")
+            guard [1, 4, 5, 6].contains(format) else {
+                throw BadInput("\(recordFile.path) has format \(format), and this program reads formats 1 and 4 to 6; use a newer release")
             }
             return try JSONDecoder().decode(type, from: data)
         } catch is DecodingError {

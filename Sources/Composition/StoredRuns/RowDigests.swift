@@ -15,6 +15,14 @@ struct RowDigests: VersionedFile {
     var moved: [Problem.ID: Split]?
 }
 
+extension Job {
+    /// Reads a job file of the store.
+    init(storedAt path: String) throws { try self.init(file: try OpenedTask.bytes(of: path), named: path) }
+
+    /// All its rows, each in its split.
+    var rowDigests: KnownRows { KnownRows(rows.map { problem(of: $0).question }) }
+}
+
 extension RunStore {
     /// The rows that a run's model knows.
     func knownRows(of manifest: RunManifest) throws -> KnownRows {
@@ -27,12 +35,12 @@ extension RunStore {
             known.isComplete = false
             return known
         }
-        return known.merging(KnownRows(job.rows.map { job.problem(of: $0).question }))
+        return known.merging(job.rowDigests)
     }
 
     /// The job that a run trained on; nil if the store has no job file for it.
     func job(of manifest: RunManifest) throws -> Job? {
-        try jobFile(of: manifest).map { try Job(file: try OpenedTask.bytes(of: $0), named: $0) }
+        try jobFile(of: manifest).map { try Job(storedAt: $0) }
     }
 
     /// Writes the digests of a new run's rows and of its base's, and its job file if the rows were recognised.

@@ -8,7 +8,7 @@ import Texts
 
 /// The contents of an archive, as `runs archive --json` prints them.
 package struct ArchivedEntry: Sendable, Encodable {
-    /// The run that was named, or that stands for the improvement.
+    /// The run that was named, or that stands for the improvement; empty if that has only a predictor.
     package let runID: String
     /// The improvement, if it was archived with all its stages.
     package let improvement: String?
@@ -33,36 +33,36 @@ extension RunStore {
     ///
     /// In a tar file the store's folder has the id that was named, and for `last` that of the newest run.
     package func archive(named name: String, to destination: URL, notify: (String) -> Void) throws -> ArchivedEntry {
-        let run: RunOverview
+        let run: RunOverview?
         let verified: StoreVerification
         var whole: String?
         switch try entry(named: name) {
         case .run(let named):
             run = named
-            verified = try archive(run.id, to: destination)
-            if let improvement = try improvement(withStage: run) {
+            verified = try archive(named.id, to: destination)
+            if let improvement = try improvement(withStage: named) {
                 notify("note: this is one stage, without the rows that apply needs; for all of it, archive \(improvement.id)")
             }
         case .improvement(let improvement, let standing):
-            guard let standing else {
+            guard standing != nil || improvement.folder.hasPredictor else {
                 throw BadInput("improvement \(improvement.id) has no stage in the store; there is nothing to archive")
             }
             run = standing
             whole = improvement.id
+            let folderName = name == "last" ? standing?.id ?? improvement.id : improvement.id
             verified = try holdingLock(of: improvement.id) {
-                try archive(
-                    improvement.stages.map(\.id), with: improvement.folder.url, named: name == "last" ? run.id : improvement.id,
-                    to: destination)
+                try archive(improvement.stages.map(\.id), with: improvement.folder.url, named: folderName, to: destination)
             }
         }
         return ArchivedEntry(
-            runID: run.id, improvement: whole, gated: run.manifest.isGated, archive: destination.path, episodes: verified.episodes,
-            artifacts: verified.artifacts)
+            runID: run?.id ?? "", improvement: whole, gated: run?.manifest.isGated ?? false, archive: destination.path,
+            episodes: verified.episodes, artifacts: verified.artifacts)
     }
 
     /// Deletes a run, or an improvement with its stages and its copy of the rows.
     ///
-    /// A finished improvement also goes with the last run that used its rows. After an interruption, the same call deletes the rest.
+    /// A finished improvement also goes with the last run that used its rows, unless a predictor answers for it.
+    /// After an interruption, the same call deletes the rest.
     ///
     /// - Parameters:
     ///   - name: A whole id.
@@ -92,7 +92,8 @@ extension RunStore {
         }
         let owner = try improvementFolder(ofRun: id)
         try deleteRun(id, report: report(of: id))
-        guard let owner, owner.runs(among: try runs()).isEmpty, try StoredImprovement(owner, among: [], in: self).result != nil
+        guard let owner, !owner.hasPredictor, owner.runs(among: try runs()).isEmpty,
+            try StoredImprovement(owner, among: [], in: self).result != nil
         else { return DeletedEntry(deleted: id, improvement: nil, rowsKeptBy: keptBy) }
         try delete(owner, storeOption: storeOption)
         return DeletedEntry(deleted: id, improvement: owner.id, rowsKeptBy: keptBy)

@@ -10,7 +10,7 @@ package enum StoredEntry: Sendable {
     /// A run; it may be a stage of an improvement, if it was named by its own id.
     case run(RunOverview)
     /// An improvement as a whole, with the run that stands for it: the newest for `last`, else that of its result. An unfinished
-    /// improvement has its newest stage, and nil before the first.
+    /// improvement has its newest stage, and nil before the first, as has one without a language model.
     case improvement(StoredImprovement, run: RunOverview?)
 }
 
@@ -23,24 +23,25 @@ extension RunStore {
             return .improvement(improvement, run: tested ?? improvement.stages.first)
         }
         guard name == "last" else { return .run(try run(name)) }
-        // An id begins with its time, so the record of an older improvement is not read, and may be damaged.
-        let newestRun = try newestRun()
-        let began = newestRun.map { RunSetup.text(ofTime: $0.manifest.createdAt) } ?? ""
-        if let folder = try ImprovementFolder.all(in: self).last, folder.id >= began {
-            let newest = try StoredImprovement(folder, among: try runs(), in: self)
-            let isLatest = newestRun.map { $0.manifest.createdAt <= newest.createdAt } ?? true
-            if newest.result == nil && isLatest { return .improvement(newest, run: newest.stages.first) }
+        if let newest = try improvementAfterAllRuns(), newest.result == nil || newest.stages.isEmpty {
+            return .improvement(newest, run: newest.stages.first)
         }
         let run = try run(name)
         return try improvement(withStage: run).map { .improvement($0, run: run) } ?? .run(run)
     }
 
-    /// The run of a name; for an improvement's id, the run that its final test measured.
+    /// The run of a name; for an improvement's id, the run of its language model.
     ///
-    /// - Throws: `StoreError`, or `BadInput` for an improvement that is not finished.
+    /// - Throws: `StoreError`, or `BadInput` for an improvement that is not finished or has no language model.
     package func run(named name: String) throws -> RunOverview {
+        // An older run must not stand in for an improvement that has only a predictor.
+        if name == "last", try ImprovementFolder.all(in: self).last?.hasPredictor == true,
+            let newest = try improvementAfterAllRuns(), newest.stages.isEmpty
+        {
+            return try run(try newest.resultRunID())
+        }
         guard let folder = try ImprovementFolder(ifNamed: name, in: self) else { return try run(name) }
-        return try run(try StoredImprovement(folder, among: [], in: self).finishedResult().runID)
+        return try run(try StoredImprovement(folder, among: [], in: self).resultRunID())
     }
 
     /// The same; nil if the name is neither a run's nor an improvement's, and so may be a model's.
@@ -60,6 +61,17 @@ extension RunStore {
         !name.isEmpty && !name.contains("/") && name.prefix(8).allSatisfy(\.isNumber) && (name.count <= 8 || name.dropFirst(8).first == "-")
     }
 
+    /// The newest improvement; nil if a run has begun since.
+    private func improvementAfterAllRuns() throws -> StoredImprovement? {
+        // An id begins with its time, so the record of an older improvement is not read, and may be damaged.
+        let newestRun = try newestRun()
+        let began = newestRun.map { RunSetup.text(ofTime: $0.manifest.createdAt) } ?? ""
+        guard let folder = try ImprovementFolder.all(in: self).last, folder.id >= began else { return nil }
+        let newest = try StoredImprovement(folder, among: try runs(), in: self)
+        let isLatest = newestRun.map { $0.manifest.createdAt <= newest.createdAt } ?? true
+        return isLatest ? newest : nil
+    }
+
     private func newestRun() throws -> RunOverview? {
         do { return try run("last") } catch StoreError.noRuns { return nil }
     }
@@ -67,7 +79,9 @@ extension RunStore {
     /// The id of a run, even a damaged one; for an improvement, also as `last`, those of all runs on its job file.
     package func runIDs(named name: String) throws -> [String] {
         do {
-            if name == "last", case .improvement(let newest, _?) = try entry(named: name) { return try runIDs(named: newest.id) }
+            if name == "last", case .improvement(let newest, let stage) = try entry(named: name), stage != nil || newest.folder.hasPredictor {
+                return try runIDs(named: newest.id)
+            }
         } catch let error as StoreError where error.isDamage {
             // A damaged run cannot say whose stage it is, and a verification must reach it.
             return try allRunIDs()

@@ -46,6 +46,15 @@ package struct StoredImprovement: Sendable {
         return result
     }
 
+    /// The id of the run that holds its language model.
+    ///
+    /// - Throws: `BadInput` if the improvement is not finished, or trained none.
+    func resultRunID() throws(BadInput) -> String {
+        let runID = try finishedResult().runID
+        if runID.isEmpty { throw Winner.refusal(of: "improvement \(id)") }
+        return runID
+    }
+
     /// Whether the run is one of its stages.
     package func hasStage(_ runID: String) -> Bool { stages.contains { $0.id == runID } }
 

@@ -215,11 +215,16 @@ extension OpenedTask {
     ///
     /// - Parameter split: The only split that is used; nil for all.
     package func checkPrompts(for policy: any Policy, levels: [Int], in split: Split? = nil) throws {
-        if let own, let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
-            throw BadInput("\(reason) of model '\(policy.name)'")
-        }
+        try checkLimit(for: policy)
         if let first = try overlongPrompts(for: policy, levels: levels, in: split).first {
             throw BadInput("\(first.fault); leave the row out, or take another model")
+        }
+    }
+
+    /// Refuses a token limit that does not fit into the model's context.
+    package func checkLimit(for policy: any Policy) throws {
+        if let own, let reason = Self.tooLong(own.card.maximumResponseTokens, contextLength: policy.contextLength) {
+            throw BadInput("\(reason) of model '\(policy.name)'")
         }
     }
 
@@ -234,14 +239,9 @@ extension OpenedTask {
 
     /// A recognised job without the rows that leave no room for a response; nil if it has none, and for other tasks.
     func withoutOverlongRows(for policy: any Policy, notify: (String) -> Void) throws -> OpenedTask? {
-        guard let prepared, try !overlongPrompts(for: policy, levels: [], in: nil).isEmpty else { return nil }
-        var fitted = prepared
+        guard prepared != nil, try !overlongPrompts(for: policy, levels: [], in: nil).isEmpty else { return nil }
         // A run cuts a response off at the end of the context, so it reserves no room for one.
-        _ = try fitted.fit(to: policy, maximumTokens: 0)
-        for note in fitted.notes.dropFirst(prepared.notes.count) { notify("note: " + note) }
-        var task = with(rows: JobTask(fitted.job, verifier: job.rowVerifier))
-        task.prepared = fitted
-        return task
+        return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, notify: notify)
     }
 
     /// The prompts that leave no room for a response; throws for a conversation that the model would not get whole.

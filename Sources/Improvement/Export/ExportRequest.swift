@@ -15,7 +15,7 @@ public import RunStore
 public struct ExportRequest: Sendable, Hashable, Codable {
     /// A run or an improvement: its id, a prefix of the id, or `last`.
     public var run: String
-    /// The path of a new folder for the model, in the layout of transformers.
+    /// The path of a new folder for the model, in the layout of transformers; a predictor that won is in its subfolder `predictor`.
     public var model: String?
     /// The path of a new folder for the adapter, in the layout of PEFT.
     public var adapter: String?
@@ -53,7 +53,27 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     ///   does not answer as the run's weights do.
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ExportSummary {
         try validate()
-        return try await Exporter(self, in: store, environment: environment.with(store)).export()
+        let found = try role == nil ? store.winner(named: run) : nil
+        guard let winner = found, winner.runID == nil, let model, isForModelAlone else {
+            return try await Exporter(self, winner: found, in: store, environment: environment.with(store)).export()
+        }
+        try environment.checkKeys(for: [])
+        let output = try StagedOutput(try OutputPath.newFolder(model, for: "--model"))
+        if let note = winner.note { environment.notify(note) }
+        var summary = ExportSummary(nil)
+        summary.improvement = winner.improvement
+        summary.model = output.destination.path
+        summary.winner = try winner.export(to: output.url, cores: environment.cores)
+        try Task.checkCancellation()
+        try StagedOutput.commit([output])
+        return summary
+    }
+
+    /// Whether it has no option but `model`; all others need a run.
+    private var isForModelAlone: Bool {
+        var bare = ExportRequest(run: run)
+        bare.model = model
+        return self == bare
     }
 
     /// Refuses a request that asks for nothing, or has options without effect.

@@ -6,11 +6,13 @@ import Texts
 
 /// The outcome of an export; its JSON is that of `autodidact export --json`.
 public struct ExportSummary: Sendable, Encodable {
-    /// The run that was exported.
+    /// The run that was exported; empty for a predictor alone.
     public let runID: String
     /// The improvement whose result that run holds; nil for other runs.
     public internal(set) var improvement: String?
-    /// SHA-256 of its incumbent's weights.
+    /// The predictor in the folder of the model, such as `fine-tuned encoder`; nil if there is none.
+    public internal(set) var winner: String?
+    /// SHA-256 of the weights of the run's incumbent; empty for a predictor alone.
     public let weightsHash: String
     /// Whether a gate decided which candidates were kept.
     public let gated: Bool
@@ -80,16 +82,20 @@ public struct ExportSummary: Sendable, Encodable {
         public let check: GGUFCheck
     }
 
-    init(_ run: RunOverview) {
-        let manifest = run.manifest
-        caveats = run.caveats.isEmpty ? nil : run.caveats
-        (runID, weightsHash, gated, confinement) = (manifest.runID, run.weightsHash, manifest.isGated, manifest.confinement)
-        (votedBy, parentRun) = (manifest.votedBy, manifest.parentRun)
+    /// - Parameter run: Nil for a predictor alone.
+    init(_ run: RunOverview?) {
+        caveats = run.flatMap { $0.caveats.isEmpty ? nil : $0.caveats }
+        runID = run?.id ?? ""
+        weightsHash = run?.weightsHash ?? ""
+        gated = run?.manifest.isGated ?? false
+        confinement = run?.manifest.confinement
+        votedBy = run?.manifest.votedBy
+        parentRun = run?.manifest.parentRun
     }
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
-        case caveats, companion, notes, judge, problems, problemCount, improvement
+        case caveats, companion, notes, judge, problems, problemCount, improvement, winner
         case tensorBoard = "tensorboard"
     }
 
@@ -98,6 +104,7 @@ public struct ExportSummary: Sendable, Encodable {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(runID, forKey: .runID)
         try container.encodeIfPresent(improvement, forKey: .improvement)
+        try container.encodeIfPresent(winner, forKey: .winner)
         try container.encode(weightsHash, forKey: .weightsHash)
         try container.encode(gated, forKey: .gated)
         try container.encodeIfPresent(confinement, forKey: .confinement)
@@ -122,6 +129,8 @@ public struct ExportSummary: Sendable, Encodable {
     /// The summary for people.
     public var text: String {
         let source = improvement.map { "improvement \($0)" } ?? "run \(runID)"
+        if runID.isEmpty, let winner, let model { return "\(winner) of \(source): \(model)" }
+        let winnerNote = winner.map { "note: the folder also holds the \($0), which won; apply, eval and serve answer with that" }
         let owner = (companion.map { "the \($0.role) of " } ?? "") + source
         let paths = [
             model.map { "model of \(owner): \($0)" }, adapter.map { "adapter of \(owner): \($0)" },
@@ -135,7 +144,7 @@ public struct ExportSummary: Sendable, Encodable {
             confinement == Confinement.none ? "run \(runID) was not confined: programs that the model wrote ran without a sandbox" : nil,
             votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) },
         ]
-        let lines: [String?] = paths + [baseNote] + judgeLines + usageLines + (data?.lines(of: runID) ?? []) + caveats
+        let lines: [String?] = paths + [winnerNote, baseNote] + judgeLines + usageLines + (data?.lines(of: runID) ?? []) + caveats
         return (lines.compactMap(\.self) + (self.caveats ?? []).map { "run \(runID): \($0)" }).joined(separator: "\n")
     }
 

@@ -20,6 +20,8 @@ struct Exporter {
     private let improvement: ImprovementRecord?
     /// The way in which the incumbent answers rows; nil for a built-in task and for a companion.
     private let card: JobCard?
+    /// The predictor that is written beside the model; nil unless a finished improvement was named that has one.
+    private let winner: Winner?
     /// The companion that is written in place of the incumbent.
     private let companion: Companion?
     private let episodes: StagedOutput?
@@ -31,7 +33,7 @@ struct Exporter {
     private let tensorBoard: TensorBoardFolder?
 
     /// Finds the run, and refuses paths that cannot be written.
-    init(_ request: ExportRequest, in store: RunStore, environment: RunEnvironment) throws {
+    init(_ request: ExportRequest, winner: Winner?, in store: RunStore, environment: RunEnvironment) throws {
         (self.request, self.store, self.environment, shelf) = (request, store, environment, try environment.shelf())
         episodes = try request.episodes.map { try Self.file($0, for: "--episodes", companion: "provenance.jsonl") }
         gguf = try request.gguf.map { try Self.file($0, for: "--gguf", companion: "Modelfile") }
@@ -44,6 +46,7 @@ struct Exporter {
         (self.run, companion) = (run, try request.role.map { try store.companion($0, of: run) })
         improvement = try ImprovementFolder.record(ofRun: run.manifest, in: store)
         card = try request.role == nil ? TrainedResult.stored(run, store).card() : nil
+        self.winner = winner?.runID == nil ? nil : winner
     }
 
     func export() async throws -> ExportSummary {
@@ -53,6 +56,7 @@ struct Exporter {
         }
         let (needsModel, needsWeights) = (model != nil || gguf != nil, model != nil || gguf != nil || adapter != nil)
         try run.manifest.noteGuessedSystemMessages(to: environment.notify)
+        if adapter != nil || gguf != nil || episodes != nil { try environment.noteWinner(of: request.run, prefersRuns: true) }
         var summary = ExportSummary(run)
         summary.improvement = card?.improvement
         if run.manifest.hasNotes && (needsWeights || episodes != nil) {
@@ -106,6 +110,7 @@ struct Exporter {
         } else if request.service != nil || !request.settings.isEmpty || environment.keyFile != nil {
             throw BadInput("--service, --set and --api-key-file would have no effect: this export reads the store alone")
         }
+        if let model { summary.winner = try winner?.export(to: model.url, cores: environment.cores) }
         try Task.checkCancellation()
         summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
         try StagedOutput.commit([episodes, adapter, model, gguf, notes, problems].compactMap(\.self))
@@ -138,7 +143,7 @@ struct Exporter {
         let record = try WeightsRecord(of: run, in: store)
         let usage = try MeasuredUsage(
             of: try run.manifest.owning(companion), in: store, stageOf: improvement, base: weights.base, on: shelf, tokenizer: tokenizer)
-        let result = improvement?.result.flatMap { $0.weightsHash == run.weightsHash ? $0 : nil }
+        let result = self.card?.isTested == true ? improvement?.result : nil
         let judge = try JudgeCard(of: run, companion: companion, in: store)
         var card = self.card
         if usage.summary.templateFault != nil { card?.conversation = usage.summary.conversation }
@@ -146,7 +151,8 @@ struct Exporter {
             if let companion {
                 try record.describe(companion, as: kind, in: folder)
             } else {
-                try record.describe(kind, in: folder, testedBy: result, adding: usage.cardSection(of: kind))
+                let pointer = winner != nil && kind == .model ? "\n\n" + Winner.cardSection : ""
+                try record.describe(kind, in: folder, testedBy: result, adding: usage.cardSection(of: kind) + pointer)
             }
             try TrainedResult.stored(run, store).describe(in: folder, card: card)
             try judge?.write(in: folder)

@@ -46,10 +46,11 @@ extension TensorBoardLog {
         if let result = improvement.result { add(result, time: max(time, improvement.createdAt + improvement.seconds)) }
     }
 
-    /// Adds the accuracy on the test rows before and after an improvement.
+    /// Adds the accuracy on the test rows before and after an improvement; a predictor that won has a tag of its own.
     func add(_ result: ImprovementResult, time: Double) {
         add(["test/accuracy": result.before.accuracy.value], step: 0, time: time)
-        add(["test/accuracy": result.after.accuracy.value], step: result.stages.count, time: time)
+        let tag = result.winner == nil ? "test/accuracy" : "test/predictor_accuracy"
+        add([tag: result.after.accuracy.value], step: result.stages.count, time: time)
     }
 
     /// Adds the generations of a run at the times that their durations give, and returns the last of these.

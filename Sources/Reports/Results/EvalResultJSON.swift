@@ -36,6 +36,12 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
     public package(set) var precision: String?
     /// The arithmetic of its matrix products, such as `bf16`; absent for a remote model.
     public package(set) var arithmetic: String?
+    /// The predictor that answered, such as `fine-tuned encoder`; absent for a language model.
+    public package(set) var winner: String?
+    /// The measures of a recognised job on the greedy responses, such as chrF; absent if it has none.
+    ///
+    /// Those of a compared model hold the difference: the first model's value minus its own.
+    public package(set) var jobMeasures: [MeasuredValue]?
 
     /// The result of an evaluation.
     public init(model: String, task: String, result: EvaluationResult, leftOut: Int = 0, votedBy: String? = nil, notes: [String] = []) {
@@ -56,6 +62,7 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
 
     private enum CodingKeys: CodingKey {
         case model, task, n, k, meanAtK, passAtK, greedy, leftOut, votedBy, cutOff, notes, precision, arithmetic, measures, attempts
+        case winner, jobMeasures
     }
 
     /// A result as it was printed.
@@ -75,6 +82,8 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
         arithmetic = try container.decodeIfPresent(String.self, forKey: .arithmetic)
         measures = try container.decodeIfPresent([String: Estimate].self, forKey: .measures)
         attempts = try container.decodeIfPresent(AttemptReport.self, forKey: .attempts)
+        winner = try container.decodeIfPresent(String.self, forKey: .winner)
+        jobMeasures = try container.decodeIfPresent([MeasuredValue].self, forKey: .jobMeasures)
     }
 
     /// Encodes the result, omitting unknown figures.
@@ -95,5 +104,7 @@ public struct EvalResultJSON: Sendable, Hashable, Codable {
         try container.encodeIfPresent(arithmetic, forKey: .arithmetic)
         try container.encodeIfPresent(measures, forKey: .measures)
         try container.encodeIfPresent(attempts, forKey: .attempts)
+        try container.encodeIfPresent(winner, forKey: .winner)
+        try container.encodeIfPresent(jobMeasures, forKey: .jobMeasures)
     }
 }

@@ -19,7 +19,7 @@ extension RunStore {
     /// The same for several runs, the newest first.
     ///
     /// - Parameters:
-    ///   - files: A folder of files two levels below the store's, such as an improvement's, which gets the same place in the archive.
+    ///   - files: A folder two levels below the store's, such as an improvement's, which gets the same place in the archive.
     ///   - name: The name of the store's folder in a tar file.
     package func archive(_ runIDs: [String], with files: URL?, named name: String, to destination: URL) throws(StoreError)
         -> StoreVerification
@@ -34,7 +34,8 @@ extension RunStore {
         let folder = work.appendingPathComponent(name)
         let result = try copy(runIDs, to: folder)
         for source in [files].compactMap(\.self) + runIDs.map(taskFolder).filter(SystemDisk().exists) {
-            try StoreError.wrapping { () throws(DiskError) in try copyFiles(in: source, toStore: folder) }
+            let target = folder.appendingPathComponent(source.pathComponents.suffix(2).joined(separator: "/"))
+            try StoreError.wrapping { () throws(DiskError) in try copyTree(source, to: target) }
         }
         var whole = folder
         if destination.pathExtension == "tar" {
@@ -53,12 +54,16 @@ extension RunStore {
         return result
     }
 
-    private func copyFiles(in source: URL, toStore store: URL) throws(DiskError) {
+    /// Copies a file, or a folder with all in it.
+    private func copyTree(_ source: URL, to target: URL) throws(DiskError) {
         let disk = artifacts.disk
-        let target = store.appendingPathComponent(source.pathComponents.suffix(2).joined(separator: "/"))
+        guard FileManager.default.fileExists(atPath: source.path + "/") else {
+            try disk.writeAtomically(try disk.read(source), to: target)
+            return
+        }
         try disk.createDirectory(target)
         for name in try disk.contents(of: source) {
-            try disk.writeAtomically(try disk.read(source.appendingPathComponent(name)), to: target.appendingPathComponent(name))
+            try copyTree(source.appendingPathComponent(name), to: target.appendingPathComponent(name))
         }
     }
 

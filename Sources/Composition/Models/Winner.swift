@@ -1,0 +1,134 @@
+import Autodidact
+package import Foundation
+package import Predictors
+import Reports
+package import RunStore
+package import TaskLibrary
+package import Tensors
+import Texts
+
+/// The predictor that answers for an improvement or its export, in place of the language model.
+package struct Winner: Sendable {
+    /// A name that keeps its meaning: the improvement's id, or the exported folder's absolute path.
+    package let name: String
+    /// The id of the improvement that chose it.
+    package let improvement: String
+    /// The run of the language model; nil if there is none, or the improvement is not finished.
+    package let runID: String?
+    /// The job and its instruction; a calibration in it is the language model's.
+    package let card: JobCard
+    /// The folder of the predictor.
+    package let folder: URL
+    /// False if the improvement may still find a better one, and has not tested this one.
+    package let isFinished: Bool
+    private let source: Source
+
+    private enum Source: Sendable {
+        case stored(StoredImprovement)
+        case exported(TrainedResult)
+    }
+
+    static let folderName = "predictor"
+    /// The name of its card in an export whose `README.md` is the language model's.
+    private static let cardName = "PREDICTOR.md"
+
+    /// The section by which the card of a language model points to the predictor beside it.
+    package static let cardSection = """
+        ## The predictor in this folder
+
+        The improvement chose the predictor in `\(Winner.folderName)` over this language model, so `apply`, `eval` and `serve` answer \
+        with that. Its figures are in `\(Winner.cardName)`. Programs that load this folder get the language model.
+        """
+
+    /// The predictor of an improvement; nil if it has none.
+    fileprivate init?(of stored: StoredImprovement) throws {
+        guard stored.folder.hasPredictor else {
+            if stored.result?.winner == nil { return nil }
+            throw BadInput("\(stored.folder.predictorFolder.path) is missing; restore it from a backup, or start 'autodidact improve' anew")
+        }
+        name = stored.id
+        improvement = stored.id
+        runID = stored.result.flatMap { stored.hasStage($0.runID) ? $0.runID : nil }
+        card = try JobCard(ofPredictorIn: stored.folder)
+        folder = stored.folder.predictorFolder
+        isFinished = stored.result != nil
+        source = .stored(stored)
+    }
+
+    /// The predictor of an exported folder; nil if it has none.
+    init?(exportedTo url: URL) throws {
+        let place = url.appendingPathComponent(Self.folderName)
+        guard Predictor.exists(in: place) else { return nil }
+        guard let export = try TrainedResult(exportedTo: url), let read = try export.card() else {
+            throw BadInput(
+                "'\(url.path.shown)' has a predictor without its \(JobCard.fileName) or \(RowDigests.fileName); export the model again")
+        }
+        name = url.path
+        // The card names none if the language model was rolled back after the test.
+        improvement = read.improvement ?? url.path
+        runID = read.hasLanguageModel ? read.runID : nil
+        card = read
+        folder = place
+        isFinished = read.hasLanguageModel || read.isTested
+        source = .exported(export)
+    }
+
+    package var header: Job.Header { card.job }
+
+    /// A note that it is only the best so far; nil if its improvement is finished.
+    package var note: String? {
+        isFinished ? nil : "note: improvement \(improvement.shown) is not finished; this is its best predictor so far, which is untested"
+    }
+
+    /// The rows that it was trained, validated or tested on.
+    package func knownRows() throws -> KnownRows {
+        switch source {
+        case .stored(let stored): return try Job(storedAt: stored.folder.jobFile.path).rowDigests
+        case .exported(let export): return try export.knownRows()
+        }
+    }
+
+    /// Reads its weights.
+    package func predictor(cores: Cores) throws -> Predictor { try Predictor(folder: folder, cores: cores) }
+
+    /// Adds it to an exported folder, which holds the language model already if there is one.
+    ///
+    /// - Returns: The predictor's name.
+    package func export(to url: URL, cores: Cores) throws -> String {
+        let disk = SystemDisk()
+        let opened = try predictor(cores: cores)
+        try disk.createDirectory(url)
+        try opened.save(to: url.appendingPathComponent(Self.folderName))
+        if runID == nil {
+            try RowDigests(rows: try knownRows()).save(in: url)
+            try card.portable.save(in: url)
+        }
+        var evidence = "The improvement was not finished, so no test has measured it."
+        if case .stored(let stored) = source, let result = stored.result { evidence = result.cardSection }
+        let text = """
+            # The \(opened.name) of improvement \(improvement)
+
+            It is in `\(Self.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
+
+            \(evidence)
+
+            """
+        try disk.writeAtomically(Data(text.utf8), to: url.appendingPathComponent(runID == nil ? ModelCardFile.fileName : Self.cardName))
+        return opened.name
+    }
+
+    /// The error of a command or an option that needs a language model, for a result without one.
+    static func refusal(of subject: String) -> BadInput {
+        BadInput(
+            "\(subject) has a predictor and no language model, which this command or one of its options needs; "
+                + "name another model, or improve again without --by encoder")
+    }
+}
+
+extension RunStore {
+    /// The predictor of the improvement that a name denotes; nil if it has none, and for a run.
+    package func winner(named name: String) throws -> Winner? {
+        guard case .improvement(let improvement, _) = try entry(named: name) else { return nil }
+        return try Winner(of: improvement)
+    }
+}
