@@ -4,6 +4,7 @@ import Composition
 import LanguageModel
 import Reports
 import Systems
+import TaskLibrary
 
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -144,6 +145,33 @@ extension Effort: ExpressibleByArgument {}
 extension EvalOutcome {
     /// The result as text.
     func text(color: TerminalColor) -> String {
+        let summaries: [EvalResultJSON] = [summary, comparison?.summary].compactMap(\.self)
+        let winners: [String] = summaries.compactMap { entry in entry.winner.map { "\(shortName(entry.model)) answers with its \($0)." } }
+        let parts = [accuracyText(color: color), measuresText(of: summaries, color: color), winners.joined(separator: "\n")]
+        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    /// The table of the job's measures; empty if it has none.
+    private func measuresText(of summaries: [EvalResultJSON], color: TerminalColor) -> String {
+        let measured = summaries.filter { $0.jobMeasures != nil }
+        if measured.isEmpty { return "" }
+        let rows = measures.enumerated().map { index, measure -> [String] in
+            func cell(_ estimate: Estimate) -> String {
+                "\(measure.text(of: estimate.value)) [\(measure.text(of: estimate.low)), \(measure.text(of: estimate.high))]"
+            }
+            let values = measured.compactMap { $0.jobMeasures?[index] }
+            var cells = [measure.name] + values.map { cell($0.value) }
+            if let difference = values.last?.difference, let pValue = values.last?.pValue {
+                cells.append("\(difference.value > 0 ? "+" : "")\(cell(difference)), \(Figures.pEquals(pValue))")
+            }
+            return cells
+        }
+        var titles = ["greedy responses"] + shortNames(measured.map(\.model))
+        if measured.count > 1 { titles.append("difference") }
+        return table(columns: titles.map { TextColumn($0) }, rows: rows, color: color)
+    }
+
+    private func accuracyText(color: TerminalColor) -> String {
         guard let comparison else { return evaluationText(model: summary.model, task: summary.task, result: result, color: color) }
         return comparisonText(
             task: summary.task, incumbent: (comparison.summary.model, comparison.result), candidate: (summary.model, result),

@@ -1,6 +1,6 @@
 public import Autodidact
 public import Reports
-import TaskLibrary
+package import TaskLibrary
 import Tensors
 
 /// The accuracy of a model on held-out problems, and its comparison with a second model if one was named.
@@ -13,6 +13,8 @@ public struct EvalOutcome: Sendable, Encodable {
     public let result: EvaluationResult
     /// The second model; nil if none was named.
     public let comparison: Comparison?
+    /// The definitions of the `jobMeasures` of the summaries, in their order.
+    package let measures: [JobMeasure]
 
     /// A second model on the same problems.
     public struct Comparison: Sendable {
@@ -44,7 +46,9 @@ public struct EvalOutcome: Sendable, Encodable {
             }
             return json
         }
-        (summary, result) = (json(0), results[0])
+        summary = json(0)
+        result = results[0]
+        self.measures = measures
         guard results.count > 1 else {
             comparison = nil
             return

@@ -36,8 +36,8 @@ package struct MeasuredPolicy: Sendable {
     init(_ winner: Winner, environment: RunEnvironment) throws {
         let predictor = try winner.predictor(cores: environment.cores)
         if let note = winner.note { environment.notify(note) }
-        self.init(
-            policy: PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction), weightsHash: predictor.identity)
+        let opened = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
+        self.init(policy: opened, weightsHash: predictor.identity)
     }
 
     /// Opens any model for inference.

@@ -128,7 +128,9 @@ package struct Winner: Sendable {
 extension RunStore {
     /// The predictor of the improvement that a name denotes; nil if it has none, and for a run.
     package func winner(named name: String) throws -> Winner? {
-        guard case .improvement(let improvement, _) = try entry(named: name) else { return nil }
+        let mayBeImprovement =
+            try name == "last" ? !ImprovementFolder.all(in: self).isEmpty : ImprovementFolder(ifNamed: name, in: self) != nil
+        guard mayBeImprovement, case .improvement(let improvement, _) = try entry(named: name) else { return nil }
         return try Winner(of: improvement)
     }
 }
