@@ -48,7 +48,7 @@ extension CommandLineTests {
                 try Self.writeRows(in: place)
                 try Self.cacheDefaultModel(in: place)
                 // At this rate the language model learns nothing, however fast the machine is.
-                let result = try await Self.fields(Self.improve + ["--set", "recipe.learningRate=1e-9"], in: place)
+                let result = try await Self.fields(Self.improve + ["--set", "recipe.learningRate=1e-8"], in: place)
                 let id = try #require(result["id"] as? String)
                 let winner = try #require(result["winner"] as? String)
                 let run = try #require(result["runID"] as? String)
@@ -86,7 +86,8 @@ extension CommandLineTests {
                 let responses = try lines.map { (try json(String($0)) as? [String: Any])?["response"] as? String }
                 #expect(responses == ["red", "blue", "red", "blue"])
                 try await LocalServer.with([name], in: place) { server in
-                    let served = try #require(server.program.errorsSoFar.firstMatch(of: /serving '(.*)' at/)).output.1
+                    let match = try #require(server.program.errorsSoFar.firstMatch(of: /serving '(.*)' at/))
+                    let served = String(match.output.1)
                     let body = #"{"model": "\#(served)", "messages": [{"role": "user", "content": "lake 7"}]}"#
                     let answer = try await server.answer("/v1/chat/completions", body: body)
                     #expect(answer.contains(#""content":"blue""#), "\(answer)")

@@ -4,7 +4,6 @@ import Composition
 import LanguageModel
 import Reports
 import Systems
-import TaskLibrary
 
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -154,15 +153,13 @@ extension EvalOutcome {
     /// The table of the job's measures; empty if it has none.
     private func measuresText(of summaries: [EvalResultJSON], color: TerminalColor) -> String {
         let measured = summaries.filter { $0.jobMeasures != nil }
-        if measured.isEmpty { return "" }
-        let rows = measures.enumerated().map { index, measure -> [String] in
-            func cell(_ estimate: Estimate) -> String {
-                "\(measure.text(of: estimate.value)) [\(measure.text(of: estimate.low)), \(measure.text(of: estimate.high))]"
-            }
-            let values = measured.compactMap { $0.jobMeasures?[index] }
-            var cells = [measure.name] + values.map { cell($0.value) }
-            if let difference = values.last?.difference, let pValue = values.last?.pValue {
-                cells.append("\(difference.value > 0 ? "+" : "")\(cell(difference)), \(Figures.pEquals(pValue))")
+        guard let first = measured.first?.jobMeasures else { return "" }
+        let rows = first.indices.map { index -> [String] in
+            let values: [MeasuredValue] = measured.compactMap { $0.jobMeasures?[index] }
+            var cells = [first[index].name]
+            for value in values { cells.append("\(value.text) \(value.intervalText ?? "")") }
+            if let difference = values.last?.differenceText, let pValue = values.last?.pValue {
+                cells.append("\(difference), \(Figures.pEquals(pValue))")
             }
             return cells
         }

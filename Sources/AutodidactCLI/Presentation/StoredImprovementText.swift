@@ -7,7 +7,8 @@ extension StoredImprovement {
     /// Its row in the list of runs: the stages count as generations, and the accuracy is that of the final test.
     var row: [String] {
         let course = result.map { "\(Figures.percent($0.before.accuracy.value)) → \(Figures.percent($0.after.accuracy.value))" }
-        return [id, "\(state.rawValue) improvement", "\(finishedStages)", course ?? "–", Figures.seconds(seconds), result?.winner ?? model]
+        let answering = result?.winner ?? model
+        return [id, "\(state.rawValue) improvement", "\(finishedStages)", course ?? "–", Figures.seconds(seconds), answering]
     }
 
     /// Its result as `improve` printed it, or its progress.

@@ -1,6 +1,6 @@
 public import Autodidact
 public import Reports
-package import TaskLibrary
+import TaskLibrary
 import Tensors
 
 /// The accuracy of a model on held-out problems, and its comparison with a second model if one was named.
@@ -13,8 +13,6 @@ public struct EvalOutcome: Sendable, Encodable {
     public let result: EvaluationResult
     /// The second model; nil if none was named.
     public let comparison: Comparison?
-    /// The definitions of the `jobMeasures` of the summaries, in their order.
-    package let measures: [JobMeasure]
 
     /// A second model on the same problems.
     public struct Comparison: Sendable {
@@ -48,7 +46,6 @@ public struct EvalOutcome: Sendable, Encodable {
         }
         summary = json(0)
         result = results[0]
-        self.measures = measures
         guard results.count > 1 else {
             comparison = nil
             return

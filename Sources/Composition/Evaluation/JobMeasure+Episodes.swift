@@ -5,23 +5,24 @@ package import TaskLibrary
 extension JobMeasure {
     /// The measure of some episodes.
     ///
-    /// - Parameter improved: Another model's episodes; the difference is its value minus that of `episodes`, on the problems of both.
+    /// - Parameter improved: Another model's episodes in the same order of problems; the difference is its value minus this one.
     package func measured(_ episodes: [Episode], improved: [Episode]? = nil) -> MeasuredValue {
-        func row(of episode: Episode) -> [Double] {
-            statistics(of: episode.response, reference: episode.problem.reference, prompt: episode.problem.prompt)
+        func rows(of list: [Episode]) -> [[Double]] {
+            list.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.prompt) }
         }
-        let rows = episodes.map { row(of: $0) }
-        let others = Dictionary((improved ?? []).map { ($0.problem.id, $0) }) { first, _ in first }
-        var before: [[Double]] = []
-        var after: [[Double]] = []
-        for (episode, own) in zip(episodes, rows) {
-            guard let other = others[episode.problem.id] else { continue }
-            before.append(own)
-            after.append(row(of: other))
-        }
-        let estimated = estimate(of: rows)
-        let paired = after.isEmpty ? nil : comparison(of: after, with: before)
-        return MeasuredValue(
-            key: key, name: name, text: text(of: estimated.value), value: estimated, difference: paired?.difference, pValue: paired?.pValue)
+        return measured(rows: rows(of: episodes), improved: improved.map { rows(of: $0) })
+    }
+
+    /// The same for the statistics of rows; the difference covers the first rows, which both lists have.
+    package func measured(rows: [[Double]], improved: [[Double]]?) -> MeasuredValue {
+        func interval(_ range: Estimate) -> String { "[\(text(of: range.low)), \(text(of: range.high))]" }
+        let found = estimate(of: rows)
+        let after: [[Double]] = Array((improved ?? []).prefix(rows.count))
+        let paired = after.isEmpty ? nil : comparison(of: after, with: Array(rows.prefix(after.count)))
+        var result = MeasuredValue(
+            key: key, name: name, text: text(of: found.value), value: found, difference: paired?.difference, pValue: paired?.pValue)
+        result.intervalText = interval(found)
+        result.differenceText = result.difference.map { "\($0.value < 0 ? "" : "+")\(text(of: $0.value)) \(interval($0))" }
+        return result
     }
 }

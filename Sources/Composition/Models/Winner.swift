@@ -83,10 +83,15 @@ package struct Winner: Sendable {
     /// The rows that it was trained, validated or tested on.
     package func knownRows() throws -> KnownRows {
         switch source {
-        case .stored(let stored): return try Job(storedAt: stored.folder.jobFile.path).rowDigests
+        case .stored(let stored):
+            let inherited = try RowDigests.load(from: stored.folder.url)?.rows ?? KnownRows()
+            return inherited.merging(try Job(storedAt: stored.folder.jobFile.path).rowDigests)
         case .exported(let export): return try export.knownRows()
         }
     }
+
+    /// Records its rows in an improvement that continues it, and that may keep this predictor without having those rows.
+    package func recordRows(in heir: ImprovementFolder) throws { try RowDigests(rows: try knownRows()).save(in: heir.url) }
 
     /// Reads its weights.
     package func predictor(cores: Cores) throws -> Predictor { try Predictor(folder: folder, cores: cores) }
@@ -99,10 +104,9 @@ package struct Winner: Sendable {
         let opened = try predictor(cores: cores)
         try disk.createDirectory(url)
         try opened.save(to: url.appendingPathComponent(Self.folderName))
-        if runID == nil {
-            try RowDigests(rows: try knownRows()).save(in: url)
-            try card.portable.save(in: url)
-        }
+        let modelRows = try RowDigests.load(from: url)?.rows ?? KnownRows()
+        try RowDigests(rows: modelRows.merging(try knownRows())).save(in: url)
+        if runID == nil { try card.portable.save(in: url) }
         var evidence = "The improvement was not finished, so no test has measured it."
         if case .stored(let stored) = source, let result = stored.result { evidence = result.cardSection }
         let text = """

@@ -78,10 +78,10 @@ extension RunStore {
                 "'\(name.shown)' is not the whole id of \(folder == nil ? "a run" : "an improvement"); to delete the one that it names: "
                     + "'autodidact runs delete \(id)\(storeOption)'")
         }
-        let doomed = try runIDs(named: id)
+        let doomed = Set(try runIDs(named: id) + [id])
         // A damaged record cannot be resumed, and must not prevent a deletion.
         let others = try improvements(in: try ImprovementFolder.all(in: self).filter { $0.id != id }, among: [], notify: notify)
-        let heirs = others.filter { $0.from.map(doomed.contains) == true }
+        let heirs = others.filter { !doomed.isDisjoint(with: $0.continued) }
         if let heir = heirs.first(where: { $0.result == nil }) {
             throw BadInput("improvement \(heir.id) continues this result and is not finished; finish or delete it first")
         }

@@ -79,7 +79,9 @@ extension RunStore {
     /// The id of a run, even a damaged one; for an improvement, also as `last`, those of all runs on its job file.
     package func runIDs(named name: String) throws -> [String] {
         do {
-            if name == "last", case .improvement(let newest, let stage) = try entry(named: name), stage != nil || newest.folder.hasPredictor {
+            if name == "last", case .improvement(let newest, let stage) = try entry(named: name),
+                stage != nil || newest.folder.hasPredictor
+            {
                 return try runIDs(named: newest.id)
             }
         } catch let error as StoreError where error.isDamage {

@@ -9,8 +9,8 @@ package struct StoredImprovement: Sendable {
     package let createdAt: Double
     /// The model, as the user named it.
     package let model: String
-    /// The run or the export that it continues; nil if there is none.
-    let from: String?
+    /// The names of the language model and of the predictor that it continues, if any.
+    let continued: [String]
     /// The seconds that it has spent.
     package let seconds: Double
     package let state: RunState
@@ -28,7 +28,7 @@ package struct StoredImprovement: Sendable {
         self.folder = folder
         createdAt = record.createdAt
         model = record.request.model ?? record.exactModel
-        from = record.request.from
+        continued = [record.request.from, record.request.fromWinner].compactMap(\.self)
         seconds = record.seconds
         state = try record.result != nil ? .finished : store.isLocked(folder.id) ? .running : .interrupted
         // The commands that repeat the stages are printed at the end, so a run after the last stage is the user's own.
@@ -67,6 +67,7 @@ package struct StoredImprovement: Sendable {
         struct Request: Decodable {
             let model: String?
             let from: String?
+            let fromWinner: String?
         }
 
         let createdAt: Double

@@ -4,6 +4,7 @@ package import Foundation
 package import LanguageModel
 package import Reports
 package import RunStore
+import TaskLibrary
 package import Tensors
 import Texts
 
@@ -90,8 +91,12 @@ package protocol IncumbentWeights {
 package struct WeightsRecord {
     private let dossier: RunDossier
     private let lineage: RunHistory
+    /// The files of a continued result, whose rows the run rehearsed.
+    private let earlierFiles: [String]
 
     package init(of run: RunOverview, in store: RunStore) throws {
+        let job = try run.manifest.parentRun == nil ? nil : store.job(of: run.manifest)
+        earlierFiles = Set((job?.rows ?? []).compactMap(\.file)).sorted()
         lineage = try store.lineage(of: run.id)
         dossier = RunDossier(
             manifest: run.manifest, baseline: try store.baseline(of: run.id), generations: try store.generations(of: run.id),
@@ -109,6 +114,7 @@ package struct WeightsRecord {
     {
         var runCard = RunCard(dossier, of: kind)
         runCard.finalTest = finalTest
+        runCard.earlierFiles = earlierFiles
         let card = runCard.text + (section.map { "\n\($0)\n" } ?? "")
         let disk = SystemDisk()
         try disk.writeAtomically(Data(card.utf8), to: folder.appendingPathComponent(ModelCardFile.fileName))
