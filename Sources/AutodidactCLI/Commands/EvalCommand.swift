@@ -144,6 +144,31 @@ extension Effort: ExpressibleByArgument {}
 extension EvalOutcome {
     /// The result as text.
     func text(color: TerminalColor) -> String {
+        let summaries: [EvalResultJSON] = [summary, comparison?.summary].compactMap(\.self)
+        let winners: [String] = summaries.compactMap { entry in entry.winner.map { "\(shortName(entry.model)) answers with its \($0)." } }
+        let parts = [accuracyText(color: color), measuresText(of: summaries, color: color), winners.joined(separator: "\n")]
+        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    /// The table of the job's measures; empty if it has none.
+    private func measuresText(of summaries: [EvalResultJSON], color: TerminalColor) -> String {
+        let measured = summaries.filter { $0.jobMeasures != nil }
+        guard let first = measured.first?.jobMeasures else { return "" }
+        let rows = first.indices.map { index -> [String] in
+            let values: [MeasuredValue] = measured.compactMap { $0.jobMeasures?[index] }
+            var cells = [first[index].name]
+            for value in values { cells.append("\(value.text) \(value.intervalText ?? "")") }
+            if let difference = values.last?.differenceText, let pValue = values.last?.pValue {
+                cells.append("\(difference), \(Figures.pEquals(pValue))")
+            }
+            return cells
+        }
+        var titles = ["greedy responses"] + shortNames(measured.map(\.model))
+        if measured.count > 1 { titles.append("difference") }
+        return table(columns: titles.map { TextColumn($0) }, rows: rows, color: color)
+    }
+
+    private func accuracyText(color: TerminalColor) -> String {
         guard let comparison else { return evaluationText(model: summary.model, task: summary.task, result: result, color: color) }
         return comparisonText(
             task: summary.task, incumbent: (comparison.summary.model, comparison.result), candidate: (summary.model, result),
