@@ -1,5 +1,6 @@
 import Foundation
 import Randomness
+import Texts
 
 /// The set of responses that a task allows.
 public enum ResponseSpace: Sendable, Hashable {
@@ -26,15 +27,22 @@ package protocol ConstrainedPolicy: Policy {
 /// Draws responses from a task's response space, on any backend.
 package struct Decoding: Sendable {
     private let space: ResponseSpace
+    private let shape: ResponseShape?
     private let choices: @Sendable (Question) -> [String]
 
-    /// Decoding in a space; `choices` is read for `.ranking` only.
-    package init(_ space: ResponseSpace = .open, choices: @escaping @Sendable (Question) -> [String] = { _ in [] }) {
-        (self.space, self.choices) = (space, choices)
+    /// Decoding in a space; `shape` is read for `.open` only, and `choices` for `.ranking`.
+    package init(
+        _ space: ResponseSpace = .open, shape: ResponseShape? = nil, choices: @escaping @Sendable (Question) -> [String] = { _ in [] }
+    ) {
+        self.space = space
+        self.shape = shape
+        self.choices = choices
     }
 
     /// Decoding in the response space of a task.
-    package init(of family: any TaskFamily) { self.init(family.responseSpace) { family.choices(in: $0) } }
+    package init(of family: any TaskFamily) {
+        self.init(family.responseSpace, shape: (family as? any ShapedTask)?.responseShape) { family.choices(in: $0) }
+    }
 
     /// Whether one call for both the samples and the greedy response is cheaper than two calls.
     package func combinesGreedy(on policy: any Policy) -> Bool { space == .ranking || policy is any ConstrainedPolicy }
@@ -52,7 +60,48 @@ package struct Decoding: Sendable {
         case .labels(let labels): allowed = try labels.map { try policy.turn(saying: $0) }
         case .ranking: return try await ranked(requests, asking: questions, by: policy)
         }
-        return try await Self.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: policy)
+        let groups = try await Self.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: policy)
+        // Samples stay on-policy, and a grammar has no room for thoughts or for a response that ends at a stop string.
+        guard let shape, space == .open, lastIsGreedy || options.temperature == 0, options.stopStrings.isEmpty, !policy.opensThoughts,
+            let guided = policy as? any GrammarPolicy
+        else { return groups }
+        return try await Self.conforming(groups, to: shape.grammar(), requests: requests, options: options, by: guided)
+    }
+
+    /// The probability of each label as the response to each prompt, given that the response is one of them.
+    package static func probabilities(of labels: [String], after prompts: [[TokenID]], by policy: any Policy) async throws -> [[Double]] {
+        let responses = try labels.map { try policy.turn(saying: $0) }
+        return try await scored(prompts.map { ($0, responses) }, by: policy).map { candidates -> [Double] in
+            let logprobs: [Double] = candidates.map { $0.logprobs.sum }
+            let largest = logprobs.max() ?? 0
+            let weights: [Double] = logprobs.map { exp($0 - largest) }
+            let total = weights.reduce(0, +)
+            return weights.map { $0 / total }
+        }
+    }
+
+    /// Decodes again, under the grammar, each greedy completion that breaks it; the others would come out the same.
+    private static func conforming(
+        _ groups: [[Completion]], to grammar: TextGrammar, requests: [SamplingRequest], options: SamplingOptions,
+        by policy: any GrammarPolicy
+    ) async throws -> [[Completion]] {
+        let start = TextGrammar.Position(in: grammar)
+        let strays = groups.indices.filter { index in
+            guard let greedy = groups[index].last, greedy.missing == nil else { return false }
+            var position = start
+            let isPrefix = Retraction.resolved(policy.decode(greedy.tokens)).withoutOuterSpace.utf8.allSatisfy { position.take($0) }
+            return !isPrefix || !position.canEnd && greedy.stopReason != .length
+        }
+        guard !strays.isEmpty else { return groups }
+        let again = try await policy.sample(
+            strays.map { SamplingRequest(prompt: requests[$0].prompt, count: 1, key: requests[$0].key) },
+            options: .greedy(maximumTokens: options.maximumTokens), following: strays.map { _ in TextConstraint(grammar) })
+        var mended = groups
+        for (index, group) in zip(strays, again) {
+            let first = options.temperature == 0 ? 0 : groups[index].count - 1
+            for member in first..<groups[index].count { mended[index][member] = group[0] }
+        }
+        return mended
     }
 
     /// As `ConstrainedPolicy.sample`, for any policy.

@@ -1,4 +1,5 @@
 import Autodidact
+import Foundation
 import Randomness
 import TestSupport
 import Testing
@@ -24,6 +25,17 @@ struct DecodingTests {
     func labels() async throws {
         let said = try await responses(Decoding(.labels(["g", "h"])), count: 40)
         #expect(said.count == 40 && Set(said) == ["g", "h"])
+    }
+
+    @Test("the labels' probabilities sum to 1, in the ratio of their likelihoods")
+    func probabilities() async throws {
+        let found = try await Decoding.probabilities(of: ["c", "h"], after: [try policy.prompt(for: problem.prompt)], by: policy)[0]
+        let length = Double(try policy.turn(saying: "c").count)
+        let gap: Double = try await meanLogprob("c") - meanLogprob("h")
+        let error: Double = log(found[0] / found[1]) - length * gap
+        let total: Double = found[0] + found[1]
+        #expect(abs(error) < 1e-4)
+        #expect(abs(total - 1) < 1e-9)
     }
 
     @Test("ranks choices by the mean logprob of a token")

@@ -1,29 +1,28 @@
-import Autodidact
 import Texts
 
 /// A grammar of JSON values, to which the grammars of schemas can be added.
 ///
 /// It generates only JSON that every parser accepts: at most 15 digits on each side of a decimal point, and no lone surrogates. It also
 /// bounds whitespace, so that a model cannot generate that forever.
-struct JSONGrammar {
-    typealias Part = TextGrammar.Part
+package struct JSONGrammar {
+    package typealias Part = TextGrammar.Part
 
-    var grammar = TextGrammar()
+    package var grammar = TextGrammar()
     /// One space, or a line break with an indentation, or nothing.
-    let space: Part
+    package let space: Part
     /// Any value.
-    let value: Part
+    package let value: Part
     /// Any object.
-    private(set) var object: Part
+    package private(set) var object: Part
     private let digit: Part
     private let character: Part
 
     /// The maximum number of digits on each side of a decimal point.
-    static let digits = 15
+    package static let digits = 15
     /// The largest integer with that many digits.
-    static let largest = 999_999_999_999_999
+    package static let largest = 999_999_999_999_999
 
-    init() {
+    package init() {
         var parts = TextGrammar()
         digit = parts.add(.byte([0x30...0x39]))
         let blank = parts.add(" ")
@@ -60,25 +59,25 @@ struct JSONGrammar {
         grammar.define(object, as: .choice([map(of: value)]))
     }
 
-    mutating func text(_ text: String) -> Part { grammar.add(text) }
-    mutating func sequence(_ parts: [Part]) -> Part { grammar.add(.sequence(parts)) }
-    mutating func choice(_ parts: [Part]) -> Part { parts.count == 1 ? parts[0] : grammar.add(.choice(parts)) }
+    package mutating func text(_ text: String) -> Part { grammar.add(text) }
+    package mutating func sequence(_ parts: [Part]) -> Part { grammar.add(.sequence(parts)) }
+    package mutating func choice(_ parts: [Part]) -> Part { parts.count == 1 ? parts[0] : grammar.add(.choice(parts)) }
 
     /// A string whose length in characters is in the range.
-    mutating func string(_ length: ClosedRange<Int>) -> Part {
+    package mutating func string(_ length: ClosedRange<Int>) -> Part {
         let quote = text("\"")
         return sequence([quote, grammar.add(.repetition(character, length)), quote])
     }
 
     /// An array whose number of items is in the range.
-    mutating func list(of item: Part, _ count: ClosedRange<Int>) -> Part {
+    package mutating func list(of item: Part, _ count: ClosedRange<Int>) -> Part {
         var contents = count.lowerBound == 0 ? [text("")] : []
         if count.upperBound > 0 { contents.append(separated(item, count)) }
         return sequence([text("["), space, choice(contents), text("]")])
     }
 
     /// An object whose members have any names.
-    mutating func map(of value: Part) -> Part {
+    package mutating func map(of value: Part) -> Part {
         let member = sequence([string(0 ... .max), text(":"), space, value])
         return sequence([text("{"), space, choice([text(""), separated(member, 0 ... .max)]), text("}")])
     }
@@ -91,7 +90,7 @@ struct JSONGrammar {
     }
 
     /// An object with these members in their order, of which some may be left out.
-    mutating func object(of members: [(name: String, value: Part, isRequired: Bool)]) -> Part {
+    package mutating func object(of members: [(name: String, value: Part, isRequired: Bool)]) -> Part {
         // The rest of the object if no member has been written yet, and if one has; built from the last member to the first.
         var (first, later) = (text(""), text(""))
         for member in members.reversed() {
@@ -107,7 +106,7 @@ struct JSONGrammar {
 // Numbers.
 extension JSONGrammar {
     /// Any number that a Double holds.
-    mutating func number() -> Part {
+    package mutating func number() -> Part {
         let sign = choice([text(""), text("-")]), signs = choice([text(""), text("-"), text("+")])
         let exponent = sequence([grammar.add(.byte([0x45...0x45, 0x65...0x65])), signs, grammar.add(.repetition(digit, 1...2))])
         let optional = [fraction, exponent].map { choice([text(""), $0]) }
@@ -115,7 +114,7 @@ extension JSONGrammar {
     }
 
     /// The integers from `low` through `high`; nil if there are none.
-    mutating func integer(_ low: Int, _ high: Int) -> Part? {
+    package mutating func integer(_ low: Int, _ high: Int) -> Part? {
         guard low <= high else { return nil }
         var choices: [Part] = []
         if low < 0 { choices.append(sequence([text("-"), whole(max(1, -high)...(-low))])) }
@@ -124,13 +123,18 @@ extension JSONGrammar {
     }
 
     /// An integer bound of a range of numbers, inclusive unless it is open.
-    struct Bound {
-        var number: Int
-        var isOpen = false
+    package struct Bound {
+        package var number: Int
+        package var isOpen: Bool
+
+        package init(number: Int, isOpen: Bool = false) {
+            self.number = number
+            self.isOpen = isOpen
+        }
     }
 
     /// The numbers between two bounds; nil if there are none.
-    mutating func number(from low: Bound, to high: Bound) -> Part? {
+    package mutating func number(from low: Bound, to high: Bound) -> Part? {
         var choices: [Part] = []
         if low.number < 0 {
             let nearest = high.number < 0 ? Bound(number: -high.number, isOpen: high.isOpen) : Bound(number: 0, isOpen: true)

@@ -1,0 +1,59 @@
+import Autodidact
+import Randomness
+import TestSupport
+import Testing
+
+@Suite("Responses that are held to a shape")
+struct ResponseShapeTests {
+    /// Repeats its prompt, and says 7 under a grammar.
+    private struct EchoPolicy: ForwardingPolicy, GrammarPolicy {
+        let wrapped: any Policy = ScriptedPolicy()
+        var toolCallForm: ToolCallForm? { nil }
+
+        func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
+            requests.map { Array(repeating: completion($0.prompt), count: $0.count) }
+        }
+
+        func sample(
+            _ requests: [SamplingRequest], options: SamplingOptions, following constraints: [TextConstraint]
+        ) async throws -> [[Completion]] {
+            Array(repeating: [completion(try encode("7"))], count: requests.count)
+        }
+
+        func logprobs(of sequences: [ScoredSequence]) async throws -> [Logprobs<FullVocabulary>] {
+            try await wrapped.logprobs(of: sequences)
+        }
+
+        private func completion(_ tokens: [TokenID]) -> Completion {
+            Completion(tokens: tokens, logprobs: Logprobs([]), drawnLogprobs: Logprobs([]), stopReason: .endOfText)
+        }
+    }
+
+    @Test("only a greedy response that does not parse is decoded again")
+    func decodedAgain() async throws {
+        let policy = EchoPolicy()
+        let requests = try ["12", "ab"].map { SamplingRequest(prompt: try policy.encode($0), count: 2, key: SeedTree(root: 1)) }
+        let groups = try await Decoding(shape: .decimal).completions(
+            of: requests, asking: [], options: SamplingOptions(maximumTokens: 4), lastIsGreedy: true, by: policy)
+        let texts: [String] = groups.joined().map { policy.decode($0.tokens) }
+        #expect(texts == ["12", "12", "ab", "7"])
+    }
+
+    @Test("expressions are balanced, and cells hold only known labels")
+    func grammars() {
+        let expression = ResponseShape.expression.grammar()
+        for text in ["( 4.0 + -2 ) * 3", "x = 8 - 2 = 6", "7"] { #expect(expression.writes(text), "\(text)") }
+        for text in ["(4 + 2", "4 +", "six", ""] { #expect(!expression.writes(text), "\(text)") }
+        let cell = ResponseShape.cell(names: ["red", "blue"], separator: "|").grammar()
+        for text in ["", "red", "blue | red"] { #expect(cell.writes(text), "\(text)") }
+        for text in ["red|", "red|green"] { #expect(!cell.writes(text), "\(text)") }
+    }
+
+    @Test(
+        "JSON that was cut off keeps its finished items, and parses",
+        arguments: [
+            (#"{"a": 1, "b": ["x,\"]", "y"#, #"{"a": 1, "b": ["x,\"]"]}"#), (#"[{"a": 1}, {"a": 2, "b"#, #"[{"a": 1}]"#),
+            (#"{"a": 12"#, "{}"),
+        ])
+    func closing(cut: String, closed: String) { #expect(ResponseShape.map(value: .value).closing(cut) == closed) }
+}
