@@ -4,6 +4,7 @@ public import Composition
 import Foundation
 public import LanguageModel
 import Logging
+import Predictors
 import Remote
 import Reports
 public import RunStore
@@ -129,13 +130,17 @@ public struct ServeRequest: Sendable {
         var options = ServerOptions(ownerToken: ownerToken)
         do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
         try await environment.fetchJudge(of: learning?.task.verifier ?? solverTask?.verifier)
+        if let winner = try winner(in: environment) {
+            return try await listen(as: winner, options: options, environment: environment, while: work)
+        }
         let source = try await OpenedSource(self, environment: environment, storeOption: storeOption) { try openStore(false) }
         var (request, environment) = (self, environment)
         request.solver = try attempts.solver(besides: solver, for: learning == nil ? source.run : nil, notify: environment.notify)
         request.learning = try learning?.resolved(for: source, in: environment)
         if let endpoint = source.endpoint { environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) } }
-        if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
-        options.encoderFailed = { [environment] in environment.notify("--embeddings: \(errorMessage(for: $0))") }
+        try await addEncoder(to: &options, environment: environment)
+        // Feedback and other adapters may teach answers of another form.
+        if learning == nil, adapters.isEmpty, let card = try source.trainedWeights?.card() { options.follow(card.job) }
         try source.adapters?.checkNames(besides: [name ?? source.name, name == nil ? source.longName : nil, options.encoder?.name])
         options.adapters = source.adapters?.served
         (options.notes, options.retracts) = (source.notebook.map(ServedNotes.init), source.retracts)
@@ -154,6 +159,36 @@ public struct ServeRequest: Sendable {
             guard let endpoint = source.endpoint else { return try await serve(through: nil) }
             return try await endpoint.connected(in: programs, waiting: limits.waiting, serve)
         }
+    }
+
+    private func addEncoder(to options: inout ServerOptions, environment: RunEnvironment) async throws {
+        if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
+        options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
+    }
+
+    /// Serves a predictor under the name that its language model would have, so that clients need not know which of them won.
+    private func listen<Result: Sendable>(
+        as winner: Winner, options: ServerOptions, environment: RunEnvironment,
+        while work: @escaping @Sendable (RunningServer) async throws -> Result
+    ) async throws -> Result {
+        if let note = winner.note { environment.notify(note) }
+        if embeddings == nil { try environment.checkKeys(for: []) }
+        var options = options
+        try await addEncoder(to: &options, environment: environment)
+        let predictor = try winner.predictor(cores: environment.cores)
+        let policy = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
+        let isExport = winner.name.hasPrefix("/")
+        let usual: String = isExport ? URL(fileURLWithPath: winner.name).lastPathComponent : winner.runID ?? winner.improvement
+        var running = RunningServer(
+            model: name ?? usual, waiting: limits.waiting, embeddings: options.encoder?.name, notes: nil, access: nil)
+        running.winner = predictor.name
+        let clock = environment.world.clock
+        let served = ServedModelName(
+            running.model, longName: name == nil && !isExport ? winner.improvement : nil,
+            fingerprint: "fp_\(ContentHash.hexadecimal(of: predictor.identity).prefix(16))", created: Int(clock.secondsSince1970()))
+        return try await listen(
+            from: .predictor(policy.served(waiting: limits.waiting)), as: served, running: running, journal: nil, options: options,
+            clock: clock, while: work)
     }
 
     /// Opens the solver and the learner, and serves.
@@ -210,10 +245,18 @@ public struct ServeRequest: Sendable {
         }
         let served = ServedModelName(
             running.model, longName: name == nil ? source.longName : nil, fingerprint: fingerprint, created: Int(clock.secondsSince1970()))
+        return try await listen(
+            from: answers, as: served, running: running, journal: learning?.journal, options: options, clock: clock, while: work)
+    }
+
+    private func listen<Result: Sendable>(
+        from answers: AnswerSource<EngineSwitch>, as served: ServedModelName, running: RunningServer, journal: (any UseJournal)?,
+        options: ServerOptions, clock: any WorldClock, while work: @escaping @Sendable (RunningServer) async throws -> Result
+    ) async throws -> Result {
         let server = try APIServer(
             from: answers, as: served, at: address, token: token,
             limits: .init(connections: limits.connections, bodyBytes: limits.bodyKiB << 10, drain: .seconds(limits.drainSeconds)),
-            clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: learning?.journal,
+            clock: clock, logger: Logger(label: "autodidact.api") { _ in SwiftLogNoOpLogHandler() }, journal: journal,
             options: options)
         let (result, isDrained) = try await server.serve { [running] address in
             var running = running

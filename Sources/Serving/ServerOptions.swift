@@ -15,6 +15,10 @@ package struct ServerOptions: Sendable {
     package var isGreedyByDefault = false
     /// Whether the model was taught the marks of `Retraction`, so that streams and stop strings must wait for the text that stands.
     package var retracts = false
+    /// The grammar of responses to conversations that state neither tools nor a format; nil for any text.
+    package var grammar: TextGrammar?
+    /// Returns the value that is sent in place of such a response, if it has one; nil to send the model's text.
+    package var computed: (@Sendable (String) -> String?)?
     /// The adapters that requests may choose; nil for none.
     package var adapters: ServedAdapters?
     /// The notes that conversations get; nil for none.

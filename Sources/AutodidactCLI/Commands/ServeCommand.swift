@@ -136,7 +136,7 @@ struct ServeCommand: AsyncParsableCommand {
                 server.upstream.map { "relayed to \($0), \(server.sequences) requests together" }
                 ?? "conversation \(server.conversation), context \(server.context), \(server.sequences) sequences together, "
                 + "precision \(precision)"
-            console.note("serving '\(server.model)' at \(server.address) (\(details))")
+            console.note("serving '\(server.model)' at \(server.address) (\(server.winner ?? details))")
             if let names = server.adapters { console.note("adapters: \(names.joined(separator: ", "))") }
             if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }

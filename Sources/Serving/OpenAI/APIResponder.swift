@@ -143,17 +143,21 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
                 solved: asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) })
         } else {
             if let journaled, journaled.asked != asked { plan = try source.plan(journaled.asked, notebook: notes?.notebook, root: root) }
-            plan = plan.resolvingMarks(retracts: retracts, engine: source.engine)
+            plan = plan.resolvingMarks(retracts: retracts, engine: source.engine).following(options, engine: source.engine)
             started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
         }
         let ticket = started.ticket
         let prefix = endpoint == .chat ? "chatcmpl-" : endpoint == .completions ? "cmpl-" : ""
+        let logprobs = LogprobFormatter { [engine = source.engine, vocabulary = started.vocabulary] token in
+            if let vocabulary { return TokenSpelling(bytes: Array(vocabulary[Int(token)].utf8), isMark: false) }
+            return engine?.spelling(of: token) ?? TokenSpelling(bytes: [], isMark: false)
+        }
         let metadata = ResponseMetadata(
             plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
             model: name, fingerprint: notes?.fingerprint ?? ticket.weights ?? model.fingerprint,
-            logprobs: LogprobFormatter { [engine = source.engine] in engine?.spelling(of: $0) ?? TokenSpelling(bytes: [], isMark: false) },
+            logprobs: logprobs,
             cachedTokens: ticket.cachedTokens, solved: started.solved, memory: journaled?.remembered?.json,
-            rewrite: journaled?.rewrite?.json, upstreamUsage: started.usage)
+            rewrite: journaled?.rewrite?.json, upstreamUsage: started.usage, choiceMembers: started.choiceMembers)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
         writer.upstreamUsage = started.usage

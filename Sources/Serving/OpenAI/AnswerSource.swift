@@ -7,12 +7,16 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
     case engine(Engine)
     /// A model behind another API; the function is called once for each request.
     case relay(@Sendable () -> any UpstreamCalls)
+    case predictor(ServedPredictor)
 
-    /// The engine; nil for a relay.
+    /// The engine; nil for a relay or a predictor.
     var engine: Engine? { if case .engine(let engine) = self { engine } else { nil } }
 
     /// Checks a request against the model; a local model's prompt gets its notes here.
     func plan(_ asked: CompletionRequest, notebook: Notebook?, root: UInt64) throws(APIError) -> CompletionPlan {
+        if case .predictor(let predictor) = self {
+            return try CompletionPlan(predicting: asked, mostPrompts: predictor.waiting, root: root)
+        }
         guard let engine else { return try CompletionPlan(relaying: asked, root: root) }
         return try CompletionPlan(asked, for: engine, notebook: notebook, root: root)
     }
@@ -23,16 +27,23 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
             switch self {
             case .engine(let engine): return try await Self.answer(plan, notebook: notebook, journal: journal, by: engine)
             case .relay(let calls): return try await calls().answer(plan, notebook: notebook, journal: journal)
+            case .predictor(let predictor): return try await predictor.answer(plan)
             }
         } catch GenerationRefusal.busy {
             throw .busy
         } catch is GenerationRefusal, is CancellationError {
             throw .stopping
+        } catch let error as APIError {
+            throw error
         } catch let error as any UpstreamError {
             throw APIError(error)
         } catch let error as FeedbackFailed {
             throw APIError(status: .badGateway, message: error.description.shown, type: "server_error", code: nil, retryAfter: nil)
         } catch {
+            if case .predictor = self {
+                let message = "the predictor failed: \("\(error)".shown)"
+                throw APIError(status: .internalServerError, message: message, type: "server_error", code: nil, retryAfter: nil)
+            }
             guard let solver = plan.asked.solver else { throw .invalid("the request cannot be relayed: \("\(error)".shown)") }
             let way = plan.asked.effort == nil ? "solver" : "reasoning effort"
             throw .invalid("solving with \(way) \(solver.name) failed: \("\(error)".shown)", parameter: "reasoning_effort")
@@ -69,4 +80,8 @@ struct StartedAnswer: Sendable {
     var solved: SolvedAnswer?
     /// The counts of an upstream API; nil if the server counts the tokens itself.
     var usage: TokenUsage?
+    /// The texts that a predictor's tokens stand for; nil for a language model.
+    var vocabulary: [String]?
+    /// Further JSON members of each choice, by its index.
+    var choiceMembers: [Int: [String: JSONNode]] = [:]
 }

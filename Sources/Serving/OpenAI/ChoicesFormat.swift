@@ -122,6 +122,7 @@ struct ChoicesFormat: EndpointFormat {
     ) -> [String: JSONNode] {
         var members: [String: JSONNode] = ["index": .number("\(index)")]
         if reason != nil, let solved = head.solved { members.merge(solved.members) { $1 } }
+        if reason != nil, let further = head.choiceMembers[index] { members.merge(further) { $1 } }
         members["finish_reason"] = reason.map { .string($0 == .length ? "length" : hasCalled ? "tool_calls" : "stop") } ?? .null
         if plan.asked.returnsTokenIDs {
             members["token_ids"] = .array(tokens.map { .number("\($0)") })

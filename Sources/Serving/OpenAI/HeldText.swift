@@ -6,6 +6,8 @@ struct HeldText: Sendable {
     private let stops: [String]
     /// Returns the bytes of a token; nil if logprobs are sent as sampled, or not at all.
     private let spelling: (@Sendable (TokenID) -> TokenSpelling)?
+    /// Returns the value that replaces a whole text, if it has one.
+    var computed: (@Sendable (String) -> String?)?
     private var text = ""
     private var scored: [GeneratedToken] = []
 
@@ -22,7 +24,9 @@ struct HeldText: Sendable {
     /// Returns the text that stands up to its first stop string, the held logprobs of that text, and the reason for its end.
     func released(after rest: String, reason: StopReason) -> (text: String, scored: [GeneratedToken], reason: StopReason) {
         var scanner = StopScanner(stops)
-        let standing = scanner.append(Retraction.resolved(text + rest)) + scanner.finish()
+        var whole = Retraction.resolved(text + rest)
+        if reason != .length, let value = computed?(whole) { whole = value }
+        let standing = scanner.append(whole) + scanner.finish()
         return (standing, standingTokens(bytes: scanner.hasStopped ? standing.utf8.count : .max), scanner.hasStopped ? .stopString : reason)
     }
 
@@ -60,6 +64,20 @@ struct HeldText: Sendable {
 }
 
 extension CompletionPlan {
+    /// The plan with the server's own form of responses, unless the request continues a text, or states tools or a format.
+    func following(_ options: ServerOptions, engine: (any GenerationEngine)?) -> CompletionPlan {
+        guard asked.conversation != nil, asked.tools == nil, asked.format == .text else { return self }
+        var plan = self
+        if let grammar = options.grammar, !options.retracts, engine?.takesConstraints == true {
+            plan.request.constraint = TextConstraint(grammar)
+        }
+        if let computed = options.computed {
+            plan.held = held ?? HeldText(stops: [], spelling: nil)
+            plan.held?.computed = computed
+        }
+        return plan
+    }
+
     /// The plan with the marks of `Retraction` resolved, as far as that delays no stream of a model that was not taught them.
     ///
     /// An echo is the raw text, and JSON under a grammar has no room for a mark.

@@ -130,6 +130,8 @@ struct ResponseMetadata: Sendable {
     var rewrite: JSONNode?
     /// The counts of an upstream API; nil if the server counts the tokens itself.
     var upstreamUsage: TokenUsage?
+    /// Further JSON members of each choice, by its index.
+    var choiceMembers: [Int: [String: JSONNode]] = [:]
 
     /// The tokens of the finished response.
     func usage(of sequences: [SequenceOutput]) -> TokenUsage {

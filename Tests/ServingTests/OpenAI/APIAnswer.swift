@@ -31,13 +31,15 @@ struct APIAnswer {
     static func get(
         _ path: String, from engine: ScriptedEngine = ScriptedEngine(), method: HTTPRequest.Method = .get, body: String = "",
         fields: HTTPFields = [.contentType: "application/json"], token: String? = nil, bodyBytes: Int = 10_000,
-        options: ServerOptions = ServerOptions()
+        options: ServerOptions = ServerOptions(), predictor: ServedPredictor? = nil
     ) async throws -> APIAnswer {
         var limits = ServerLimits()
         limits.bodyBytes = bodyBytes
         let bearer = Bearer(token: try token.map { try Secret($0, from: .environment("TOKEN")) })
         let name = ServedModelName("m", longName: "owner/m", fingerprint: "fp", created: 17)
-        var responder = APIResponder(engine, model: name, bearer: bearer, limits: limits, clock: ManualClock(), options: options)
+        let source: AnswerSource<ScriptedEngine> = predictor.map { .predictor($0) } ?? .engine(engine)
+        var responder = APIResponder(
+            from: source, model: name, bearer: bearer, limits: limits, clock: ManualClock(), journal: nil, isLocal: true, options: options)
         let numbers = Mutex<UInt64>(0)
         responder.entropy = {
             numbers.withLock { number in

@@ -1,0 +1,65 @@
+import Autodidact
+import Composition
+import LanguageModel
+import Predictors
+import RunStore
+import Serving
+import TaskLibrary
+import Tensors
+import Texts
+
+extension ServeRequest {
+    /// The predictor that the source names; nil if it has none, or if an option needs the language model.
+    ///
+    /// - Throws: `BadInput` if an option needs a language model, and the source has only a predictor.
+    func winner(in environment: RunEnvironment) throws -> Winner? {
+        var needs: [Bool] = [learning != nil, solver != nil, attempts != AttemptRequest(), notes != nil, conversation != nil]
+        needs += [precision != nil, uses8BitWeights, !adapters.isEmpty, !backendSettings.isEmpty]
+        needs += [limits.context != nil, limits.sequences != nil]
+        let meant: String
+        var prefersRuns = true
+        switch source {
+        case .model(let name, let adapter, let weights):
+            meant = name
+            prefersRuns = false
+            needs += [adapter != nil, weights != .frozen]
+        case .run(let name), .runOrModel(let name): meant = name
+        }
+        let found: Winner?
+        do {
+            found = try environment.winner(named: meant, prefersRuns: prefersRuns)
+        } catch let error as StoreError where error.isOfMissingRun {
+            // `OpenedSource` tries the name as a model's, and else reports this error.
+            return nil
+        }
+        guard found != nil, needs.contains(true) else { return found }
+        // `OpenedSource` replaces these names by a run's id, which has no winner.
+        if meant == "last" || source == .run(meant) {
+            _ = try environment.result(named: meant, prefersRuns: prefersRuns)
+            try environment.noteWinner(of: meant, prefersRuns: prefersRuns)
+        }
+        return nil
+    }
+}
+
+extension PredictorPolicy {
+    /// The predictor for a server that queues at most `waiting` prompts.
+    func served(waiting: Int) -> ServedPredictor {
+        ServedPredictor(labels: predictor.codec.names, waiting: waiting) { conversations in
+            let prompts: [String] = conversations.map { self.decode(self.prompt(of: $0)) }
+            return try await self.predictor.predictions(for: prompts).map {
+                ServedPrediction(
+                    response: $0.response, confidence: $0.confidence, probabilities: $0.probabilities ?? [],
+                    isInputTruncated: $0.isTruncated)
+            }
+        }
+    }
+}
+
+extension ServerOptions {
+    /// Gives chat responses the form of a job's answers.
+    mutating func follow(_ job: Job.Header) {
+        grammar = job.shape?.grammar()
+        if job.kind == .calculations { computed = { CalculationVerifier().answer(in: $0, to: Question(asking: "")) } }
+    }
+}

@@ -1,0 +1,155 @@
+package import Autodidact
+import Foundation
+import Texts
+
+/// The whole answer of a model with a task head.
+package struct ServedPrediction: Sendable {
+    let response: String
+    let confidence: Double?
+    /// The probability of each of the predictor's labels; empty if it has none.
+    let probabilities: [Double]
+    let isInputTruncated: Bool
+
+    package init(response: String, confidence: Double?, probabilities: [Double], isInputTruncated: Bool) {
+        self.response = response
+        self.confidence = confidence
+        self.probabilities = probabilities
+        self.isInputTruncated = isInputTruncated
+    }
+}
+
+/// A model with a task head behind the API; requests that arrive while it computes share its next batch.
+///
+/// A response counts as one token, whose alternatives in `top_logprobs` are the labels.
+package actor ServedPredictor {
+    /// Returns one prediction for each conversation.
+    package typealias Predict = @Sendable ([AskedConversation]) async throws -> [ServedPrediction]
+
+    private struct Waiter {
+        let conversations: [AskedConversation]
+        let continuation: CheckedContinuation<[ServedPrediction], any Error>
+    }
+
+    /// The most prompts that may be queued.
+    let waiting: Int
+    private let labels: [String]
+    private let predict: Predict
+    private var queue: [Waiter] = []
+    private var isComputing = false
+
+    package init(labels: [String], waiting: Int, predict: @escaping Predict) {
+        self.labels = labels
+        self.waiting = waiting
+        self.predict = predict
+    }
+
+    /// Waits for the whole answer.
+    ///
+    /// - Throws: `GenerationRefusal.busy`, `APIError` if a response lacks the requested format, or an error of the model.
+    func answer(_ plan: CompletionPlan) async throws -> StartedAnswer {
+        let asked = plan.asked
+        let found = try await predictions(for: asked.prompts.compactMap(\.asConversation))
+        let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
+        var started = StartedAnswer(ticket: GenerationTicket(events: events) {})
+        started.vocabulary = labels + found.map(\.response)
+        for (index, prediction) in found.enumerated() {
+            try Self.check(prediction.response, follows: asked.format)
+            let chances = prediction.probabilities
+            let likeliest = chances.indices.sorted { chances[$0] > chances[$1] }.prefix(asked.alternatives ?? 0)
+            let token = GeneratedToken(
+                TokenID(labels.count + index), logprob: prediction.confidence.map { Float(log($0)) },
+                alternatives: likeliest.map { GeneratedToken.Scored(TokenID($0), Float(log(chances[$0]))) })
+            var scanner = StopScanner(asked.stops)
+            let text = scanner.append(prediction.response) + scanner.finish()
+            for sample in 0..<asked.samples {
+                let sequence = index * asked.samples + sample
+                continuation.yield(.token(sequence: sequence, token, text: ""))
+                continuation.yield(.end(sequence: sequence, scanner.hasStopped ? .stopString : .endOfText, text: text))
+                started.choiceMembers[sequence] = members(of: prediction, hasLogprobs: asked.alternatives != nil)
+            }
+        }
+        continuation.finish()
+        return started
+    }
+
+    private func members(of prediction: ServedPrediction, hasLogprobs: Bool) -> [String: JSONNode] {
+        var members: [String: JSONNode] = ["input_truncated": .bool(prediction.isInputTruncated)]
+        members["confidence"] = prediction.confidence.flatMap { JSONNode(number: String($0)) }
+        guard hasLogprobs, !prediction.probabilities.isEmpty else { return members }
+        // The API limits `top_logprobs`, and a job may have more labels.
+        var all: [String: JSONNode] = [:]
+        for (label, probability) in zip(labels, prediction.probabilities) { all[label] = JSONNode(number: String(probability)) }
+        members["probabilities"] = .object(all)
+        return members
+    }
+
+    private static func check(_ response: String, follows format: CompletionRequest.Format) throws(APIError) {
+        if format == .text { return }
+        var schema = Inquiry.anyObject
+        if case .schema(let given, _) = format { schema = given }
+        guard AnswerShape.follows(response, schema) else { throw .needsLanguageModel("response_format") }
+    }
+
+    private func predictions(for conversations: [AskedConversation]) async throws -> [ServedPrediction] {
+        guard queue.reduce(conversations.count, { $0 + $1.conversations.count }) <= waiting else { throw GenerationRefusal.busy }
+        if !isComputing {
+            isComputing = true
+            // A batch must outlive the request that began it, whose client may disconnect.
+            Task { await self.answerQueue() }
+        }
+        return try await withCheckedThrowingContinuation { queue.append(Waiter(conversations: conversations, continuation: $0)) }
+    }
+
+    private func answerQueue() async {
+        while !queue.isEmpty {
+            let batch = queue
+            queue = []
+            do {
+                var rest = try await predict(batch.flatMap { $0.conversations })[...]
+                for waiter in batch {
+                    waiter.continuation.resume(returning: Array(rest.prefix(waiter.conversations.count)))
+                    rest = rest.dropFirst(waiter.conversations.count)
+                }
+            } catch {
+                for waiter in batch { waiter.continuation.resume(throwing: error) }
+            }
+        }
+        isComputing = false
+    }
+}
+
+extension CompletionPlan {
+    /// The plan of a request that a predictor answers.
+    ///
+    /// - Throws: If the request needs a language model, or has more prompts than may be queued.
+    init(predicting asked: CompletionRequest, mostPrompts: Int, root: UInt64) throws(APIError) {
+        if asked.tools != nil { throw .needsLanguageModel("tools") }
+        if asked.echoes { throw .needsLanguageModel("echo") }
+        if asked.returnsTokenIDs { throw .needsLanguageModel("return_token_ids") }
+        if let effort = asked.upstreamEffort, effort != "none" { throw .needsLanguageModel("reasoning_effort") }
+        guard asked.prompts.count <= mostPrompts, asked.prompts.allSatisfy({ $0.asConversation != nil }) else {
+            throw .invalid("'prompt' must be at most \(mostPrompts) texts, and no token ids", parameter: "prompt", code: "invalid_value")
+        }
+        self.init(asked, answeredBy: [], root: root)
+        request = GenerationRequest(
+            prompts: [[TokenID]](repeating: [], count: asked.prompts.count), samples: asked.samples,
+            options: asked.options(maximumTokens: 1), keys: asked.keys(root: root))
+    }
+}
+
+extension CompletionRequest.Prompt {
+    /// A text as the user's only message; nil for token ids.
+    fileprivate var asConversation: AskedConversation? {
+        switch self {
+        case .conversation(let conversation): conversation
+        case .text(let text): AskedConversation([ConversationTurn(.user, text)])
+        case .tokens: nil
+        }
+    }
+}
+
+extension APIError {
+    fileprivate static func needsLanguageModel(_ parameter: String) -> APIError {
+        unsupported(parameter, "needs a language model, and this server has a predictor; leave it out, or serve a run by its id")
+    }
+}

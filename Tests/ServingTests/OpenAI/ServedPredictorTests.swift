@@ -1,0 +1,50 @@
+import Autodidact
+import HTTPTypes
+import TestSupport
+import Testing
+import Texts
+
+@testable import Serving
+
+@Suite("A predictor and computed values behind the API")
+struct ServedPredictorTests {
+    private let predictor = ServedPredictor(labels: ["cold", "warm"], waiting: 4) { conversations in
+        conversations.map {
+            ServedPrediction(response: $0.transcript, confidence: 0.75, probabilities: [0.25, 0.75], isInputTruncated: true)
+        }
+    }
+
+    private func chat(
+        _ members: String, by predictor: ServedPredictor?, options: ServerOptions = ServerOptions()
+    ) async throws -> APIAnswer {
+        let body = #"{"model": "m", "messages": [{"role": "user", "content": "warm"}], \#(members)}"#
+        return try await APIAnswer.get("/v1/chat/completions", method: .post, body: body, options: options, predictor: predictor)
+    }
+
+    @Test("the labels are the alternatives of one token")
+    func probabilities() async throws {
+        let json = try await chat(#""logprobs": true, "top_logprobs": 2"#, by: predictor).json
+        let choice = try #require(json.at("choices", "0"))
+        #expect(choice.at("message", "content") == .string("warm"))
+        #expect(choice.at("logprobs", "content", "0", "top_logprobs", "1", "token") == .string("cold"))
+        #expect(choice.at("probabilities", "cold") == .number("0.25"))
+        #expect(choice.at("input_truncated") == .bool(true))
+    }
+
+    @Test(
+        "a parameter that needs a language model is refused",
+        arguments: [#""reasoning_effort": "high""#, #""response_format": {"type": "json_object"}"#])
+    func refusal(members: String) async throws {
+        let answer = try await chat(members, by: predictor)
+        #expect(answer.status == 400 && answer.text.contains("needs a language model"))
+    }
+
+    @Test("a stream has the computed value in place of the model's text")
+    func computed() async throws {
+        var options = ServerOptions()
+        options.computed = { String($0.count) }
+        let events = try await chat(#""stream": true"#, by: predictor, options: options).events
+        let texts: [JSONNode] = events.compactMap { $0.at("choices", "0", "delta", "content") }
+        #expect(texts == [.string(""), .string("4")])
+    }
+}
