@@ -10,8 +10,11 @@ import Texts
 
 /// A model, ready to answer prompts as its evaluation did.
 struct Answerer {
+    /// The columns that its answers fill.
+    private(set) var columns = AddedColumns()
     private let policy: any Policy
     private let decoding: Decoding
+    private let shape: ResponseShape?
     private let maximumTokens: Int
     /// The line break with which the prompts of the run ended, if any.
     private let promptEnding: String
@@ -26,10 +29,11 @@ struct Answerer {
     /// A text that differs if the solver's answers may; nil without a solver.
     var solverIdentity: String? { solving?.solver.identity }
 
-    init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, host: ProgramHost) async throws {
+    init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, scoresLabels: Bool, host: ProgramHost) async throws {
         let notify = host.environment.notify
         self.policy = policy
         isFlat = source.isFlat
+        shape = source.card?.job.shape
         let space: ResponseSpace, isAtEndpoint = (policy as? NotedPolicy)?.isAtEndpoint == true
         // A solver may need the task, so a lost file is an error then.
         let lostFile = try solver == nil ? source.lostTaskFile() : nil
@@ -63,14 +67,23 @@ struct Answerer {
             maximumTokens = (card?.maximumTokens ?? min(JSONLTask.defaultMaximumTokens, policy.contextLength / 2)) + 1
             // A solver's confidence is not the one that was calibrated.
             calibration = solver == nil ? card?.calibration : nil
-            let isPlain = try space != .ranking && policy.prompt(for: "1").last == policy.encode("1").last
+            let isPlain = try space != .ranking && policy.hasPlainPrompts()
             promptEnding = card?.promptEnding ?? (source.isFlat && isPlain ? "\n" : "")
             let opened = try await solver?.opened(by: policy, on: nil, host: host, store: host.environment.openStore)
             solving = opened.map { ($0, nil) }
             if opened != nil { try await host.prepare() }
         }
         // A model that learned preferences writes freely.
-        decoding = Decoding(space == .ranking ? .open : space)
+        decoding = Decoding(space == .ranking ? .open : space, shape: source.card?.job.shape)
+        columns.hasExpression = source.header.kind == .calculations
+        if case .labels(let labels) = space {
+            columns.labels = scoresLabels ? labels : []
+        } else {
+            columns.marksTruncation = true
+        }
+        if scoresLabels, columns.labels.isEmpty || !policy.capabilities.contains(.logprobs) {
+            throw BadInput("--probabilities: a language model needs logprobs and a job with one label for each row; leave it out")
+        }
         if let lostFile {
             notify(
                 "note: confidence stays empty, because the run's file '\(lostFile.shown)' has moved or changed; if its prompts ended in "
@@ -109,7 +122,7 @@ struct Answerer {
     }
 
     /// The response to each prompt; nil for a prompt that is absent, leaves no room for a response, or is refused.
-    func answers(to prompts: [AskedConversation?]) async throws -> [(text: String, confidence: Double?)?] {
+    func answers(to prompts: [AskedConversation?]) async throws -> [RowAnswer?] {
         // Equal prompts are answered once.
         var (places, questions, tokens_N) = ([AskedConversation: Int](), [Question](), [[TokenID]]())
         for case let prompt? in prompts where places[prompt] == nil {
@@ -123,7 +136,8 @@ struct Answerer {
             tokens_N.append(tokens)
         }
         let (options, key) = (SamplingOptions.greedy(maximumTokens: maximumTokens), SeedTree(root: 0))
-        let answers: [(text: String, confidence: Double?)?]
+        let grammar = shape?.grammar()
+        var answers: [RowAnswer?]
         if let (solver, family) = solving {
             var means = solver.plan.means(policy, options: options, key: key) { response, question in
                 guard let family else { return JudgedResponse.said(in: response) }
@@ -131,18 +145,37 @@ struct Answerer {
             }
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
-                solution.completion.missing != nil
-                    ? nil : (solution.response, solution.confidence.flatMap { calibration?.confidence(ofLogprob: log($0)) })
+                let logprob: Double? = solution.confidence.map { log($0) }
+                return answer(solution.response, of: solution.completion, logprob: logprob, grammar: grammar)
             }
         } else {
             let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }
             answers = zip(questions, try await decoding.completions(of: requests, asking: [], options: options, by: policy)).map {
-                $1[0].missing != nil
-                    ? nil : (policy.response(in: $1[0].tokens, to: $0), calibration?.confidence(ofLogprob: $1[0].logprobs.sum))
+                answer(policy.response(in: $1[0].tokens, to: $0), of: $1[0], logprob: $1[0].logprobs.sum, grammar: grammar)
             }
         }
-        return prompts.map { prompt in
-            prompt.flatMap { places[$0] }.flatMap { answers[$0] }.map { ($0.text.withoutOuterSpace, $0.confidence) }
+        if !columns.labels.isEmpty, !tokens_N.isEmpty {
+            let scored = try await Decoding.probabilities(of: columns.labels, after: tokens_N, by: policy)
+            for (index, probabilities) in scored.enumerated() { answers[index]?.probabilities = probabilities }
         }
+        return prompts.map { prompt in prompt.flatMap { places[$0] }.flatMap { answers[$0] } }
+    }
+
+    /// The answer that a response gives; nil if the completion is missing.
+    private func answer(_ response: String, of completion: Completion, logprob: Double?, grammar: TextGrammar?) -> RowAnswer? {
+        guard completion.missing == nil else { return nil }
+        let text = response.withoutOuterSpace
+        var answer = RowAnswer(response: text, confidence: logprob.flatMap { calibration?.confidence(ofLogprob: $0) })
+        answer.isTruncated = completion.stopReason == .length
+        if columns.hasExpression {
+            answer.expression = text
+            answer.response = answer.isTruncated ? nil : CalculationVerifier().answer(in: text, to: Question(asking: ""))
+            answer.isMalformed = !answer.isTruncated && answer.response == nil
+        } else if answer.isTruncated {
+            answer.response = shape?.closing(text) ?? text
+        } else {
+            answer.isMalformed = grammar?.writes(text) == false
+        }
+        return answer
     }
 }

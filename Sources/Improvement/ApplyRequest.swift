@@ -3,6 +3,7 @@ import Backends
 public import Composition
 import Foundation
 import LanguageModel
+import Predictors
 import Randomness
 import Remote
 import Reports
@@ -12,7 +13,7 @@ import TaskLibrary
 public import Tensors
 import Texts
 
-/// A request to answer the rows of a file with the weights of a run: all arguments of `autodidact apply`.
+/// A request to answer the rows of a file with a run or the winner of an improvement: all arguments of `autodidact apply`.
 ///
 /// ```swift
 /// let summary = try await ApplyRequest(run: "last", file: "new.csv", output: "answered.csv").run(in: store)
@@ -37,6 +38,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var attempts = AttemptRequest()
     /// The path of a file of notes, such as an edited export, in place of those of a run that wrote notes.
     public var notes: String?
+    /// Whether each label's probability is written, in a column of its own.
+    public var addsProbabilities = false
 
     /// A request.
     public init(run: String, file: String, output: String, promptField: String? = nil) {
@@ -55,11 +58,12 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         solver = try container.decodeIfPresent(SolverRequest.self, forKey: .solver)
         notes = try container.decodeIfPresent(String.self, forKey: .notes)
         attempts = try container.decodeIfPresent(AttemptRequest.self, forKey: .attempts) ?? attempts
+        addsProbabilities = try container.decodeIfPresent(Bool.self, forKey: .addsProbabilities) ?? false
     }
 
     /// The outcome of `apply`.
     public struct Summary: Sendable, Hashable, Codable {
-        /// The run whose weights answered; the model's name if no run is known to have made it.
+        /// The run of the language model, or its name if no run is known to have made it; empty for a predictor without one.
         public let runID: String
         /// The improvement whose result that run holds; nil for other runs and models.
         public let improvement: String?
@@ -72,11 +76,19 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         /// The rows without a response, because their prompt is empty, too long for the model, or refused by its endpoint.
         public let unanswered: Int
         /// The precision at which the model answered; nil at a service.
-        public let precision: Precision?
+        public internal(set) var precision: Precision?
         /// The arithmetic of its matrix products; nil at a service.
-        public let arithmetic: Arithmetic?
+        public internal(set) var arithmetic: Arithmetic?
         /// The solver that answered; nil for the most probable response.
-        public let solver: String?
+        public internal(set) var solver: String?
+        /// The predictor that answered; nil for a language model.
+        public internal(set) var winner: String?
+        /// The responses that reached the token limit; nil, like the next two counts, if an earlier release began the output.
+        public let truncatedResponses: Int?
+        /// The rows of whose prompt a predictor read only a part.
+        public let truncatedInputs: Int?
+        /// The whole responses that lack the form of the given answers, such as calculations without a value.
+        public let malformedResponses: Int?
     }
 
     /// Writes each row as it was, with the model's `response` and its calibrated `confidence`.
@@ -92,26 +104,21 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         _ = try solver?.resolved()
+        if !needsLanguageModel, let winner = try environment.winner(named: run, prefersRuns: true) {
+            return try await apply(winner, to: destination, separator: separator, environment: environment)
+        }
         let source = try await AnswerSource(named: run, environment: environment)
         let manifest = source.model.run?.manifest
         let resolved = try attempts.solver(besides: solver, for: manifest, notify: environment.notify)?.resolved()
         for caveat in source.model.run?.caveats ?? [] { environment.notify("note: " + caveat) }
-        let survey = try RowSurvey(of: file, header: source.header, promptField: promptField, notify: environment.notify)
-        if separator == ",", survey.separator == ";" {
-            environment.notify("note: \(file) has semicolons between its cells, and \(output) gets commas; a name in .tsv gives tabs")
-        }
+        let survey = try RowSurvey(
+            of: file, header: source.header, promptField: promptField, separator: separator, notify: environment.notify)
         return try await ProgramHost.with(manifest?.isUnconfined == true ? .none : .sandbox, in: environment) { host in
             let measured = try await open(source.model, host: host)
             let policy = measured.policy
             let computed = PrecisionInForce(of: policy)
             if let manifest, let note = computed?.note(answeringFor: manifest) { environment.notify("note: " + note) }
-            let answerer = try await Answerer(source, policy: policy, solver: resolved, host: host)
-            let format: RowOutput =
-                separator.map { .csv(columns: survey.columns, separator: $0, guardsInput: !survey.isDelimited) } ?? .jsonLines
-            let (response, confidence) = (survey.freeName("response"), survey.freeName("confidence"))
-            if (response, confidence) != ("response", "confidence") {
-                environment.notify("note: \(file) has such a column already, so the new ones are '\(response)' and '\(confidence)'")
-            }
+            let answerer = try await Answerer(source, policy: policy, solver: resolved, scoresLabels: addsProbabilities, host: host)
             var key = [survey.contentHash, measured.weightsHash.isEmpty ? source.model.exactName : measured.weightsHash, promptField ?? ""]
                 .joined(separator: " ")
             // Exact answers add nothing, so that the partial output of an earlier release is resumed.
@@ -119,30 +126,86 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             if let identity = answerer.solverIdentity { key += " \(identity)" }
             if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
             try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
-            var partial = try PartialOutput(
-                destination, key: key, header: format.header(responseName: response, confidenceName: confidence))
-            let (resumed, work) = (
-                partial.state.rows, LongWork("answering", of: survey.rows - partial.state.rows, "rows", isCountedBelow: false)
-            )
-            defer { work.end() }
-            if resumed > 0 { environment.notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
-            var (stream, skipped) = (try survey.stream(), 0)
-            while skipped < resumed { skipped += max(1, try stream.next(min(4_096, resumed - skipped)).count) }
-            while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
-                let answers = try await answerer.answers(to: try rows.map(survey.prompt))
-                let lines = zip(rows, answers).map {
-                    format.line($0, response: (response, $1?.text), confidence: (confidence, $1?.confidence))
-                }
-                try partial.append(lines, unanswered: answers.count { $0 == nil })
-                work.advance(by: rows.count)
-            }
-            try partial.complete()
+            var summary = try await write(
+                survey, adding: answerer.columns, to: destination, key: key,
+                origin: (source.card?.runID ?? source.model.exactName, source.card?.improvement), notify: environment.notify
+            ) { try await answerer.answers(to: $0) }
             try host.paidAnswers?.remove()
-            return Summary(
-                runID: source.card?.runID ?? source.model.exactName, improvement: source.card?.improvement, output: output,
-                rows: partial.state.rows, resumed: resumed, unanswered: partial.state.unanswered,
-                precision: computed?.precision, arithmetic: computed?.arithmetic, solver: resolved?.card.slug)
+            summary.precision = computed?.precision
+            summary.arithmetic = computed?.arithmetic
+            summary.solver = resolved?.card.slug
+            return summary
         }
+    }
+
+    /// Whether an option has no meaning for a predictor.
+    private var needsLanguageModel: Bool {
+        precision != nil || uses8BitWeights || solver != nil || notes != nil || attempts != AttemptRequest()
+    }
+
+    private func apply(_ winner: Winner, to destination: URL, separator: Character?, environment: RunEnvironment) async throws -> Summary {
+        if let note = winner.note { environment.notify(note) }
+        try environment.checkKeys(for: [])
+        let survey = try RowSurvey(
+            of: file, header: (winner.header.columns, winner.header.kind), promptField: promptField, separator: separator,
+            notify: environment.notify)
+        let predictor = try winner.predictor(cores: environment.cores)
+        if addsProbabilities, predictor.codec.kind != .label, predictor.codec.kind != .labelSet {
+            throw BadInput("--probabilities is for labels and sets of labels, and '\(run.shown)' learned neither; leave it out")
+        }
+        var summary = try await write(
+            survey, adding: AddedColumns(labels: addsProbabilities ? predictor.codec.names : []), to: destination,
+            key: [survey.contentHash, predictor.identity, promptField ?? ""].joined(separator: " "),
+            origin: (winner.runID ?? "", winner.improvement), notify: environment.notify
+        ) { try await predictor.rowAnswers(to: $0) }
+        summary.winner = predictor.name
+        return summary
+    }
+
+    /// Writes each row with its answer, after those of an interrupted call with the same key.
+    private func write(
+        _ survey: RowSurvey, adding columns: AddedColumns, to destination: URL, key: String, origin: (runID: String, improvement: String?),
+        notify: (String) -> Void, answering: ([AskedConversation?]) async throws -> [RowAnswer?]
+    ) async throws -> Summary {
+        let format = survey.format
+        var names = columns.names.map(survey.freeName)
+        for (usual, name) in zip(columns.names, names) where usual != name {
+            notify("note: \(file) has a column '\(usual.shown)' already, so the new one is '\(name.shown)'")
+        }
+        let fullKey = addsProbabilities ? key + " probabilities" : key
+        var partial = try PartialOutput(destination, key: fullKey, header: format.header(adding: names))
+        var stream = try survey.stream()
+        if partial.state.flaws == nil {
+            // An output is finished by the rule of the release that began it.
+            names = Array(names.prefix(AddedColumns().names.count))
+            stream.keepsEmptyRows = false
+        }
+        let resumed = partial.state.rows
+        let work = LongWork("answering", of: survey.rows - resumed, "rows", isCountedBelow: false)
+        defer { work.end() }
+        if resumed > 0 { notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
+        var skipped = 0
+        while skipped < resumed { skipped += max(1, try stream.next(min(4_096, resumed - skipped)).count) }
+        while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
+            try Task.checkCancellation()
+            let answers = try await answering(try rows.map(survey.prompt))
+            let lines = zip(rows, answers).map { row, answer -> String in
+                let cells: [RowOutput.AddedCell] = zip(names, columns.cells(of: answer)).map { ($0, $1.text, $1.isNumber) }
+                return format.line(row, adding: cells)
+            }
+            if partial.state.flaws?.truncatedInputs == 0, let first = answers.firstIndex(where: { $0?.isInputTruncated == true }) {
+                notify("note: prompts that are longer than the encoder reads are cut (first \(file):\(rows[first].number))")
+            }
+            let given: [RowAnswer] = answers.compactMap { $0 }
+            try partial.append(lines, unanswered: answers.count - given.count, answers: given)
+            work.advance(by: rows.count)
+        }
+        try partial.complete()
+        let state = partial.state
+        return Summary(
+            runID: origin.runID, improvement: origin.improvement, output: output, rows: state.rows, resumed: resumed,
+            unanswered: state.unanswered, truncatedResponses: state.flaws?.truncatedResponses,
+            truncatedInputs: state.flaws?.truncatedInputs, malformedResponses: state.flaws?.malformedResponses)
     }
 
     /// Opens the model: a run as it was tested, unless the request asks for other notes, other weights or another precision.
@@ -219,8 +282,7 @@ struct AnswerSource {
     func lostTaskFile() throws -> String? {
         guard case .stored(let run, let store)? = model.result, let file = run.manifest.taskFile, store.jobFile(of: run.manifest) == nil
         else { return nil }
-        guard FileManager.default.fileExists(atPath: file.path) else { return file.path }
-        return try InputFile(file.path, kind: "task file").contentHash() == file.contentHash ? nil : file.path
+        return try file.isLost() ? file.path : nil
     }
 
     /// Whether the model got each row as one user's message, as in releases before conversations.

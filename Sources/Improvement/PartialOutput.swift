@@ -13,6 +13,15 @@ struct PartialOutput {
         var rows = 0
         var unanswered = 0
         var bytes: UInt64 = 0
+        /// Nil in the state of a release that skipped empty rows, and added only response and confidence.
+        var flaws: Flaws? = Flaws()
+    }
+
+    /// The numbers of answers that the user should check.
+    struct Flaws: Codable {
+        var truncatedResponses = 0
+        var truncatedInputs = 0
+        var malformedResponses = 0
     }
 
     private(set) var state: State
@@ -47,9 +56,13 @@ struct PartialOutput {
         if !isResumed { try write(header) }
     }
 
-    /// Appends the lines of some rows.
-    mutating func append(_ lines: [String], unanswered: Int) throws {
-        (state.rows, state.unanswered) = (state.rows + lines.count, state.unanswered + unanswered)
+    /// Appends the lines of some rows, and counts the flaws of their answers.
+    mutating func append(_ lines: [String], unanswered: Int, answers: [RowAnswer] = []) throws {
+        state.rows += lines.count
+        state.unanswered += unanswered
+        state.flaws?.truncatedResponses += answers.count(where: \.isTruncated)
+        state.flaws?.truncatedInputs += answers.count(where: \.isInputTruncated)
+        state.flaws?.malformedResponses += answers.count(where: \.isMalformed)
         try write(lines.joined())
     }
 

@@ -7,64 +7,132 @@ import Texts
 struct RowSurvey {
     private(set) var rows = 0
     private(set) var columns: [String] = []
-    private(set) var isDelimited = false
-    /// The separator of delimited text with several columns; else nil.
-    private(set) var separator: Character?
+    private var isDelimited = false
     let contentHash: String
     private let path: String
     private let kind: JobKind
     private var layout: JobColumns
+    /// The columns that stand for those of another name from which the model learned.
+    private var substitutes: [(learned: String, given: String)] = []
+    /// The names in lower case by which the header is found.
+    private let headerNames: Set<String>
+    /// The separator of the output; nil for JSON lines.
+    private let separator: Character?
     private var unit = RowUnit.line
 
-    init(of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, notify: (String) -> Void) throws {
-        (self.path, kind, layout) = (path, header.kind, header.columns)
+    init(
+        of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, separator: Character?,
+        notify: (String) -> Void
+    ) throws {
+        var named = header.columns
+        if let promptField { named.prompt = promptField.split(separator: ",").map { String($0).withoutOuterSpace } }
+        self.path = path
+        self.separator = separator
+        kind = header.kind
+        layout = named
+        headerNames = JobColumns.usualNames.union(named.prompt.map { $0.lowercased() })
         contentHash = try InputFile(path, kind: "file of rows").contentHash()
-        if let promptField { layout.prompt = promptField.split(separator: ",").map { String($0).withoutOuterSpace } }
-        var (stream, prompts) = (try stream(), 0)
-        var nextLine = 2
-        var firstGap: Int?
+        var stream = try stream()
+        var prompts = 0
+        var lastRow = 0
+        var firstGuarded: Int?
+        var lacking: [String] = []
         let work = LongWork("reading \(path)", of: 0)
         defer { work.end() }
         while case let block = try stream.next(4_096), !block.isEmpty {
             try Task.checkCancellation()
             unit = stream.unit
-            if rows == 0, promptField == nil, try block.allSatisfy({ try prompt(of: $0) == nil }) {
-                try layout.findPrompt(in: block.map(\.members), file: path)
-                notify("note: the prompts are taken from \(layout.promptInWords)")
-            }
-            prompts += try block.count { try prompt(of: $0) != nil }
             rows += block.count
-            // In a table of one column an empty row is a blank line, which the stream skips.
-            guard stream.isDelimited, stream.columns.count == 1 else { continue }
-            for row in block where firstGap == nil {
-                if row.number > nextLine { firstGap = nextLine }
-                nextLine = row.number + 1 + RowOutput.cell(json: row.fields[0].json).count(where: \.isNewline)
+            let filled = block.filter { !$0.members.isEmpty }
+            guard let last = filled.last else { continue }
+            if lastRow == 0 {
+                if promptField == nil, try filled.allSatisfy({ try prompt(of: $0) == nil }) {
+                    try layout.findPrompt(in: filled.map(\.members), file: path)
+                    notify("note: the prompts are taken from \(layout.promptInWords)")
+                }
+                lacking = layout.prompt
+                align(with: header.columns, notify: notify)
             }
+            lastRow = last.number
+            prompts += try filled.count { try prompt(of: $0) != nil }
+            lacking.removeAll { column in filled.contains { JobColumns.value(of: column, in: $0.members) != nil } }
+            if separator != nil, !stream.isDelimited, firstGuarded == nil { firstGuarded = filled.first(where: Self.hasFormula)?.number }
         }
         columns = stream.columns
         isDelimited = stream.isDelimited
-        separator = stream.separator
-        if let firstGap { notify("note: lines without a prompt are left out (first \(path):\(firstGap)), so later rows move up") }
         if let guess = stream.encodingGuess { notify("note: \(path) was read as \(guess)") }
+        let known = columns.prefix(12).joined(separator: ", ").shown
         guard prompts > 0 else {
-            let known = columns.prefix(12).joined(separator: ", ").shown
+            let sought = promptField == nil ? layout : named
             throw BadInput(
-                "\(path): no row has a prompt in \(layout.promptInWords); the columns are \(known); name one with --prompt-field")
+                "\(path): no row has a prompt in \(sought.promptInWords); the columns are \(known); name one with --prompt-field")
+        }
+        for column in lacking {
+            notify(
+                "note: no row of \(path) has a value for '\(column.shown)', so the prompts lack it; the columns are \(known); "
+                    + "name all those of the prompt with --prompt-field")
+        }
+        if let line = stream.firstSkippedLine, line < lastRow {
+            notify("note: blank lines and others that are no rows are left out (first \(path):\(line)), so later rows move up")
+        }
+        if let firstGuarded {
+            notify("note: cells that look like formulas get an apostrophe (first \(path):\(firstGuarded)); a name in .jsonl keeps them")
+        }
+        if let row = stream.firstRewrittenRow {
+            notify("note: rows that are not valid JSON are rewritten, with null for NaN (first \(path):\(row))")
+        }
+        if separator == ",", stream.separator == ";" {
+            notify("note: \(path) has semicolons between its cells, and the output gets commas; a name in .tsv gives tabs")
+        }
+        if separator != nil, stream.hasByteOrderMark {
+            notify("note: \(path) has a byte order mark, and the output gets none; import it into a spreadsheet as UTF-8")
         }
     }
 
-    /// The rows from the beginning.
+    /// The format in which the rows are written again.
+    var format: RowOutput { separator.map { .csv(columns: columns, separator: $0, guardsInput: !isDelimited) } ?? .jsonLines }
+
+    /// The rows from the beginning, with the empty ones.
     func stream() throws -> RowStream {
-        try RowStream(path: path, promptColumns: JobColumns.usualNames.union(layout.prompt.map { $0.lowercased() }))
+        var stream = try RowStream(path: path, promptColumns: headerNames)
+        stream.keepsEmptyRows = true
+        return stream
     }
 
     /// The conversation of a row; nil if it has no prompt.
     func prompt(of row: StreamedRow) throws(TaskFileError) -> AskedConversation? {
-        do { return try layout.conversation(in: row.members, kind: kind) } catch {
+        if row.members.isEmpty { return nil }
+        var members = row.members
+        for (learned, given) in substitutes { members[learned] = JobColumns.value(of: given, in: row.members) }
+        do { return try layout.conversation(in: members, kind: kind) } catch {
             throw TaskFileError(file: path, line: row.number, unit: unit, fault: error)
         }
     }
 
     /// A name for a new column that no column of the file has.
-    func freeName(_ name: String) -> String { columns.contains { $0.lowercased() == name } ? freeName("model_" + name) : name }
+    func freeName(_ name: String) -> String {
+        columns.contains { $0.lowercased() == name.lowercased() } ? freeName("model_" + name) : name
+    }
+
+    /// Gives the columns the names and the order that the model knows, since a prompt of several columns spells their names.
+    private mutating func align(with learned: JobColumns, notify: (String) -> Void) {
+        guard learned.prompt.count > 1 else { return }
+        let absent = learned.promptColumns(notIn: layout)
+        let others = layout.promptColumns(notIn: learned)
+        guard absent.count == others.count else {
+            return notify("note: the model learned from \(learned.promptInWords), and gets \(layout.promptInWords)")
+        }
+        for (name, given) in zip(absent, others) {
+            substitutes.append((name, given))
+            notify("note: '\(given.shown)' takes the place of '\(name.shown)', from which the model learned")
+        }
+        layout.prompt = learned.prompt
+    }
+
+    private static func hasFormula(_ row: StreamedRow) -> Bool {
+        row.fields.contains { field in
+            let cell = RowOutput.cell(json: field.json)
+            return RowOutput.guarded(cell) != cell
+        }
+    }
 }

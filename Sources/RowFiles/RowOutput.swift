@@ -10,22 +10,13 @@ package enum RowOutput: Sendable, Hashable {
     /// the column names do too.
     case csv(columns: [String], separator: Character, guardsInput: Bool)
 
-    /// A cell after a row's own; a text of nil is null or an empty cell, and JSON does not quote a number.
+    /// A cell after a row's own; a text of nil is null or an empty cell, and JSON does not quote a number or a Boolean.
     package typealias AddedCell = (name: String, text: String?, isNumber: Bool)
-
-    /// The header of rows with a response and a confidence.
-    package func header(responseName: String, confidenceName: String) -> String { header(adding: [responseName, confidenceName]) }
 
     /// The line of column names; empty for JSON lines.
     package func header(adding names: [String]) -> String {
         guard case .csv(let columns, let separator, let guardsInput) = self else { return "" }
         return Self.record((columns + names).map { guardsInput ? Self.guarded($0) : $0 }, separator: separator)
-    }
-
-    /// A row's line with a response and a confidence of four decimals; a confidence that is not finite counts as nil.
-    package func line(_ row: StreamedRow, response: (name: String, text: String?), confidence: (name: String, value: Double?)) -> String {
-        let number = confidence.value.flatMap(Self.fourDecimals)
-        return line(row, adding: [(response.name, response.text, false), (confidence.name, number, true)])
     }
 
     /// A row's line; the names of the added cells must differ from those of its fields.
@@ -82,8 +73,9 @@ package enum RowOutput: Sendable, Hashable {
         return written.joined(separator: String(separator)) + "\r\n"
     }
 
-    private static func fourDecimals(_ value: Double) -> String? {
-        guard let units = Int(exactly: (abs(value) * 10_000).rounded()) else { return nil }
+    /// A number with four decimals; nil if it is absent or not finite.
+    package static func fourDecimals(_ value: Double?) -> String? {
+        guard let value, let units = Int(exactly: (abs(value) * 10_000).rounded()) else { return nil }
         return (value < 0 && units > 0 ? "-" : "") + "\(units / 10_000)." + String(10_000 + units % 10_000).dropFirst()
     }
 }

@@ -28,10 +28,21 @@ package struct RowStream: Sendable {
     package private(set) var columns: [String] = []
     /// The code page that was guessed; nil if the file is in a form of Unicode.
     package private(set) var encodingGuess: EncodingGuess?
+    /// Whether the file begins with the byte order mark of UTF-8.
+    package private(set) var hasByteOrderMark = false
+    /// The number of the first row so far that is not valid JSON, and whose fields are therefore not as written.
+    package private(set) var firstRewrittenRow: Int?
+    /// Whether a table's empty rows and repeated headers are streamed too, as rows without members.
+    package var keepsEmptyRows = false
 
     private let path: String
     private var source = Source.rows([])
     private var knownColumns: Set<String> = []
+    /// The number of the last row that was read from a sheet.
+    private var sheetRow = 0
+
+    /// The most rows that a spreadsheet has, which bounds the empty rows of a damaged workbook.
+    private static let mostSheetRows = 1 << 20
 
     private enum Source: Sendable {
         case lines(JSONLineStream)
@@ -57,7 +68,7 @@ package struct RowStream: Sendable {
 
     /// Opens a file with the size of a chunk, and the size of the start from which format and header are inferred.
     init(path: String, promptColumns: Set<String>, chunkSize: Int, headSize: Int) throws {
-        try self.init(path: path, names: ColumnNames(whole: promptColumns), chunkSize: chunkSize, headSize: headSize)
+        try self.init(path: path, names: ColumnNames(whole: promptColumns, infersNames: true), chunkSize: chunkSize, headSize: headSize)
     }
 
     private init(path: String, names: ColumnNames, chunkSize: Int, headSize: Int) throws {
@@ -65,6 +76,7 @@ package struct RowStream: Sendable {
         do {
             let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
             let start = [UInt8](try file.read(upToCount: 1 << 13) ?? Data())
+            hasByteOrderMark = start.starts(with: [0xEF, 0xBB, 0xBF])
             let kind = try FileManager.default.attributesOfItem(atPath: URL(fileURLWithPath: path).resolvingSymlinksInPath().path)[.type]
             let isRegular = kind as? FileAttributeType == .typeRegular
             if isRegular, Self.isChunkable(start) {
@@ -89,6 +101,9 @@ package struct RowStream: Sendable {
         guard case .delimited(let table) = source, table.header.separator != 0 else { return nil }
         return Character(Unicode.Scalar(table.header.separator))
     }
+
+    /// The first line so far below the header of delimited text that is no row, such as a blank line in a table of several columns.
+    package var firstSkippedLine: Int? { if case .delimited(let table) = source { table.firstSkippedLine } else { nil } }
 
     /// The next rows, at most `count`; empty at the end.
     ///
@@ -126,6 +141,7 @@ package struct RowStream: Sendable {
     private mutating func open(_ window: inout TextWindow, names: ColumnNames) throws -> Bool {
         if JSONCutter.content(of: window.bytes).starts(with: "```".utf8) { return false }
         window.bytes = RowFile.withoutFrame(window.bytes)
+        if RowFile.needsConversion(window.bytes) { return false }
         let content = JSONCutter.content(of: window.bytes)
         guard let first = content.first, first != UInt8(ascii: "[") else { return false }
         if first != UInt8(ascii: "{") {
@@ -144,11 +160,17 @@ package struct RowStream: Sendable {
             (source, unit) = (.rows(try RowFile.parquetRows(of: bytes)[...]), .row)
         } else if let sheet = try SheetRows.read(bytes, names: names) {
             (source, unit, columns) = (.sheet(sheet, next: 0), .row, sheet.written)
+            sheetRow = sheet.headerNumber
         } else if let other = ForeignFile(bytes) {
             throw TaskFileFault.foreign(other)
         } else {
             let (decoded, guess) = try TextEncoding.utf8(bytes), text = RowFile.withoutFrame(decoded)
             encodingGuess = guess
+            if let converted = try RowFile.converted(text) {
+                source = .rows(converted.rows[...])
+                unit = converted.unit
+                return
+            }
             guard let first = JSONCutter.content(of: text).first else { throw TaskFileFault.noRows }
             guard first == UInt8(ascii: "{") || first == UInt8(ascii: "[") else { return try openDelimited(TextWindow(text), names: names) }
             let (rows, found) = RowFile.numbered(try JSONRows(text, names: names).rows, in: text)
@@ -170,13 +192,18 @@ package struct RowStream: Sendable {
             return try lines.next().map { try streamed($0, cells: nil) }
         case .delimited(var table):
             defer { source = .delimited(table) }
-            guard let (line, cells) = try table.next() else { return nil }
-            let json = table.header.json(of: cells, wholeNumbers: table.wholeNumbers)
+            guard let (line, cells, isData) = try table.next(keepsEmptyRows: keepsEmptyRows) else { return nil }
+            let json = table.header.json(of: isData ? cells : [], wholeNumbers: table.wholeNumbers)
             return try streamed(RowFile.Row(number: line, place: line, json: json[...]), cells: cells)
         case .sheet(let sheet, let next):
             guard next < sheet.records.count else { return nil }
-            source = .sheet(sheet, next: next + 1)
             let (number, cells) = sheet.records[next]
+            if keepsEmptyRows, number <= Self.mostSheetRows, 0 <= sheetRow, sheetRow < number, number - sheetRow > 1 {
+                sheetRow += 1
+                return try streamed(RowFile.Row(number: sheetRow, place: next + 1, json: sheet.json(of: [])), cells: [])
+            }
+            sheetRow = max(sheetRow, number)
+            source = .sheet(sheet, next: next + 1)
             return try streamed(RowFile.Row(number: number, place: next + 1, json: sheet.json(of: cells)), cells: cells)
         case .rows(let rows):
             source = .rows(rows.dropFirst())
@@ -192,15 +219,18 @@ package struct RowStream: Sendable {
             let fields = columns.enumerated().map { (name: $1, json: ($0 < cells.count ? cells[$0] : "").jsonLiteral) }
             return StreamedRow(number: row.number, members: members, fields: fields)
         }
-        let fields = Self.fields(of: String(decoding: row.json, as: UTF8.self), members: members)
+        let fields = writtenFields(of: row, members: members)
         for (name, _) in fields where knownColumns.insert(name).inserted { columns.append(name) }
         return StreamedRow(number: row.number, members: members, fields: fields)
     }
 
     /// The fields of an object in their order, each value as valid JSON on one line.
-    private static func fields(of object: String, members: [String: JSONNode]) -> [(name: String, json: String)] {
+    private mutating func writtenFields(of row: RowFile.Row, members: [String: JSONNode]) -> [(name: String, json: String)] {
         func isJSON(_ text: String) -> Bool { (try? JSONNode.read(text, keepsNumbers: true)) != nil }
-        let valid = isJSON(object) ? object : JSONCutter.corrected(object).flatMap { isJSON($0) ? $0 : nil }
+        let object = String(decoding: row.json, as: UTF8.self)
+        let isValid = isJSON(object)
+        if !isValid && firstRewrittenRow == nil { firstRewrittenRow = row.number }
+        let valid = isValid ? object : JSONCutter.corrected(object).flatMap { isJSON($0) ? $0 : nil }
         if let valid, let written = try? JSONCutter.members(of: Array(valid.utf8)[...]) {
             // A line break in valid JSON is white space between values.
             return written.map { name, value in
@@ -271,6 +301,7 @@ private struct JSONLineStream: Sendable {
 private struct DelimitedStream: Sendable {
     private(set) var header: DelimitedHeader
     private(set) var wholeNumbers = WholeNumberColumns(count: 0)
+    private(set) var firstSkippedLine: Int?
     private var window: TextWindow
     private var reader: RecordReader
     /// The first record of a table without a header.
@@ -294,25 +325,32 @@ private struct DelimitedStream: Sendable {
         wholeNumbers = whole
     }
 
-    mutating func next() throws -> (line: Int, cells: [String])? {
+    /// The next row; an empty row and a repeated header are no data.
+    mutating func next(keepsEmptyRows: Bool) throws -> (line: Int, cells: [String], isData: Bool)? {
         if let first = pending {
             pending = nil
-            return first
+            return (first.line, first.cells, true)
         }
-        while let record = try nextRecord() {
+        while let record = try nextRecord(skipsBlank: false) {
             do {
-                if let cells = try header.cells(of: record.cells) { return (record.line, cells) }
+                if !Self.isBlank(record.cells), let cells = try header.cells(of: record.cells) { return (record.line, cells, true) }
             } catch {
                 throw RowFileFault(line: record.line, fault: error)
             }
+            // In a table of one column an empty row is a blank line. The rule of a Markdown table is no row.
+            let isRule = header.separator == UInt8(ascii: "|") && record.cells.contains { $0.contains("--") }
+            if keepsEmptyRows, !isRule, record.cells.count > 1 || header.separator == 0 { return (record.line, record.cells, false) }
+            if firstSkippedLine == nil && !isRule { firstSkippedLine = record.line }
         }
         return nil
     }
 
-    /// The next record that is not blank.
+    private static func isBlank(_ cells: [String]) -> Bool { cells.allSatisfy { $0.allSatisfy(\.isWhitespace) } }
+
+    /// The next record.
     ///
     /// One that touches the end of the window is read again with more text.
-    private mutating func nextRecord() throws -> (line: Int, cells: [String])? {
+    private mutating func nextRecord(skipsBlank: Bool = true) throws -> (line: Int, cells: [String])? {
         while true {
             var attempt = reader
             let record = attempt.record(between: header.separator)
@@ -329,7 +367,7 @@ private struct DelimitedStream: Sendable {
             // A quote that stays open in a full window is text, but quotes beyond the window count again.
             reader = RecordReader(attempt.rest, line: attempt.line)
             guard let record else { return nil }
-            if !record.cells.allSatisfy({ $0.allSatisfy(\.isWhitespace) }) { return record }
+            if !skipsBlank || !Self.isBlank(record.cells) { return record }
         }
     }
 }

@@ -12,7 +12,8 @@ struct ApplyCommand: AsyncParsableCommand {
         commandName: "apply", abstract: "Answer the rows of a file with the model that a run or an improvement made.",
         discussion: """
             Each row is written as it was, with 'response' and 'confidence', the chance that the response is right. If it is interrupted, \
-            the same command continues. A model of numbers adds its own columns.
+            the same command continues. Written responses also get 'truncated', and calculations their 'expression'. \
+            A model of numbers adds its own columns.
             """)
 
     @Argument(
@@ -27,6 +28,8 @@ struct ApplyCommand: AsyncParsableCommand {
     var promptField: String?
     @Option(help: ArgumentHelp("Notes in place of the run's own, such as an export that you have edited.", valueName: "file"))
     var notes: String?
+    @Flag(help: "Add a column with the probability of each label.")
+    var probabilities = false
 
     @Option(help: "The random seed, for a model of numbers that samples. (default: 1)", transform: WholeNumber.seed)
     var seed: UInt64?
@@ -45,6 +48,7 @@ struct ApplyCommand: AsyncParsableCommand {
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         (request.solver, request.notes) = (try solver.request(hasAttempts: attempts.isGiven), notes)
         request.attempts = attempts.request(check: solver.solver.attemptCheck)
+        request.addsProbabilities = probabilities
         return request
     }
 
@@ -57,6 +61,14 @@ struct ApplyCommand: AsyncParsableCommand {
         let summary = try request.run()
         let columns = summary.columns.joined(separator: ", ")
         try output.console.show(summary, text: "\(counted(summary.rows, "row")) written to \(summary.output), with \(columns)")
+    }
+
+    private static func flaws(in summary: ApplyRequest.Summary) -> String {
+        var text = ""
+        if let count = summary.truncatedResponses, count > 0 { text += "; \(counted(count, "response")) cut off at the token limit" }
+        if let count = summary.truncatedInputs, count > 0 { text += "; \(counted(count, "prompt")) cut to the encoder's length" }
+        if let count = summary.malformedResponses, count > 0 { text += "; \(counted(count, "response")) not in the form of the answers" }
+        return text
     }
 
     mutating func run() async throws {
@@ -75,11 +87,11 @@ struct ApplyCommand: AsyncParsableCommand {
                 summary.unanswered > 0
                 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
             let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
-            let way = summary.solver.map { " with solver \($0)" } ?? ""
+            let way: String = summary.solver.map { " with solver \($0)" } ?? summary.winner.map { " with its \($0.shown)" } ?? ""
             let origin = (RunStore.resemblesID(summary.runID) ? "run " : "model ") + summary.runID
             let source = summary.improvement.map { "improvement \($0.shown)" } ?? origin
             let written = "\(counted(summary.rows, "row")) written to \(summary.output)"
-            try console.show(summary, text: "\(written), answered by \(source)\(way)\(precision)\(unanswered)")
+            try console.show(summary, text: "\(written), answered by \(source)\(way)\(precision)\(unanswered)\(Self.flaws(in: summary))")
         } catch is CancellationError {
             tellOfEnd()
             throw ExitCode(Ending.interrupted)

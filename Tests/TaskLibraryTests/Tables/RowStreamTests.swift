@@ -84,15 +84,15 @@ struct RowStreamTests {
 
     @Test("JSON lines keep each field, and CSV quotes its cells")
     func output() {
-        #expect(RowOutput.jsonLines.header(responseName: "r", confidenceName: "c").isEmpty)
+        #expect(RowOutput.jsonLines.header(adding: ["r", "c"]).isEmpty)
         #expect(
-            RowOutput.jsonLines.line(Self.row, response: ("r", "=é\n"), confidence: ("c", nil))
+            RowOutput.jsonLines.line(Self.row, adding: [("r", "=é\n", false), ("c", RowOutput.fourDecimals(nil), true)])
                 == #"{"=a": "=1,\"x\"", "n": -1.50, "o": {"k": null}, "r": "=é\n", "c": null}"# + "\n")
         for (guards, mark) in [(false, ""), (true, "'")] {
             let csv = RowOutput.csv(columns: ["=a", "absent", "n", "o"], separator: ",", guardsInput: guards)
-            #expect(csv.header(responseName: "r", confidenceName: "c") == mark + "=a,absent,n,o,r,c\r\n")
+            #expect(csv.header(adding: ["r", "c"]) == mark + "=a,absent,n,o,r,c\r\n")
             #expect(
-                csv.line(Self.row, response: ("r", nil), confidence: ("c", 0.99996))
+                csv.line(Self.row, adding: [("r", nil, false), ("c", RowOutput.fourDecimals(0.99996), true)])
                     == "\"\(mark)=1,\"\"x\"\"\",,-1.50,\"{\"\"k\"\": null}\",,1.0000\r\n")
         }
     }
@@ -116,6 +116,6 @@ struct RowStreamTests {
         ])
     func formula(response: String, cell: String) {
         let csv = RowOutput.csv(columns: [], separator: ",", guardsInput: false)
-        #expect(csv.line(Self.row, response: ("r", response), confidence: ("c", 0.05)) == cell + ",0.0500\r\n")
+        #expect(csv.line(Self.row, adding: [("r", response, false), ("c", RowOutput.fourDecimals(0.05), true)]) == cell + ",0.0500\r\n")
     }
 }

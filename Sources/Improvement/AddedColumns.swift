@@ -1,0 +1,60 @@
+import Autodidact
+import Predictors
+import TaskLibrary
+
+/// A model's answer to one row.
+struct RowAnswer {
+    /// Nil for a calculation that has no value.
+    var response: String?
+    var confidence: Double?
+    /// The model's text, if the response is its computed value.
+    var expression: String?
+    /// The probability of each label, if they were computed.
+    var probabilities: [Double]?
+    /// Whether the response reached the token limit.
+    var isTruncated = false
+    /// Whether the model read only a part of the prompt.
+    var isInputTruncated = false
+    /// Whether a whole response lacks the form of the given answers.
+    var isMalformed = false
+}
+
+/// The columns that `apply` adds to each row.
+struct AddedColumns {
+    /// Whether responses are free text, which the token limit can cut.
+    var marksTruncation = false
+    var hasExpression = false
+    /// The labels whose probabilities are written.
+    var labels: [String] = []
+
+    /// The names, unless the file has such columns itself.
+    var names: [String] { cells(of: nil).map { $0.name } }
+
+    /// The cells of an answer; all are empty without one.
+    func cells(of answer: RowAnswer?) -> [RowOutput.AddedCell] {
+        var cells: [RowOutput.AddedCell] = [("response", answer?.response, false)]
+        cells.append(("confidence", RowOutput.fourDecimals(answer?.confidence), true))
+        if marksTruncation { cells.append(("truncated", answer.map { String($0.isTruncated) }, true)) }
+        if hasExpression { cells.append(("expression", answer?.expression, false)) }
+        for (index, label) in labels.enumerated() {
+            cells.append(("probability_" + label, RowOutput.fourDecimals(answer?.probabilities?[index]), true))
+        }
+        return cells
+    }
+}
+
+extension Predictor {
+    /// The answer to each prompt that is not absent; equal prompts are answered once.
+    func rowAnswers(to prompts: [AskedConversation?]) async throws -> [RowAnswer?] {
+        let texts: [String?] = prompts.map { $0?.transcript }
+        let distinct: [String] = texts.compactMap { $0 }.uniqued()
+        guard !distinct.isEmpty else { return prompts.map { _ in nil } }
+        var answers: [String: RowAnswer] = [:]
+        for (text, found) in zip(distinct, try await predictions(for: distinct)) {
+            answers[text] = RowAnswer(
+                response: found.response, confidence: found.confidence, probabilities: found.probabilities,
+                isInputTruncated: found.isTruncated)
+        }
+        return texts.map { text in text.flatMap { answers[$0] } }
+    }
+}

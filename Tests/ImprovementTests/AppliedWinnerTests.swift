@@ -1,0 +1,50 @@
+import Autodidact
+import Composition
+import Foundation
+import Improvement
+import Reports
+import RunStore
+import Synchronization
+import Testing
+
+@Suite("The rows that a predictor answers")
+struct AppliedWinnerTests {
+    private final class Notes: Sendable {
+        let all = Mutex<[String]>([])
+
+        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
+    }
+
+    @Test("each row gets a row with the labels' probabilities, and a missing column is reported")
+    func rows() async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        let notes = Notes()
+        let environment = RunEnvironment(modelsFolder: Scratch.models) { note in notes.all.withLock { $0.append(note) } }
+        let given: [String] = (0..<120).map { "day \($0)," + ($0 % 2 == 0 ? "snow and ice,cold" : "sun and sand,warm") }
+        var improvement = ImprovementRequest(file: try scratch.write("days.csv", ["subject,body,label"] + given), seconds: 600)
+        improvement.by = .encoder
+        improvement.embeddings = "words"
+        let result = try await improvement.run(in: store, environment: environment)
+
+        let file = try scratch.write("new.csv", ["subject,remark", "day,snow and ice", ",", "subject,remark", "day,sun and sand"])
+        var request = ApplyRequest(run: "last", file: file, output: scratch.path("a.csv"), promptField: "subject,remark")
+        request.addsProbabilities = true
+        let summary = try await request.run(in: store, environment: environment)
+        #expect(summary.winner == result.winner && summary.runID.isEmpty && summary.unanswered == 2)
+        let cells: [[String]] = try scratch.text("a.csv").split(whereSeparator: \.isNewline).map { $0.components(separatedBy: ",") }
+        #expect(cells.map { $0[2] } == ["response", "cold", "", "", "warm"])
+        let cold = try #require(cells[0].firstIndex(of: "probability_cold"))
+        #expect(cells[1][cold] > "0.5000" && cells[4][cold] < "0.5000")
+        #expect(notes.mention("'remark' takes the place of 'body'"))
+
+        request = ApplyRequest(run: "last", file: file, output: scratch.path("b.csv"))
+        _ = try await request.run(in: store, environment: environment)
+        #expect(notes.mention("has a value for 'body'"))
+
+        request.output = scratch.path("c.csv")
+        request.uses8BitWeights = true
+        let message = await refusal { _ = try await request.run(in: store, environment: environment) }
+        #expect(message.contains("no language model"))
+    }
+}
