@@ -61,47 +61,44 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     private func run(in world: World, observedBy observation: RunObservation? = nil) async throws {
-        var begun: (run: RunOverview, store: RunStore)?
-        if let resume {
-            let store = try store.openExisting(in: world)
-            let run = try store.run(resume)
-            let file = URL(fileURLWithPath: report ?? store.reportFile(of: run.id))
-            if run.state == .finished, !SystemDisk().exists(file) {
-                // The program was killed between the last commit and the report. The run's lock keeps other processes from writing it.
-                return try withExtendedLifetime(try store.ledger(run.id)) {
-                    let summary = try store.summary(of: run.id)
-                    try removeTorn(file)
-                    try show(summary, of: run.manifest, in: store)
-                }
-            }
-            begun = (run, store)
-        }
-        let confinement = try begun.map { try options.request.confinement(resuming: $0.run.manifest) } ?? options.programs.confinement
-        var environment = try await options.own.environment(
-            models, engine, store: store, keyFile: options.remote.keyFile, of: begun?.run.manifest, console: output.console)
-        (environment.world, environment.tensorBoardFolder, environment.teacherKeyFile) = (
-            world, tensorboard, options.teacherKey.teacherKeyFile
-        )
-        try await ProgramHost.with(confinement, in: environment) { programs in
-            let setup: RunSetup
-            if let begun {
-                if begun.run.state == .finished {
-                    throw FinishedRun(
-                        begun.run.manifest, lineage: try begun.store.lineage(of: begun.run.id), store: store,
-                        conversation: try environment.shelf().usualConversation(of: begun.run.manifest.exactModel))
-                }
-                setup = try await RunSetup(
-                    resuming: begun.run, in: begun.store, request: try request(), environment: environment, programs: programs)
-            } else {
-                setup = try await RunSetup(try request(), environment: environment, programs: programs) {
-                    try options.parentRun == nil ? store.open(in: world) : store.openExisting(in: world)
-                }
-            }
+        let environment = makeEnvironment(in: world)
+        func finish(_ setup: RunSetup) async throws {
             tell(of: setup)
             let observe = try environment.recording(setup.manifest.runID, then: observation?.begin(setup))
             let summary = try await perform(setup, clock: world.clock, observe: observe)
             try show(summary, of: setup.manifest, in: setup.store)
         }
+        guard let resume else {
+            func openStore() throws -> RunStore { try options.parentRun == nil ? store.open(in: world) : store.openExisting(in: world) }
+            return try await request().withSetup(in: environment, store: openStore, finish)
+        }
+        let opened = try store.openExisting(in: world)
+        let begun = try opened.run(resume)
+        guard begun.state == .finished else {
+            return try await request().withSetup(resuming: begun, in: opened, environment: environment, finish)
+        }
+        let file = URL(fileURLWithPath: report ?? opened.reportFile(of: begun.id))
+        if SystemDisk().exists(file) {
+            _ = try options.request.confinement(resuming: begun.manifest)
+            throw FinishedRun(
+                begun.manifest, lineage: try opened.lineage(of: begun.id), store: store,
+                conversation: try environment.shelf().usualConversation(of: begun.manifest.exactModel))
+        }
+        // The program was killed between the last commit and the report. The run's lock keeps other processes from writing it.
+        try withExtendedLifetime(try opened.ledger(begun.id)) {
+            let summary = try opened.summary(of: begun.id)
+            try removeTorn(file)
+            try show(summary, of: begun.manifest, in: opened)
+        }
+    }
+
+    private func makeEnvironment(in world: World) -> RunEnvironment {
+        var environment = RunEnvironment(output.console, models: models, engine: engine, own: options.own, store: store)
+        environment.keyFile = options.remote.keyFile
+        environment.world = world
+        environment.tensorBoardFolder = tensorboard
+        environment.teacherKeyFile = options.teacherKey.teacherKeyFile
+        return environment
     }
 
     /// Removes the temporary files of an interrupted write of the report.

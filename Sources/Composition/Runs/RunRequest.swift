@@ -63,9 +63,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
         observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
         let environment = environment.with(store)
-        try await environment.fetchJudges(of: task.verifier, rewardsAmong: settings)
-        return try await ProgramHost.with(confinement, in: environment) { programs in
-            let setup = try await RunSetup(self, environment: environment, programs: programs) { store }
+        return try await withSetup(in: environment, store: { store }) { setup in
             for case let note? in [setup.composed.task.note, setup.composed.defaultsNote, setup.composed.preferences?.note] {
                 environment.notify(note)
             }
@@ -88,13 +86,35 @@ public struct RunRequest: Sendable, Hashable, Codable {
         _ name: String, in store: RunStore, with request: RunRequest = RunRequest(), environment: RunEnvironment = RunEnvironment(),
         events: @escaping @Sendable (LoopEvent) -> Void = { _ in }, observer: Observer? = nil
     ) async throws -> (manifest: RunManifest, summary: RunSummary) {
-        let run = try store.run(name), confinement = try request.confinement(resuming: run.manifest)
         let environment = environment.with(store)
-        try await environment.fetchJudge(of: run.manifest.taskFile?.verifier)
-        return try await ProgramHost.with(confinement, in: environment) { programs in
-            let setup = try await RunSetup(resuming: run, in: store, request: request, environment: environment, programs: programs)
+        return try await request.withSetup(resuming: try store.run(name), in: store, environment: environment) { setup in
             for case let note? in [setup.verifierNote, setup.versionsNote] { environment.notify(note) }
             return try await perform(setup, environment: environment, events: events, observer: observer)
+        }
+    }
+
+    /// Sets up a new run, whose programs live as long as `work`.
+    ///
+    /// - Parameter store: Opens the store; without a parent run, only once the request has been accepted.
+    package func withSetup<Result>(
+        in environment: RunEnvironment, store: () throws -> RunStore, _ work: (RunSetup) async throws -> Result
+    ) async throws -> Result {
+        try await environment.fetchJudges(of: task.verifier, rewardsAmong: settings)
+        return try await ProgramHost.with(confinement, in: environment) { programs in
+            let setup = try await RunSetup(self, environment: environment, programs: programs, store: store)
+            return try await work(setup)
+        }
+    }
+
+    /// Sets up a resumed run, whose programs live as long as `work`.
+    package func withSetup<Result>(
+        resuming run: RunOverview, in store: RunStore, environment: RunEnvironment, _ work: (RunSetup) async throws -> Result
+    ) async throws -> Result {
+        let recorded = try confinement(resuming: run.manifest)
+        try await environment.fetchJudge(of: run.manifest.taskFile?.verifier)
+        return try await ProgramHost.with(recorded, in: environment) { programs in
+            let setup = try await RunSetup(resuming: run, in: store, request: self, environment: environment, programs: programs)
+            return try await work(setup)
         }
     }
 
