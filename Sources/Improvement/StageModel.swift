@@ -52,10 +52,10 @@ struct StageModel {
     ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
     init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
         let start = try request.start(in: host.environment)
-        var overrides = try Self.settings(inheritedFrom: start?.run).merging(request.overrides) { $1 }
-        if case .exported? = start, overrides["conversation"] == nil { overrides["conversation"] = try start?.card()?.conversation }
-        // A stage would otherwise inherit the instruction of the run that is continued.
-        if start?.run != nil && instruction.isEmpty { overrides["instruction"] = "" }
+        let inherited: [String: String] = try start?.run?.manifest.modelSettings() ?? host.environment.promptSettings(ofExport: name)
+        var overrides = inherited.filter { $0.key != "instruction" }.merging(request.overrides) { $1 }
+        // A stage would otherwise inherit the instruction of the run or the export that is continued.
+        if instruction.isEmpty, start?.run != nil || inherited["instruction"] != nil { overrides["instruction"] = "" }
         if ModelName.isRemote(name) { try request.precision?.checkIsExact(forRemote: name) }
         func precision(withAdapter: Bool) throws(BadInput) -> Precision {
             if request.precision == .fastest && !withAdapter {
@@ -95,26 +95,6 @@ struct StageModel {
         isAdapted = hasAdapter || ModelName.isRemote(name)
         if case .stored(let run, let store)? = start { try await model.policy.restoreIncumbent(of: run.id, in: store) }
         base = try await trained.policy.snapshot()
-    }
-
-    /// The settings without which the weights of a run do not fit.
-    private static func settings(inheritedFrom run: RunOverview?) throws -> [String: String] {
-        guard let run else { return [:] }
-        let recorded = try ResolvedSettings(of: run.manifest)
-        let adapter = recorded.run.adapter
-        var settings = ["conversation": recorded.run.conversation]
-        if run.manifest.isTrainedElsewhere {
-            settings["backend.rank"] = "\(recorded.backend.rank)"
-            settings["backend.tokenizer"] = recorded.backend.tokenizer
-            settings["backend.keepsAdapters"] = "\(recorded.backend.keepsAdapters)"
-            return settings
-        }
-        settings["adapter.rank"] = "\(adapter.rank)"
-        guard adapter.isUsed else { return settings }
-        settings["adapter.alpha"] = "\(adapter.alpha)"
-        settings["adapter.targets"] = adapter.targets.joined(separator: ",")
-        settings["adapter.rsLoRA"] = "\(adapter.rsLoRA)"
-        return settings
     }
 
     /// The settings by which a run opens the model in the same way, before `overrides`.

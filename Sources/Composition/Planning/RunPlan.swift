@@ -132,13 +132,14 @@ extension RunRequest {
     /// - Throws: The errors with which `run` refuses a request.
     public func plan(in store: RunStore? = nil, environment: RunEnvironment = RunEnvironment()) async throws -> RunPlan {
         let environment = environment.with(store)
-        let request = try startingFromNamedRun(in: environment)
+        let request = try startingFromNamedRun(in: environment).followingCard(in: environment)
         let parent = try request.parentRun.map { name in
             guard let store = try environment.openStore() else {
                 throw BadInput("the plan starts from run '\(name.shown)'; pass the store that holds it")
             }
             return try ParentRun(name, in: store)
         }
+        try noteWinner(in: environment)
         return try await request.withPeers(after: parent?.manifest).plan(after: parent, environment: environment)
     }
 

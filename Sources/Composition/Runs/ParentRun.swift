@@ -2,6 +2,7 @@ package import Autodidact
 import Backends
 import Foundation
 package import RunStore
+import Systems
 import Texts
 
 /// The run whose incumbent is the base of a new run.
@@ -43,6 +44,28 @@ extension TrainedPolicy {
     }
 }
 
+extension RunManifest {
+    /// The settings of a training service that a later run takes over, without their prefix.
+    fileprivate static let inheritedBackendKeys = ["rank", "tokenizer", "keepsAdapters"]
+
+    /// The settings, by their full keys, with which a model must be opened for this run's weights.
+    package func modelSettings() throws -> [String: String] {
+        // These settings are the same for all recipes.
+        let tree = try SettingsTree(defaults: SettingsOfRun<SFT.Settings>()).inheriting(from: self)
+        let adapterPrefix = try tree.resolved().run.adapter.isUsed ? "adapter." : "adapter.rank"
+        let backendKeys: [String] = Self.inheritedBackendKeys.map { "backend." + $0 }
+        var found: [String: String] = [:]
+        for line in tree.keys {
+            let isOfWeights = isTrainedElsewhere ? backendKeys.contains(line.key) : line.key.hasPrefix(adapterPrefix)
+            if isOfWeights || line.key == "conversation" { found[line.key] = line.value }
+        }
+        return found
+    }
+
+    /// Whether this run's weights fit only its own value of a setting.
+    func fixes(_ key: String) -> Bool { key.hasPrefix("adapter.") || key == "backend.rank" && isTrainedElsewhere }
+}
+
 extension SettingsTree {
     /// The tree with the settings that a run inherits from its parent.
     func inheriting(from parent: RunManifest) throws -> SettingsTree {
@@ -51,7 +74,7 @@ extension SettingsTree {
         }
         var inherited = recorded.filter { ["adapter", "conversation", "instruction"].contains($0.key) }
         if parent.isTrainedElsewhere, case .object(let backend)? = recorded["backend"] {
-            inherited["backend"] = .object(backend.filter { ["rank", "tokenizer", "keepsAdapters"].contains($0.key) })
+            inherited["backend"] = .object(backend.filter { RunManifest.inheritedBackendKeys.contains($0.key) })
         }
         var tree = self
         try tree.apply(contentsOfJSON: Data(JSONNode.object(inherited).text.utf8), fileName: "the settings of run \(parent.runID)")
@@ -60,8 +83,7 @@ extension SettingsTree {
 
     /// Refuses an adapter that differs from the one in the tree that was inherited from the parent.
     func checkAdapter(against inherited: SettingsTree, of parent: RunManifest) throws(BadInput) {
-        for (old, new) in zip(inherited.keys, keys) where old.value != new.value {
-            guard old.key.hasPrefix("adapter.") || old.key == "backend.rank" && parent.isTrainedElsewhere else { continue }
+        for (old, new) in zip(inherited.keys, keys) where old.value != new.value && parent.fixes(old.key) {
             throw BadInput(
                 "run \(parent.runID) was created with \(old.key)=\(old.value); --from cannot change it to \(new.value): leave it out")
         }

@@ -41,6 +41,19 @@ extension RunRequest {
         return request
     }
 
+    /// The request that prompts an exported model as its card says.
+    func followingCard(in environment: RunEnvironment) throws -> RunRequest {
+        guard parentRun == nil, let model else { return self }
+        var request = self
+        request.modelDefaults = try environment.promptSettings(ofExport: model).map { "\($0.key)=\($0.value)" }.sorted()
+        return request
+    }
+
+    /// Reports that the base is the language model of an improvement that a predictor won, if it is.
+    func noteWinner(in environment: RunEnvironment) throws {
+        if let name = parentRun ?? model { try environment.noteWinner(of: name, prefersRuns: parentRun != nil) }
+    }
+
     /// The reading of the task for the run's base, which is its parent or its model, and for the models that it learns from.
     func reading(after parent: ParentRun?, in environment: RunEnvironment) throws -> TaskReading {
         let base = try parent?.result ?? model.flatMap { try environment.result(named: $0) }
@@ -88,6 +101,7 @@ extension RunRequest {
         var changes = request.changes
         // A judge answers no requests, so it has no refusals to protect.
         changes.defaults = judging.map { $0 + defaults.filter { !$0.hasPrefix("retention.") } } ?? defaults
+        changes.defaults += modelDefaults ?? []
         if let instruction = opened.prepared?.instruction, !instruction.isEmpty, parent == nil {
             changes.defaults.append("instruction=" + instruction)
         }
@@ -208,7 +222,15 @@ extension RunRequest {
         let read = try OpenedPreferences(of: manifest, movedTo: request.preferences)
         return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: request.changes, programs: host)
     }
+}
 
+extension RunEnvironment {
+    /// The format and the instruction of an export whose chat template cannot write them, as settings; empty for other models.
+    package func promptSettings(ofExport name: String) throws -> [String: String] {
+        guard let export = try result(named: name), export.run == nil, let card = try export.card(), let format = card.conversation
+        else { return [:] }
+        return card.instruction.isEmpty ? ["conversation": format] : ["conversation": format, "instruction": card.instruction]
+    }
 }
 
 extension RunManifest {

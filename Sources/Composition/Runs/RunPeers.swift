@@ -66,14 +66,9 @@ struct RunPeers: Sendable {
     /// Refuses players at services that would share a key or a tokenizer that is not theirs, and runs with another adapter.
     func check(beside model: ModelName, in run: ComposedRun, environment: RunEnvironment) throws {
         for origin in resolved.compactMap(\.run) {
-            let recorded = try ResolvedSettings(of: origin.manifest)
-            let isRemote = origin.manifest.isTrainedElsewhere
-            let adapter = recorded.run.adapter
-            let hasSameAdapter = adapter.isUsed ? adapter == run.settings.adapter : !run.settings.adapter.isUsed
-            if isRemote ? recorded.backend.rank == run.backend.rank : hasSameAdapter { continue }
-            let targets = adapter.targets.joined(separator: ",")
-            let local = "adapter.rank=\(adapter.rank) adapter.alpha=\(adapter.alpha) adapter.targets=\(targets)"
-            let settings = isRemote ? "backend.rank=\(recorded.backend.rank)" : "\(local) adapter.rsLoRA=\(adapter.rsLoRA)"
+            let fixed = try origin.manifest.modelSettings().filter { origin.manifest.fixes($0.key) }
+            if run.lines.allSatisfy({ fixed[$0.key, default: $0.value] == $0.value }) { continue }
+            let settings = fixed.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
             throw BadInput("--peer: run \(origin.id) has other adapter settings; add --set \(settings), or name an export of its model")
         }
         let addresses = ([model] + models).compactMap { if case .service(let address) = $0 { address } else { nil } }

@@ -34,6 +34,8 @@ public struct RunRequest: Sendable, Hashable, Codable {
     public var settings: [String]
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined: Bool
+    /// The assignments that follow from an exported model's card, unless the user chose otherwise.
+    var modelDefaults: [String]?
 
     /// A function that gets a run's manifest and number of generations before the first event, and returns a receiver of the events.
     ///

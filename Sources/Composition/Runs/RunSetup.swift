@@ -45,6 +45,10 @@ package struct RunSetup: Sendable {
         let shelf = try environment.shelf()
         var request = try given.startingFromNamedRun(in: environment)
         let parent = try request.parentRun.map { try ParentRun($0, in: try openStore()) }
+        if opened == nil {
+            try given.noteWinner(in: environment)
+            request = try request.followingCard(in: environment)
+        }
         let model = try parent?.model(requested: opened?.model.name ?? request.model, on: shelf) ?? request.model ?? RunRequest.defaultModel
         programs.pluginModel = try PluginModel.open(at: model)
         request = try request.withPeers(after: parent?.manifest)
