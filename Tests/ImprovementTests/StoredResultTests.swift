@@ -56,6 +56,10 @@ struct StoredResultTests {
         #expect(notes.mention("its own copy of the rows"))
         let message = await resuming(manifest, with: try file("other.csv", 100..<200))
         #expect(message.contains("was created with task 'rows.csv'"))
+        let moved = try file("moved.csv", 0..<100, adding: [Self.overlong])
+        #expect(await resuming(manifest, with: moved) == "")
+        let changed = await resuming(manifest, with: try file("rows.csv", 100..<200))
+        #expect(changed.contains("leave --task out"))
     }
 
     private func resuming(_ manifest: RunManifest, with path: String) async -> String {

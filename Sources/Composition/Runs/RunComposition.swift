@@ -213,11 +213,8 @@ extension RunRequest {
         }
         let opened = try given ?? OpenedTask(of: manifest, in: store, movedTo: vote == nil ? task.name : nil, programs: host)
         if let path = task.name, !path.hasSuffix(".job"), store.jobFile(of: manifest) != nil, let job = opened.rows as? JobTask {
-            let recorded = job.job.header.name
-            guard URL(fileURLWithPath: try JobFiles(of: task).rows).lastPathComponent == recorded else {
-                throw BadInput("run \(manifest.runID) was created with task '\(recorded.shown)'; --resume cannot change it to '\(path)'")
-            }
-            host.environment.notify("note: the run continues with its own copy of the rows, and does not read \(path) again")
+            try SourceDigest(of: manifest.runID, in: store).check(try JobFiles(of: task).rows, recordedName: job.job.header.name)
+            host.environment.notify("note: the run continues with its own copy of the rows of \(path)")
         }
         let read = try OpenedPreferences(of: manifest, movedTo: request.preferences)
         return try ComposedRun(type, task: opened, preferences: read, stored: manifest, changes: request.changes, programs: host)

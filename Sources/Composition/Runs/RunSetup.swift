@@ -55,6 +55,8 @@ package struct RunSetup: Sendable {
         let vote = try request.vote()
         let reading = try request.reading(after: parent, in: environment)
         let rows = if let open = try vote?.draft() ?? openedTask { open } else { try await request.openedTask(for: reading, in: programs) }
+        let sourcePath = openedTask == nil ? rows.prepared?.files.rows : nil
+        let sourceDigest = try sourcePath.map { try InputFile($0, kind: "task file").contentHash() }
         var asked = try request.composed(programs: programs, task: rows, preferences: preferences, parent: parent?.manifest)
         material = try RunMaterial(request.material)
         if let note = material?.note { notify(note) }
@@ -125,6 +127,7 @@ package struct RunSetup: Sendable {
         if inheritsMarks { versions[RunManifest.retractionKey] = "inherited" }
         let examples = (trained.policy as? NotedPolicy)?.notebook.knownRows ?? KnownRows()
         let taskFile = try store.keepRows(of: composed, after: reading.known.merging(examples), as: ledger.runID)
+        if let sourceDigest { try SourceDigest(of: ledger.runID, in: store).save(sourceDigest) }
         var manifest = RunManifest(
             runID: ledger.runID, recipe: recipe, task: task, taskFile: taskFile, preferences: composed.preferences?.file,
             model: name, modelSource: source, seed: settings.seed, settings: composed.settingsJSON,
