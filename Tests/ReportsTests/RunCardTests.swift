@@ -73,6 +73,13 @@ struct RunCardTests {
         #expect(text.contains(isFinished ? "of weights that were withdrawn" : "The run is not finished"))
     }
 
+    @Test("names the files of a continued result")
+    func earlierFiles() throws {
+        var card = RunCard(try Self.dossier(), of: .model)
+        card.earlierFiles = ["april.csv", "may.csv"]
+        #expect(card.text.contains("also holds rows of `april.csv`, `may.csv`."))
+    }
+
     @Test("says of weights that nothing was learned in, and of a run without a gate, that they are")
     func marks() throws {
         let base = RunCard(try Self.dossier(incumbent: 0), of: .model).text

@@ -33,6 +33,8 @@ struct NotebookSolverTests {
         let files = MemoryNoteFiles(Notebook([system, rule]))
         var context = SolverContext(AnsweringPolicy(replies: { _ in [.init(text: "")] }), family: task, clock: ManualClock())
         context.noteFiles = files
+        let told = Mutex<[String]>([])
+        context.notify = { note in told.withLock { $0.append(note) } }
         var settings = LTMOMNE.Settings()
         settings.notes = "notes.md"
         settings.saveNotes = "notes.md"
@@ -41,5 +43,7 @@ struct NotebookSolverTests {
 
         let expected: Set<Note> = split == .train ? [system, rule] : [rule]
         #expect(Set(files.read("notes.md").notes) == expected)
+        let warnings = told.withLock { $0.count { $0.contains("left out of notes.md") } }
+        #expect(warnings == (split == .train ? 0 : 1))
     }
 }

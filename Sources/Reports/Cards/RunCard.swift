@@ -19,6 +19,8 @@ public struct RunCard {
     let kind: Kind
     /// The result of the improvement that tested these weights; it replaces the figures of the stage's gate.
     package var finalTest: ImprovementResult?
+    /// The names of the files whose rows a continued result has rehearsed.
+    package var earlierFiles: [String] = []
 
     /// The card of a run's incumbent; of a dossier without episodes nothing is missing.
     public init(_ dossier: RunDossier, of kind: Kind) {
@@ -211,6 +213,7 @@ extension RunCard {
             let form = file.path.hasSuffix(".job") ? "prepared as a job file" : "a file"
             source += ", \(form) with SHA-256 \(Markdown.code(file.contentHash))"
         }
+        if !earlierFiles.isEmpty { source += ", which also holds rows of " + earlierFiles.map(Markdown.code).joined(separator: ", ") }
         let used = dossier.lineage?.steps.filter(\.isAncestor).flatMap(\.data).map(\.generation) ?? []
         let records = dossier.generations.filter { used.contains($0.number) }
         let (episodes, correct) = records.reduce((0, 0)) { ($0.0 + $1.episodes, $0.1 + $1.correct) }

@@ -1,5 +1,6 @@
 package import Autodidact
 import Randomness
+import Synchronization
 import Texts
 
 /// The files of notes that the settings of a solver name.
@@ -113,11 +114,19 @@ extension NotebookSolver {
         let write = try files(for: "saveNotes", in: context).writer(to: path)
         guard let family = context.family else { return write }
         let evaluated = NoteGuard([], of: family, levels: context.levels)
-        return { notebook in
-            var notebook = notebook
+        let notify = context.notify
+        let hasWarned = Mutex(false)
+        return { whole in
+            var notebook = whole
             notebook.removeAll { note in
                 let generated = family.isGenerated ? family.problem(asking: note.topic) : nil
                 return evaluated.problem(in: note) != nil || generated?.split ?? .train != .train
+            }
+            if notebook.notes(of: .system).count < whole.notes(of: .system).count {
+                hasWarned.withLock { warned in
+                    if !warned { notify("warning: the system message quotes a held-out or sealed row, and is left out of \(path)") }
+                    warned = true
+                }
             }
             try write(notebook)
         }
