@@ -148,9 +148,13 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             if let failure = measurement.failure { throw failure }
             return measurement
         }
-        return EvalResultJSON(
+        var result = EvalResultJSON(
             model: model.name, task: task.family.card.slug, result: measurement.result, leftOut: measurement.leftOut,
             votedBy: task.rowTask?.table.votedBy,
             notes: measurement.conditions + measurement.notes)
+        guard let rows = task.rows as? JobTask, !measurement.greedy.isEmpty else { return result }
+        let measures: [MeasuredValue] = JobMeasure.all(for: rows.job.header).map { $0.measured(measurement.greedy) }
+        result.jobMeasures = measures.isEmpty ? nil : measures
+        return result
     }
 }

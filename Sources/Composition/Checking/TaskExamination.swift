@@ -38,6 +38,8 @@ public struct TaskExamination: Sendable, Encodable {
     public let answersComparedAsText: [Int]?
     /// The distinct answers with their counts, if there are few.
     public let answers: [AnswerCount]?
+    /// The number of rows of each rare label of a recognised job; nil if none is rare.
+    public let rareLabels: [String: Int]?
     /// Answers that are not plain numbers, with the number that verifier `number` reads; nil for other verifiers.
     public let readNumbers: [ReadNumber]?
     /// A note on how numeric answers were mapped to choices, if that is ambiguous.
@@ -91,6 +93,8 @@ public struct TaskExamination: Sendable, Encodable {
 
     /// The most distinct answers that are listed; among so few classes, a misspelt one stands out.
     private static let fewAnswers = 20
+    /// A label is rare if it has fewer rows than this, and at most a fifth as many as the most frequent one.
+    private static let fewRows = 10
 
     /// A duplicate row.
     public struct Repetition: Sendable, Encodable {
@@ -176,10 +180,12 @@ public struct TaskExamination: Sendable, Encodable {
                 line: line, row: row, bytes: problem.prompt.utf8.count, tokens: refused.isEmpty ? try reader?.tokens(problem.question) : nil
             )
         }
+        let hasTexts = [JobKind.text.verifier, JobKind.passages.verifier].contains(task.rowVerifier.name)
         firstProblem = task.problems.first.map { line, problem in
-            let answers = RightAnswers.all(in: problem.reference)
+            let answers = hasTexts ? TextVerifier.texts(in: problem.reference) : RightAnswers.all(in: problem.reference)
+            let answer = hasTexts ? answers.first ?? problem.reference : problem.reference
             return FirstProblem(
-                line: line, prompt: problem.prompt, answer: problem.reference, alternatives: answers.count > 1 ? answers : nil,
+                line: line, prompt: problem.prompt, answer: answer, alternatives: answers.count > 1 ? answers : nil,
                 roles: problem.conversation?.turns.map(\.speaker.rawValue))
         }
         longestPrompt = sizes.max { ($0.tokens ?? $0.bytes) < ($1.tokens ?? $1.bytes) }
@@ -202,7 +208,10 @@ public struct TaskExamination: Sendable, Encodable {
         let allRows = opened.prepared?.job.rows.count ?? 0
         let leavesOut = overlong > 0 && 5 * overlong <= allRows
         let omission = "a run leaves out \(counted(overlong, "row")) that cannot fit into the model's context"
-        remarks = leavesOut ? task.remarks + [omission] : task.remarks
+        let rare: [String: Int] = (opened.rows as? JobTask).map { Self.countRareLabels(of: $0.job) } ?? [:]
+        rareLabels = rare.isEmpty ? nil : rare
+        let added: [String?] = [Self.remark(onRare: rare), leavesOut ? omission : nil]
+        remarks = task.remarks + added.compactMap(\.self)
         let longest = leavesOut ? nil : longestPrompt
         refusal = Self.refusal(task, faults: faults.count, solutions: solutions, longest: longest, contextLength: context)
         if refusal == nil { ranking = await JudgeRanking(of: task) }
@@ -211,7 +220,35 @@ public struct TaskExamination: Sendable, Encodable {
     /// Adds a model's measured accuracy.
     mutating func add(_ accuracy: EvalResultJSON) {
         self.accuracy = accuracy
-        advice = accuracy.meanAtK.value > 0 ? nil : Advice.nothingToLearnFrom(verifier: verifier, accepts: acceptedAnswers > 0)
+        // A text earns partial credit, and hardly ever equals its reference.
+        let canLearn = accuracy.meanAtK.value > 0 || verifier == JobKind.text.verifier
+        advice = canLearn ? nil : Advice.nothingToLearnFrom(verifier: verifier, accepts: acceptedAnswers > 0)
+    }
+
+    /// Counts the rows of each rare label or entity type.
+    private static func countRareLabels(of job: Job) -> [String: Int] {
+        func labels(of row: Job.Row) -> [String] {
+            if job.header.kind == .labels { return row.response.map { [$0] } ?? [] }
+            guard let codec = job.header.codec, let target = codec.target(of: row) else { return [] }
+            switch target {
+            case .label(let index): return [codec.names[index]]
+            case .labels(let indices): return indices.map { codec.names[$0] }
+            case .spans(let spans): return Set(spans.map(\.type)).map { codec.names[$0] }
+            case .score: return []
+            }
+        }
+        var counts: [String: Int] = [:]
+        for label in job.rows.flatMap(labels) { counts[label, default: 0] += 1 }
+        let most = counts.values.max() ?? 0
+        return counts.filter { $0.value < fewRows && 5 * $0.value <= most }
+    }
+
+    private static func remark(onRare counts: [String: Int]) -> String? {
+        guard !counts.isEmpty else { return nil }
+        let rarest = counts.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.prefix(fewAnswers)
+        let list = rarest.map { "'\($0.key.shown)' (\($0.value))" }.joined(separator: ", ")
+        let more = counts.count > rarest.count ? ", …" : ""
+        return "\(counted(counts.count, "label")) with fewer than \(fewRows) rows: \(list)\(more); check the spelling, or add rows"
     }
 
     private static func refusal(
