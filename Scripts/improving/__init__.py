@@ -1,0 +1,1 @@
+"""The jobs, the scoring and the peers of Scripts/bench-improve."""

@@ -1,0 +1,95 @@
+"""The public jobs, and the rows that both sides get."""
+
+import csv
+import json
+import random
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Literal
+
+Row = dict[str, Any]
+Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "text", "queries", "sums", "numbers"]
+Answerer = Callable[[list[Row]], list[str]]
+
+
+@dataclass(frozen=True)
+class Job:
+    """One measurement: a file to learn from, a time limit, and the reference to compare with."""
+
+    train: str
+    kind: Kind
+    inputs: tuple[str, ...]
+    answer: str
+    test_rows: int = 1000
+    minutes: float = 10
+    reference: Literal["peer", "given answers", "baselines"] = "peer"
+    encoder: str = "sentence-transformers/all-MiniLM-L6-v2"
+    model: str = "HuggingFaceTB/SmolLM2-135M-Instruct"
+
+    @property
+    def test(self) -> str:
+        return f"{self.train.partition('-')[0]}-test{Path(self.train).suffix}"
+
+    def database(self, tasks: Path) -> Path:
+        return tasks.resolve() / f"{self.train.partition('-')[0]}.sqlite"
+
+    def tested(self, tasks: Path) -> list[Row]:
+        """A fixed random part of the test file, whose rows may be sorted."""
+        rows = read_rows(tasks / self.test)
+        random.Random(1).shuffle(rows)
+        return rows[: self.test_rows]
+
+    def questions(self, rows: list[Row]) -> list[Row]:
+        """The rows without their answers."""
+        return [{column: row[column] for column in self.inputs} for row in rows]
+
+    def split(self, tasks: Path, most: int) -> tuple[list[Row], list[Row]]:
+        """Training rows, and validation rows: about 15 % or `most`, if fewer. Rows with the same first input stay together."""
+        rows = read_rows(tasks / self.train)
+        by_input: dict[str, list[Row]] = {}
+        for row in rows:
+            by_input.setdefault(row[self.inputs[0]], []).append(row)
+        groups = list(by_input.values())
+        random.Random(2).shuffle(groups)
+        validation: list[Row] = []
+        while len(validation) < min(most, 0.15 * len(rows)):
+            validation += groups.pop()
+        return [row for group in groups for row in group], validation
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """A model that a peer has trained."""
+
+    name: str
+    answer: Answerer
+
+
+MULTILINGUAL = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
+READER = "distilbert/distilbert-base-cased-distilled-squad"
+LARGER = "HuggingFaceTB/SmolLM2-360M-Instruct"
+
+JOBS = {
+    "banking": Job("banking-train.csv", "labels", ("text",), "category", 3080),
+    "sentiment": Job("sentiment-train.csv", "labels", ("text",), "label", encoder=MULTILINGUAL),
+    "emotions": Job("emotions-train.jsonl", "sets", ("text",), "labels"),
+    "similarity": Job("similarity-train.csv", "scores", ("sentence1", "sentence2"), "score"),
+    "bookings": Job("bookings-train.jsonl", "fields", ("text",), "fields"),
+    "entities": Job("entities-train.jsonl", "entities", ("text",), "entities"),
+    "passages": Job("passages-train.jsonl", "passages", ("context", "question"), "answer", encoder=READER),
+    "descriptions": Job("descriptions-train.jsonl", "text", ("input",), "output", 300),
+    "summaries": Job("summaries-train.jsonl", "text", ("dialogue",), "summary", 300),
+    "commands": Job("commands-train.jsonl", "text", ("instruction",), "output", 300),
+    "geography": Job("geography-train.jsonl", "queries", ("question",), "query", 300),
+    "sums": Job("sums-train.jsonl", "sums", ("question",), "equation"),
+    "banking-few": Job("banking-few.csv", "labels", ("text",), "category", minutes=20, reference="given answers"),
+    "geography-few": Job("geography-few.jsonl", "queries", ("question",), "query", 300, minutes=20, reference="given answers"),
+    "banking-hour": Job("banking-train.csv", "labels", ("text",), "category", minutes=60, reference="baselines"),
+    "gsm8k": Job("gsm8k-train.jsonl", "numbers", ("question",), "answer", minutes=60, reference="baselines", model=LARGER),
+}
+
+
+def read_rows(path: Path) -> list[Row]:
+    with path.open(encoding="utf-8", newline="") as file:
+        return list(csv.DictReader(file)) if path.suffix == ".csv" else [json.loads(line) for line in file]

@@ -1,0 +1,77 @@
+"""The record of the measurements, which holds numbers and no text of any row, and its table."""
+
+import hashlib
+import json
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+from .jobs import Job
+from .scoring import Statistics, lead, value
+
+OURS = "ours"
+
+
+@dataclass
+class Entry:
+    """The result of one side on one job."""
+
+    job: str
+    side: str
+    conditions: str
+    machine: str
+    method: str
+    seconds: float
+    statistics: dict[str, Statistics]
+    validation: dict[str, float] = field(default_factory=dict)
+
+
+def conditions(job: Job, tasks: Path) -> str:
+    """The time limit and a digest of the rows; entries compare only if these are equal."""
+    rows = (tasks / job.train).read_bytes() + json.dumps(job.tested(tasks)).encode()
+    return f"{job.minutes:g} min, rows {hashlib.sha256(rows).hexdigest()[:16]}"
+
+
+class Record:
+    """A JSON list with one line for each job and side."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+
+    def entries(self) -> list[Entry]:
+        return [Entry(**entry) for entry in json.loads(self.path.read_text(encoding="utf-8"))] if self.path.exists() else []
+
+    def sides(self, job: str, wanted: str) -> dict[str, Entry]:
+        return {entry.side: entry for entry in self.entries() if entry.job == job and entry.conditions == wanted}
+
+    def keep(self, new: Entry) -> None:
+        entries = {(entry.job, entry.side): entry for entry in [*self.entries(), new]}
+        lines = [json.dumps(asdict(entries[key]), separators=(",", ":")) for key in sorted(entries)]
+        draft = self.path.with_suffix(".tmp")
+        draft.write_text("[\n" + ",\n".join(lines) + "\n]\n", encoding="utf-8")
+        draft.replace(self.path)
+
+
+def table_lines(job: str, ours: Entry | None, theirs: Entry | None) -> list[str]:
+    known = ours or theirs
+    if known is None:
+        return [f"| `{job}` | not measured | | | | | | |"]
+    lines: list[str] = []
+    for measure, rows in known.statistics.items():
+        cells = ["" if lines else f"`{job}`", measure, str(len(rows))]
+        cells += [f"{value(measure, side.statistics[measure]):.1f}" if side else "–" for side in (ours, theirs)]
+        cells.append("{:+.1f} [{:.1f}, {:.1f}]".format(*lead(measure, rows, theirs.statistics[measure])) if ours and theirs else "")
+        cells += [f"{side.method}, {side.seconds:.0f} s" if side and not lines else "" for side in (ours, theirs)]
+        lines.append("| " + " | ".join(cells) + " |")
+    return lines
+
+
+def table(jobs: dict[str, dict[str, Entry]]) -> str:
+    """The Markdown table of these jobs' sides; the first measure of a job is its primary one."""
+    lines = ["| job | measure | n | `improve` | peer | lead, 95 % interval | winner of `improve` | best peer |"]
+    lines.append("|---|---|--:|--:|--:|---|---|---|")
+    for job, sides in jobs.items():
+        rivals: list[Entry | None] = [entry for side, entry in sides.items() if side != OURS]
+        for rival in rivals or [None]:
+            lines += table_lines(job, sides.get(OURS), rival)
+    machines = sorted({entry.machine for sides in jobs.values() for entry in sides.values()})
+    return "\n".join(lines) + (f"\n\nMeasured on: {'; '.join(machines)}." if machines else "")

@@ -1,0 +1,143 @@
+"""Scores responses without Autodidact's verifiers: a few numbers for each row, from which a measure and its intervals follow."""
+# mypy: disable-error-code="import-not-found,import-untyped"
+
+import ast
+import json
+import math
+import operator
+import re
+import sqlite3
+import string
+import time
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterable
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from rouge_score.rouge_scorer import RougeScorer
+from sacrebleu.metrics import CHRF
+from scipy.stats import spearmanr
+
+from .jobs import Job, Row
+
+Statistics = list[list[float]]
+
+RESAMPLES = 2000
+CHARACTER_F = CHRF()
+ROUGE = RougeScorer(["rougeL"])
+OPERATORS: dict[type, Callable[[float, float], float]] = {
+    ast.Add: operator.add,
+    ast.Sub: operator.sub,
+    ast.Mult: operator.mul,
+    ast.Div: operator.truediv,
+}
+
+
+def parsed(response: str) -> Any:
+    """The value of a JSON text; None if it is none, which counts as a wrong answer."""
+    try:
+        return json.loads(response)
+    except json.JSONDecodeError:
+        return None
+
+
+def computed(expression: str) -> float:
+    """The value of a number or an arithmetic expression; NaN for any other text."""
+
+    def evaluate(node: ast.expr) -> float:
+        if isinstance(node, ast.Constant) and isinstance(node.value, int | float):
+            return float(node.value)
+        if isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.USub):
+            return -evaluate(node.operand)
+        if isinstance(node, ast.BinOp) and type(node.op) in OPERATORS:
+            return OPERATORS[type(node.op)](evaluate(node.left), evaluate(node.right))
+        return math.nan
+
+    try:
+        return evaluate(ast.parse(expression, mode="eval").body)
+    except (SyntaxError, ValueError, ArithmeticError):
+        return math.nan
+
+
+def query_result(database: Path, query: str) -> list[str] | None:
+    """The rows that a query returns within two seconds, sorted; None if it fails or does more than read."""
+    reading = (sqlite3.SQLITE_SELECT, sqlite3.SQLITE_READ, sqlite3.SQLITE_FUNCTION, sqlite3.SQLITE_RECURSIVE)
+    with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
+        end = time.monotonic() + 2
+        connection.set_progress_handler(lambda: int(time.monotonic() > end), 10_000)
+        connection.set_authorizer(lambda action, *_: sqlite3.SQLITE_OK if action in reading else sqlite3.SQLITE_DENY)
+        try:
+            cursor = connection.execute(query)
+            return sorted(repr(row) for row in cursor) if cursor.description else None
+        except (sqlite3.Error, sqlite3.Warning):
+            return None
+
+
+def overlap(said: Iterable[Hashable], wanted: Iterable[Hashable]) -> list[float]:
+    """The numerator and the denominator of F1."""
+    first = Counter(said)
+    second = Counter(wanted)
+    return [2 * (first & second).total(), first.total() + second.total()]
+
+
+def squad_words(text: str) -> list[str]:
+    return re.sub(r"\b(a|an|the)\b", " ", text.lower().translate(str.maketrans("", "", string.punctuation))).split()
+
+
+def row_statistics(job: Job, row: Row, response: str, tasks: Path) -> dict[str, list[float]]:
+    """A row's statistics for each measure of its job, the primary one first."""
+    wanted = row[job.answer]
+    match job.kind:
+        case "labels":
+            return {"accuracy": [int(response == wanted)]}
+        case "fields":
+            return {"accuracy": [int(parsed(response) == wanted)]}
+        case "sets" | "entities":
+            said = parsed(response)
+            items = [json.dumps(item, sort_keys=True) for item in said] if isinstance(said, list) else []
+            counts = overlap(items, [json.dumps(item, sort_keys=True) for item in wanted])
+            return {"micro F1": counts, "accuracy": [int(isinstance(said, list) and counts[0] == counts[1])]}
+        case "scores":
+            score = computed(response)
+            return {"Spearman": [round(score, 4) if math.isfinite(score) else 0, float(wanted)]}
+        case "passages":
+            shared, total = overlap(squad_words(response), squad_words(wanted))
+            return {"word F1": [round(shared / total, 4) if total else 1], "accuracy": [int(squad_words(response) == squad_words(wanted))]}
+        case "text":
+            references = row.get("references", [wanted])
+            # The bootstrap of sacrebleu uses these two methods in the same way; its version is pinned.
+            counts = CHARACTER_F._extract_corpus_statistics([response], [[text] for text in references])[0]
+            return {"chrF": counts, "ROUGE-L": [round(ROUGE.score_multi(references, response)["rougeL"].fmeasure, 4)]}
+        case "queries":
+            result = query_result(job.database(tasks), response)
+            return {"accuracy": [int(result is not None and result == query_result(job.database(tasks), wanted))]}
+        case "sums":
+            return {"accuracy": [int(math.isclose(computed(response), float(row["answer"]), abs_tol=1e-3))]}
+    raise ValueError(f"{job.train}: jobs of {job.kind} are scored only by improve itself")
+
+
+def statistics(job: Job, rows: list[Row], responses: list[str], tasks: Path) -> dict[str, Statistics]:
+    scored = [row_statistics(job, row, response.strip(), tasks) for row, response in zip(rows, responses, strict=True)]
+    return {measure: [row[measure] for row in scored] for measure in scored[0]}
+
+
+def value(measure: str, rows: Statistics) -> float:
+    """A measure in points, at most 100."""
+    table = np.asarray(rows)
+    if measure == "chrF":
+        return float(CHARACTER_F._compute_score_from_stats(table.sum(0).tolist()).score)
+    if measure == "micro F1":
+        return float(100 * table[:, 0].sum() / max(1, table[:, 1].sum()))
+    if measure == "Spearman":
+        return float(100 * spearmanr(table).statistic) if np.ptp(table, axis=0).all() else 0
+    return float(100 * table.mean())
+
+
+def lead(measure: str, first: Statistics, second: Statistics) -> tuple[float, float, float]:
+    """The first's value minus the second's, with the ends of its paired 95 % bootstrap interval."""
+    tables = np.asarray([first, second])
+    draws = np.random.default_rng(1).integers(len(first), size=(RESAMPLES, len(first)))
+    low, high = np.percentile([value(measure, tables[0, rows]) - value(measure, tables[1, rows]) for rows in draws], [2.5, 97.5])
+    return value(measure, first) - value(measure, second), low, high
