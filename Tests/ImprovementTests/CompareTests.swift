@@ -110,6 +110,34 @@ struct CompareTests {
             result.winner == "notes" && result.failures.isEmpty && result.standings.allSatisfy { $0.tokens <= 61_000 }, "\(result.text())")
     }
 
+    @Test("a run of notes is the base with its notes, and no recipe trains its weights")
+    func notedBase() async throws {
+        let file = try scratch.write("desks.csv", ["text,label"] + DeskEndpoint.rows.map { "\($0.text),\($0.desk)" })
+        let result = try await DeskEndpoint().serving { model -> CompareResult in
+            let noted = try await ImprovementRequest(file: file, seconds: 86_400, model: model).run(in: try scratch.store())
+            var request = CompareRequest(["direct", "sft"], task: TaskRequest(file), model: noted.id)
+            request.tokens = 1_000_000
+            request.rows = 12
+            let message = await refusal { _ = try await run(request) }
+            #expect(message.contains("compare solvers and recipes of notes"))
+            request.contestants = ["direct", "notes:generations=1"]
+            return try await run(request)
+        }
+        #expect(result.standings.map(\.accuracy.value) == [1, 1, 1], "\(result.text())")
+    }
+
+    @Test("texts are ranked by chrF, for recipes and solvers")
+    func texts() async throws {
+        let file = try scratch.write("texts.csv", ["text,reply"] + (0..<100).map { "\($0) + 1,aaaa aaaa \($0)" })
+        var request = CompareRequest(["direct", "sft:learningRate=1e-3"], task: TaskRequest(file, maximumTokens: 16), model: "seedling")
+        request.kind = .text
+        request.tokens = 6_000
+        request.rows = 16
+        let result = try await run(request)
+        #expect(result.standings.map { $0.measure?.key } == ["chrF", "chrF", "chrF"])
+        #expect(result.winner == "sft:learningRate=1e-3" && result.svg.contains("chrF in points"), "\(result.text())")
+    }
+
     @Test("names no winner among equals, and goes on without a contestant that fails")
     func equals() async throws {
         let request = try signs("sft:learningRate=1e-3", "teach", "sft:learningRate=1.1e-3")
@@ -254,6 +282,25 @@ struct ComparisonArithmeticTests {
         let crowd = try result(rights: [50, 50, 56, 50])
         #expect(crowd.pairs[0].pValue < 0.05 && crowd.pairs[0].adjustedPValue == 6 * crowd.pairs[0].pValue)
         #expect(crowd.winner == nil && crowd.leaders.count == 4 && crowd.detectableDifference > 0.06)
+    }
+
+    @Test("the primary measure overrules accuracy, unless the base was stored without it", arguments: [true, false])
+    func primaryMeasure(hasStatistics: Bool) throws {
+        let right = [Verdict](repeating: .correct(score: 1, feedback: ""), count: 20)
+        let wrong = [Verdict](repeating: .wrong(score: 0, feedback: ""), count: 20)
+        let low = [[Double]](repeating: [0.25], count: 20)
+        let high = [[Double]](repeating: [0.75], count: 20)
+        let base = ContestantOutcome(name: "base", kind: .base, answers: TestAnswers(right, statistics: hasStatistics ? low : nil))
+        let near = ContestantOutcome(name: "near", kind: .recipe, answers: TestAnswers(wrong, statistics: high))
+        let first: RankingMeasure = { rows, rival in
+            let value: Double = rows[0][0]
+            let lead: Estimate? = rival.map { Estimate(value - $0[0][0], low: 0.4, high: 0.6) }
+            return MeasuredValue(key: "f1", name: "F1", text: "", value: Estimate(value, low: 0, high: 1), difference: lead, pValue: 0.01)
+        }
+        let ranked = try CompareResult(base: base, contestants: [near], failures: [], tokens: 1, measure: first)
+        let lead: Double = hasStatistics ? 0.5 : 1
+        #expect(ranked.leaders == [hasStatistics ? "near" : "base"])
+        #expect(ranked.pairs[0].difference.value == lead)
     }
 
     @Test("the base never wins, and a row without a verdict is left out for all")

@@ -18,9 +18,11 @@ struct Arena {
     let task: OpenedTask
     /// The model as it was named or chosen, and by a name that pins its commit.
     let modelName: String, exactModel: String
-    /// The model that recipes train; nil at an endpoint.
+    /// The model that recipes train; nil at an endpoint and for a run of notes.
     let model: StageModel?
+    /// The base; that of a run of notes has them.
     let policy: any Policy
+    let place: BackendSettings.Place
     let teacher: (any Policy)?
     let preferences: OpenedPreferences?
     /// The rows that can be tested on, in a random order; no recipe is given any of them.
@@ -37,17 +39,26 @@ struct Arena {
 
     var family: any TaskFamily { task.family }
     var clock: any WorldClock { host.environment.world.clock }
+    /// The measure that ranks; nil for accuracy.
+    var measure: JobMeasure? { (task.rows as? JobTask).flatMap { JobMeasure.primary(for: $0.job.header) } }
 
     /// Reads the task and opens the models.
     init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost) async throws {
         (self.request, self.host, backendSettings) = (request, host, lineUp.backendSettings)
         let environment = host.environment, path = request.task.name ?? RunRequest.defaultTask
         var improvement = try ImprovementRequest(file: path, model: request.model).resolvingStart(in: environment)
-        try improvement.start(in: environment)?.run?.manifest.checkHasWeights()
+        let start = try improvement.start(in: environment)?.run?.manifest
+        let noted: RunManifest? = start?.hasNotes == true ? start : nil
+        if let noted, request.instruction != nil || request.precision == .fastest || !lineUp.modelSettings.isEmpty {
+            throw BadInput(
+                "run \(noted.runID) wrote notes, and is asked as it was tested; leave --instruction, --precision, adapter.* and "
+                    + "conversation out")
+        }
         improvement.seed = request.seed
         improvement.precision = request.precision
         let read = try await Self.openTask(of: request, host: host)
-        let instruction = read.prepared?.instruction ?? request.instruction ?? ""
+        let stated: String = read.prepared?.instruction ?? request.instruction ?? ""
+        let instruction = try noted?.recordedInstruction ?? stated
         self.instruction = instruction
 
         let share = (request.timeLimit ?? 0) / Double(lineUp.entries.count)
@@ -57,13 +68,18 @@ struct Arena {
         let download = Stopwatch(clock: environment.world.clock)
         let resolved = try await environment.resolve(modelName)
         let name = resolved.base
+        place = name.place
         let taught = try await RunTeacher(request.teacher, environment: environment)
         exactModel = resolved.exactName
         downloadSeconds = download.seconds
         let backend = try RemoteSettings.resolved(
             lineUp.backendSettings, for: [name, taught?.model].compactMap(\.self), judge: request.task.judgePlace)
 
-        if name.place == .endpoint {
+        if noted != nil {
+            policy = try await MeasuredPolicy(resolved, settings: backend, host: host).policy
+            model = nil
+            runSettings = request.levels.isEmpty ? [:] : ["levels": request.levels.map(String.init).joined(separator: ",")]
+        } else if name.place == .endpoint {
             try request.precision?.checkIsExact(forRemote: modelName)
             if let adapter = lineUp.modelSettings.first(where: { $0.hasPrefix("adapter.") }) {
                 throw BadInput("--set \(adapter.shown) would have no effect: the model is at an endpoint")
@@ -89,8 +105,10 @@ struct Arena {
             (model, policy, runSettings) = (opened, opened.trained.policy, settings)
         }
 
+        // Notes hold the instruction, which the rows of a bare endpoint must carry.
+        let isBareEndpoint = name.place == .endpoint && noted == nil
         let task = try read.fitted(
-            to: policy, isAtEndpoint: name.place == .endpoint, maximumTokens: request.task.maximumTokens, notify: environment.notify)
+            to: policy, isAtEndpoint: isBareEndpoint, maximumTokens: request.task.maximumTokens, notify: environment.notify)
         self.task = task
         if let note = task.prepared?.job.summary(hasGate: false) ?? task.note { environment.notify(note) }
         try await host.prepare(judging: task, backend: backend)
@@ -123,7 +141,14 @@ struct Arena {
         var limit = UnscorableLimit()
         try limit.count(episodes)
         try limit.finishEvaluation()
-        return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens })
+        let measured = statistics(of: episodes.map(\.response), to: rows)
+        return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens }, statistics: measured)
+    }
+
+    /// The statistics of responses for the measure that ranks; nil if accuracy does.
+    func statistics(of responses: [String], to rows: [Problem]) -> [[Double]]? {
+        guard let measure else { return nil }
+        return zip(responses, rows).map { measure.statistics(of: $0, reference: $1.reference, prompt: $1.prompt) }
     }
 
     /// The task as other commands name it.

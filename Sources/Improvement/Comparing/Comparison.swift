@@ -3,6 +3,7 @@ import Composition
 import Foundation
 import Reports
 import RunStore
+import TaskLibrary
 import Tensors
 import Texts
 
@@ -70,8 +71,8 @@ final class Comparison {
         let rows = Array(arena.testRows.prefix(record.base.answers.verdicts.count))
         let planned = budget.demands.map { budget.seconds(of: $0, tokens: tokens, rows: rows.count) }
         notify(
-            "Each contestant gets \(Figures.count(tokens)) tokens and \(rows.count) test rows; the base model is right on "
-                + "\(Figures.percent(record.base.answers.accuracy)).")
+            "Each contestant gets \(Figures.count(tokens)) tokens and \(rows.count) test rows; the base model "
+                + "\(finding(on: record.base.answers)).")
         for (index, contestant) in waiting.enumerated() {
             notify("\(contestant.name.shown): about \(Figures.seconds(planned[index]))")
             let reserved = planned.dropFirst(index + 1).reduce(budget.testSeconds(of: budget.demands[index], rows: rows.count), +)
@@ -86,13 +87,13 @@ final class Comparison {
             outcome.seconds = watch.seconds - began
             record.outcomes.append(outcome)
             try save()
-            notify("\(contestant.name.shown) is right on \(Figures.percent(outcome.answers.accuracy)).")
+            notify("\(contestant.name.shown) \(finding(on: outcome.answers)).")
         }
         if record.outcomes.isEmpty { throw Self.allFailed(failures) }
 
         var again = arena.request
         (again.model, again.seconds, again.tokens, again.rows, again.output) = (arena.modelName, nil, tokens, rows.count, nil)
-        var result = try CompareResult(base: record.base, contestants: record.outcomes, failures: failures, tokens: tokens)
+        var result = try CompareResult(base: record.base, contestants: record.outcomes, failures: failures, tokens: tokens, measure: ranking)
         (result.model, result.task) = (arena.modelName, arena.request.task.name ?? arena.family.card.slug)
         (result.seed, result.precision) = (arena.request.seed, PrecisionInForce(of: arena.policy)?.precision.rawValue)
         (result.seconds, result.timeLimit, result.plot) = (watch.seconds, arena.request.timeLimit, (plot ?? folder.plotFile).path)
@@ -101,6 +102,23 @@ final class Comparison {
         try arena.host.environment.world.disk.writeAtomically(Data(result.svg.utf8), to: plot ?? folder.plotFile)
         try withExtendedLifetime(lock) { try folder.removeRecord() }
         return result
+    }
+
+    private var ranking: RankingMeasure? {
+        guard let measure = arena.measure else { return nil }
+        return { (rows: [[Double]], rival: [[Double]]?) -> MeasuredValue in
+            let estimate = measure.estimate(of: rows)
+            let lead = rival.map { measure.comparison(of: rows, with: $0) }
+            return MeasuredValue(
+                key: measure.key, name: measure.name, text: measure.text(of: estimate.value), value: estimate,
+                difference: lead?.difference, pValue: lead?.pValue)
+        }
+    }
+
+    /// The figure that ranks, as the predicate of a sentence.
+    private func finding(on answers: TestAnswers) -> String {
+        guard let measure = arena.measure, let rows = answers.statistics else { return "is right on \(Figures.percent(answers.accuracy))" }
+        return "reaches \(measure.name) \(measure.text(of: measure.value(of: rows)))"
     }
 
     private func save() throws {

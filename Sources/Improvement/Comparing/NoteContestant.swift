@@ -31,7 +31,7 @@ struct NoteContestant: Contestant {
     func pilot(on rows: [Problem]) async throws -> ComparisonBudget.Demand {
         try await arena.restoreBase()
         let meter = TokenMeter(prefix: arena.sharedPrefix)
-        let answers = GreedyAnswers(family: arena.family, policy: noted(meter.metering(arena.policy)))
+        let answers = GreedyAnswers(family: arena.family, policy: noted(meter.metering(bare)))
         let watch = Stopwatch(clock: arena.clock)
         _ = try await answers.episodes(on: Array(rows.prefix(Int(pilotSequences))))
         let tokens = Double(max(1, meter.tokens))
@@ -47,7 +47,7 @@ struct NoteContestant: Contestant {
         let meter = TokenMeter(prefix: arena.sharedPrefix, limit: tokens, isLate: isLate)
         let notebook = try await search(within: meter, reserving: rows)
         let isCutShort = isLate()
-        let answers = try await arena.greedyAnswers(to: rows, as: name, by: noted(arena.policy).with(notebook))
+        let answers = try await arena.greedyAnswers(to: rows, as: name, by: noted(bare).with(notebook))
         var run = request
         run.task = arena.taskRequest(in: files)
         var outcome = ContestantOutcome(name: name, kind: .recipe, answers: answers)
@@ -59,7 +59,7 @@ struct NoteContestant: Contestant {
     }
 
     private func search(within meter: TokenMeter, reserving rows: [Problem]) async throws -> Notebook {
-        let policy = noted(meter.metering(arena.policy))
+        let policy = noted(meter.metering(bare))
         let base = policy.snapshot()
         var context = GenerationContext()
         if request.teacher != nil { context.teacher = arena.teacher.map { meter.metering($0) } }
@@ -73,8 +73,14 @@ struct NoteContestant: Contestant {
         return policy.notebook
     }
 
+    /// The model without the notes of a run.
+    private var bare: any Policy { (arena.policy as? NotedPolicy)?.model ?? arena.policy }
+
     /// A model with the first notes; at an endpoint the rows hold the instruction already.
     private func noted(_ model: any Policy) -> NotedPolicy {
+        if let start = arena.policy as? NotedPolicy {
+            return NotedPolicy(model, notebook: start.notebook, isAtEndpoint: start.isAtEndpoint)
+        }
         let isAtEndpoint = arena.model == nil
         var notebook = Notebook()
         if !isAtEndpoint { notebook.keep(Note(.system, arena.instruction)) }

@@ -27,6 +27,10 @@ struct RecipeContestant: Contestant {
 
     /// - Throws: The errors of a run that is refused before its work.
     init(_ entry: LineUp.Entry, of type: any Recipe.Type, in arena: Arena) throws {
+        if arena.policy is NotedPolicy {
+            throw BadInput(
+                "recipe '\(type.card.slug)' trains weights, and run \(arena.modelName) wrote notes; compare solvers and recipes of notes")
+        }
         guard let model = arena.model else {
             throw BadInput(
                 "recipe '\(type.card.slug)' trains its model, and '\(arena.policy.name)' is at an endpoint; compare solvers there")

@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Remote
 import Reports
 import RunStore
 import Systems
@@ -71,7 +72,7 @@ struct SolverContestant: Contestant {
         outcome.settings = (request.settings + (attempts.count > 1 ? [mean] : [])).sorted()
         (outcome.tokens, outcome.isCutShort) = (opened.preparationTokens + all.tokens, isCutShort)
         // Only a local model can be served.
-        let isLocal = !ModelName.isRemote(arena.modelName)
+        let isLocal = arena.place == .here
         let used = RunRequest(
             model: arena.modelName, task: arena.taskRequest(in: files), settings: outcome.settings + arena.backendSettings,
             isUnconfined: arena.request.isUnconfined)
@@ -86,6 +87,7 @@ struct SolverContestant: Contestant {
         plan.attempts = attempts
         let solved = try await Evaluator(family: arena.family, settings: EvaluationSettings(), meter: PhaseMeter(clock: arena.clock))
             .solve(rows, as: plan, by: arena.policy)
-        return TestAnswers(solved.map(\.verdict), tokens: solved.reduce(0) { $0 + $1.solution.tokens })
+        let measured = arena.statistics(of: solved.map { $0.solution.response }, to: rows)
+        return TestAnswers(solved.map(\.verdict), tokens: solved.reduce(0) { $0 + $1.solution.tokens }, statistics: measured)
     }
 }

@@ -18,6 +18,7 @@ extension CompareResult {
                     ? "These rows can show a difference of about \(Figures.fixed(100 * detectableDifference, 0)) points; half of that "
                         + "takes four times as many." : "These rows are too few to show any difference reliably.")
         }
+        if let measure = standings[0].measure { caveats.append("Ranks and tests are by \(measure.name), in points of at most 100.") }
         if unjudged > 0 { caveats.append("Left out because a verdict is missing: \(counted(unjudged, "row")).") }
         let spent = contestants.map { Double($0.tokens) }
         if let least = spent.min(), let most = spent.max(), most > 1.1 * least {
@@ -55,9 +56,10 @@ extension CompareResult {
             names.enumerated().map { TextColumn($1, isRightAligned: figures.contains($0)) }
         }
         func points(_ difference: Estimate) -> [String] { [Figures.signed(difference.value), Figures.interval(difference)] }
-        let ranking = standings.map { standing in
-            [standing.name, Figures.percent(standing.accuracy.value), Figures.interval(standing.accuracy)]
-                + (standing.gain.map(points) ?? ["", ""])
+        let ranking = standings.map { standing -> [String] in
+            let gain: Estimate? = standing.measure?.difference ?? standing.gain
+            return [standing.name, standing.scoreText, Figures.interval(standing.score)]
+                + (gain.map(points) ?? ["", ""])
                 + [standing.kind == .base ? "" : Figures.count(standing.tokens), Figures.count(standing.tokensPerAnswer.rounded())]
                 + [Figures.seconds(standing.seconds)]
         }
@@ -74,7 +76,7 @@ extension CompareResult {
         let blocks = [
             visibleLine(headline) + "\n" + visibleLine(basis),
             table(
-                columns: columns("", "accuracy", "interval", "gain", "interval", "tokens", "per answer", "time", figures: [1, 3, 5, 6, 7]),
+                columns: columns("", scoreName, "interval", "gain", "interval", "tokens", "per answer", "time", figures: [1, 3, 5, 6, 7]),
                 rows: ranking,
                 color: color),
             table(columns: columns("pair", "lead", "interval", "p", "Holm's p", "", figures: [1, 3, 4]), rows: tests, color: color),
@@ -85,6 +87,9 @@ extension CompareResult {
         ]
         return blocks.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
+
+    /// The name of the figure that ranks.
+    var scoreName: String { standings[0].measure?.name ?? "accuracy" }
 
     /// The model, the task and the sizes, in one line.
     var basis: String { "\(shortName(model)) on \(shortName(task)): \(n) test rows, \(Figures.count(tokens)) tokens for each contestant" }
@@ -98,4 +103,9 @@ extension CompareResult {
     private static func list(_ names: [String]) -> String {
         names.count == 1 ? names[0] : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
     }
+}
+
+extension CompareResult.Standing {
+    /// The figure by which it ranks, in percent or in points.
+    var scoreText: String { measure == nil ? Figures.percent(score.value) : Figures.fixed(100 * score.value, 1) }
 }

@@ -1,6 +1,6 @@
 import Autodidact
 
-/// The accuracy of each contestant of a comparison with its interval, beside the base's.
+/// The accuracy or primary measure of each contestant of a comparison with its interval, beside the base's.
 struct ComparePlot: Sendable {
     private let result: CompareResult
     private let width = 800.0, rowHeight = 34.0
@@ -12,12 +12,13 @@ struct ComparePlot: Sendable {
     /// The plot as a file of its own.
     var picture: Markup {
         let standings = result.standings, height = 112 + rowHeight * Double(standings.count)
-        let ticks = niceTicks(from: standings.map(\.accuracy.low).min() ?? 0, to: standings.map(\.accuracy.high).max() ?? 1, about: 6)
+        let ticks = niceTicks(from: standings.map(\.score.low).min() ?? 0, to: standings.map(\.score.high).max() ?? 1, about: 6)
         let names = Double(min(Self.longestName, standings.map(\.name.count).max() ?? 0))
         let frame = PlotFrame(
             width: width, height: height, left: 24 + Self.characterWidth * names, right: 160, top: 48, bottom: 64,
             x: (ticks[0], ticks[ticks.count - 1]), y: (0, 1))
         let summary = standings.map { "\($0.name) \(figures(of: $0))" }.joined(separator: "; ") + "."
+        let unit = standings[0].measure == nil ? "%" : "points"
         func rule(at share: Double, class style: String) -> Markup {
             SVGPlot.line((frame.x(share), frame.y.end), (frame.x(share), frame.y.start), class: style)
         }
@@ -27,8 +28,8 @@ struct ComparePlot: Sendable {
             SVGPlot.label(cut(result.headline, to: Self.longestTitle), at: (0, 14), class: "strong")
             SVGPlot.label(cut(result.basis, to: Self.longestTitle), at: (0, 32))
             ticks.map { rule(at: $0, class: "grid") }
-            standings.filter { $0.kind == .base }.map { rule(at: $0.accuracy.value, class: "zero") }
-            frame.horizontalAxis(ticks, title: "accuracy in %, with 95 % intervals") {
+            standings.filter { $0.kind == .base }.map { rule(at: $0.score.value, class: "zero") }
+            frame.horizontalAxis(ticks, title: "\(result.scoreName) in \(unit), with 95 % intervals") {
                 Figures.fixed(100 * $0, decimals(for: ticks.map { 100 * $0 }))
             }
             SVGPlot.label(
@@ -38,20 +39,22 @@ struct ComparePlot: Sendable {
     }
 
     private func row(_ standing: CompareResult.Standing, at y: Double, in frame: PlotFrame) -> Markup {
-        let (accuracy, leads) = (standing.accuracy, result.leaders.contains(standing.name)), style = leads ? "" : "before"
+        let score = standing.score
+        let leads = result.leaders.contains(standing.name)
+        let style = leads ? "" : "before"
         let tokens = standing.kind == .base ? "" : "\(Figures.count(standing.tokens)) tokens"
         return Markup([
             SVGPlot.label(cut(standing.name, to: Self.longestName), at: (frame.x.start - 14, y + 4), anchor: "end"),
-            SVGPlot.line((frame.x(accuracy.low), y), (frame.x(accuracy.high), y), class: "whisker \(style)"),
+            SVGPlot.line((frame.x(score.low), y), (frame.x(score.high), y), class: "whisker \(style)"),
             SVGPlot.dot(
-                (frame.x(accuracy.value), y), radius: 5, class: "mark \(style)", note: "\(standing.name): \(figures(of: standing))"),
-            SVGPlot.label(Figures.percent(accuracy.value), at: (frame.x.end + 64, y + 4), anchor: "end", class: leads ? "after" : "before"),
+                (frame.x(score.value), y), radius: 5, class: "mark \(style)", note: "\(standing.name): \(figures(of: standing))"),
+            SVGPlot.label(standing.scoreText, at: (frame.x.end + 64, y + 4), anchor: "end", class: leads ? "after" : "before"),
             SVGPlot.label(tokens, at: (width, y + 4), anchor: "end"),
         ])
     }
 
     private func figures(of standing: CompareResult.Standing) -> String {
-        "\(Figures.percent(standing.accuracy.value)) \(Figures.interval(standing.accuracy))"
+        "\(standing.scoreText) \(Figures.interval(standing.score))"
     }
 
     private func cut(_ text: String, to length: Int) -> String { text.count > length ? text.prefix(length - 1) + "…" : text }
