@@ -4,7 +4,6 @@ import Foundation
 import Improvement
 import Reports
 import RunStore
-import Synchronization
 import TaskLibrary
 import Testing
 
@@ -12,23 +11,14 @@ import Testing
 struct ApplyTests {
     private let scratch: Scratch
     private let store: RunStore
-    private let notes = Notes()
-
-    private final class Notes: Sendable {
-        let all = Mutex<[String]>([])
-
-        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
-    }
+    private let notes = NoteLog()
 
     init() throws {
         scratch = try Scratch()
         store = try scratch.store()
     }
 
-    private var environment: RunEnvironment {
-        let world = World(clock: TickingClock(), disk: SystemDisk())
-        return RunEnvironment(modelsFolder: Scratch.models, world: world) { [notes] note in notes.all.withLock { $0.append(note) } }
-    }
+    private var environment: RunEnvironment { notes.environment() }
 
     /// Takes one step on a file whose prompts end in a line break.
     private func train(instruction: String = "Add.") async throws {
@@ -62,6 +52,13 @@ struct ApplyTests {
         let stored = try await answers(of: "last")
         let exported = try await answers(of: scratch.path("out"))
         #expect(exported == stored && stored.count == 3 && !stored[1].hasSuffix(","))
+        guard instruction != "Add." else { return }
+        let settings = ["recipe.steps=1", "recipe.sequencesPerStep=2", "evaluation.problems=2", "evaluation.sealedProblems=0"]
+        let task = TaskRequest(scratch.path("sums.jsonl"), verifier: "number", maximumTokens: 3)
+        let next = RunRequest(
+            recipe: "sft", model: scratch.path("out"), task: task, settings: settings + ["gate.enabled=false", "retention.tasks="])
+        let manifest = try await next.run(in: store, environment: environment).manifest
+        #expect(try manifest.recordedInstruction == instruction)
     }
 
     @Test("a GGUF file knows the rows of its run")

@@ -3,7 +3,6 @@ import Foundation
 import Randomness
 import Reports
 import RunStore
-import Synchronization
 import TaskLibrary
 import Testing
 
@@ -15,22 +14,13 @@ import Testing
 struct ContinuationTests {
     private let scratch: Scratch
     private let store: RunStore
-    private let notes = Notes()
+    private let notes = NoteLog()
     private let environment: RunEnvironment
-
-    private final class Notes: Sendable {
-        let all = Mutex<[String]>([])
-
-        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
-    }
 
     init() throws {
         scratch = try Scratch()
         store = try scratch.store()
-        environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk())) {
-            [notes] note in
-            notes.all.withLock { $0.append(note) }
-        }
+        environment = notes.environment()
     }
 
     /// Rows whose sign tells the label.
@@ -66,6 +56,8 @@ struct ContinuationTests {
         try await checkRun(after: first.id, learned: learned, on: old)
 
         var request = ImprovementRequest(file: try file("more.csv", rows(300..<420, signs: ["-"])), seconds: 40)
+        let findings = try await CheckRequest(task: TaskRequest(request.file), model: first.id).run(environment: environment.with(store))
+        #expect(findings.refusal == nil && findings.problems == 320 && findings.job.contains("3 different"), "\(findings.job)")
         request.from = first.id
         let second = try await request.run(in: store, environment: environment)
         let groups = try #require(second.groups)
@@ -198,6 +190,14 @@ struct ContinuationTests {
         try Data(try job.file()).write(to: scratch.folder.appendingPathComponent("task.job"))
         let message = await refusal { try await TaskRequest(scratch.path("task.job")).withFamily { _ in } }
         #expect(message.contains("was made with --verifier exact"))
+    }
+
+    @Test("a note says if the user's verifier leaves no column to learn from")
+    func unlearnedColumn() async throws {
+        let rows = ["prompt,draft,remark"] + (0..<60).map { "row \($0),draft \($0),remark \($0)" }
+        let prepared = try await scratch.job("rows.csv", rows) { $0.verifier = "/usr/bin/true" }
+        #expect(prepared.job.rows.allSatisfy { $0.response == nil })
+        #expect(prepared.notes.contains { $0.contains("is learned as the answer") }, "\(prepared.notes)")
     }
 
     @Test("of a file that is too large for the time, a part is read")

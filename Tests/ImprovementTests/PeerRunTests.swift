@@ -62,6 +62,18 @@ struct PeerRunTests {
         [try store.run(runID).weightsHash] + (try store.companions(of: runID).flatMap { [$0.weightsHash, $0.optimizerHash] })
     }
 
+    @Test("a run as a peer keeps its own prompt, and needs its own adapter settings")
+    func ownPrompt() async throws {
+        var first = request(peers: nil, generations: 1)
+        first.settings += ["conversation=lines", "instruction=Add."]
+        let origin = try await first.run(in: store, environment: environment).manifest.runID
+        let manifest = try await request(peers: [origin], generations: 1).run(in: store, environment: environment).manifest
+        #expect(manifest.versions["peer-1 conversation"] == "lines" && manifest.versions["peer-1 instruction"] == "Add.")
+        #expect(try manifest.recordedInstruction == "")
+        let message = await refusal { _ = try await request(peers: [origin], rank: 4).run(in: store, environment: environment) }
+        #expect(message.contains("other adapter settings") && message.contains("adapter.rank=2"), "\(message)")
+    }
+
     @Test("a peer of another shape and tokenizer is resumed bit for bit, and exported on its own base", arguments: [0, 2])
     func resumedAndExported(rank: Int) async throws {
         let folder = try smallModel(), request = request("comas", peers: [folder], rank: rank)

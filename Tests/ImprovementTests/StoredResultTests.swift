@@ -2,7 +2,6 @@ import Autodidact
 import Foundation
 import Reports
 import RunStore
-import Synchronization
 import TaskLibrary
 import Testing
 
@@ -13,26 +12,15 @@ import Testing
 struct StoredResultTests {
     private let scratch: Scratch
     private let store: RunStore
-    private let notes: Notes
+    private let notes = NoteLog()
     private let environment: RunEnvironment
 
     private static let overlong = String(repeating: "1 + ", count: 1_200) + "1,sum"
 
-    private final class Notes: Sendable {
-        let all = Mutex<[String]>([])
-
-        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
-    }
-
     init() throws {
-        let notes = Notes()
-        self.notes = notes
         scratch = try Scratch()
         store = try scratch.store()
-        environment = RunEnvironment(
-            modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()),
-            notify: { note in notes.all.withLock { $0.append(note) } }
-        ).with(store)
+        environment = notes.environment().with(store)
     }
 
     private func file(_ name: String, _ numbers: Range<Int>, adding more: [String] = []) throws -> String {
@@ -60,6 +48,29 @@ struct StoredResultTests {
         #expect(await resuming(manifest, with: moved) == "")
         let changed = await resuming(manifest, with: try file("rows.csv", 100..<200))
         #expect(changed.contains("leave --task out"))
+    }
+
+    @Test("check lists rare labels")
+    func rareLabels() async throws {
+        let task = TaskRequest(try file("rows.csv", 0..<100, adding: (200..<203).map { "\($0) - 1,difference" }))
+        let findings = try await CheckRequest(task: task).run(environment: environment)
+        #expect(findings.rareLabels == ["difference": 3])
+        #expect(findings.remarks.contains { $0.contains("'difference' (3)") })
+    }
+
+    @Test("improve learns queries that are judged on a database, and leaves it as it was")
+    func database() async throws {
+        // The test rows spell the query differently, so only its result can make a response right.
+        let rows = ["question,query"] + (0..<60).map { "\($0) + 1,select 7" }
+        let tested = ["question,query"] + (60..<80).map { "\($0) + 1,select count(*) from city where people < 70" }
+        let path = try scratch.database()
+        let before = FileManager.default.contents(atPath: path)
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", rows), seconds: 20, model: "seedling")
+        request.test = try scratch.write("test.csv", tested)
+        request.database = path
+        let result = try await request.run(in: store, environment: environment)
+        #expect(result.before.accuracy.value == 0 && result.after.accuracy.value > 0.9, "\(result.text())")
+        #expect(FileManager.default.contents(atPath: path) == before)
     }
 
     private func resuming(_ manifest: RunManifest, with path: String) async -> String {
