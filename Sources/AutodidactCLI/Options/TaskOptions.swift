@@ -75,19 +75,6 @@ struct OwnTaskOptions: ParsableArguments {
     func request(_ name: String? = nil) -> TaskRequest {
         TaskRequest(name, verifier: verifier, fields: fields, rubric: judged.rubric, maximumTokens: maximumTokens)
     }
-
-    /// The environment of a command; a judge from the hub is in the cache when this returns.
-    ///
-    /// - Parameter manifest: The manifest of the run that is resumed, if any.
-    func environment(
-        _ models: ModelsOptions, _ engine: EngineOptions, store: StoreOptions, keyFile: String? = nil, of manifest: RunManifest? = nil,
-        console: Console
-    ) async throws -> RunEnvironment {
-        var environment = RunEnvironment(console, models: models, engine: engine, own: self, store: store)
-        environment.keyFile = keyFile
-        try await environment.fetchJudge(of: manifest?.taskFile?.verifier ?? verifier)
-        return environment
-    }
 }
 
 /// The options that name the fields of a file's rows.
