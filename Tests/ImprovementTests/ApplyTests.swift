@@ -38,6 +38,8 @@ struct ApplyTests {
         return try scratch.text(name).components(separatedBy: "\r\n").filter { !$0.isEmpty }
     }
 
+    private func lacksConfidence(_ line: String) -> Bool { line.hasSuffix(",,true") || line.hasSuffix(",,false") }
+
     private func export(_ name: String = "last") async throws -> ExportSummary {
         var request = ExportRequest(run: name)
         request.model = scratch.path("out")
@@ -51,7 +53,7 @@ struct ApplyTests {
         #expect(summary.instructionInTemplate == (instruction == "Add.") && summary.improvement == nil)
         let stored = try await answers(of: "last")
         let exported = try await answers(of: scratch.path("out"))
-        #expect(exported == stored && stored.count == 3 && !stored[1].hasSuffix(","))
+        #expect(exported == stored && stored.count == 3 && !lacksConfidence(stored[1]))
         guard instruction != "Add." else { return }
         let settings = ["recipe.steps=1", "recipe.sequencesPerStep=2", "evaluation.problems=2", "evaluation.sealedProblems=0"]
         let task = TaskRequest(scratch.path("sums.jsonl"), verifier: "number", maximumTokens: 3)
@@ -77,7 +79,7 @@ struct ApplyTests {
         try await train()
         try FileManager.default.removeItem(atPath: scratch.path("sums.jsonl"))
         let lines = try await answers(of: "last")
-        #expect(lines.count == 3 && lines[1].hasSuffix(",") && notes.mention("has moved or changed"))
+        #expect(lines.count == 3 && lacksConfidence(lines[1]) && notes.mention("has moved or changed"))
         _ = try await export()
         #expect(notes.mention("no confidence for this export"))
     }
@@ -85,9 +87,9 @@ struct ApplyTests {
     @Test("a change of the separator and a skipped line are reported")
     func changedTable() async throws {
         let wide = try await answers(of: "seedling", to: ["prompt;id", "1+1;a", "2+1;b"])
-        #expect(wide[0] == "prompt,id,response,confidence" && notes.mention("has semicolons"))
+        #expect(wide[0] == "prompt,id,response,confidence,truncated" && notes.mention("has semicolons"))
         let narrow = try await answers(of: "seedling", to: ["prompt", "\"1+1", "+2\"", "3+1", "", "2+1"])
-        #expect(narrow.count == 4 && notes.mention("new.csv:5)"))
+        #expect(narrow.count == 5 && narrow[3] == ",,,")
     }
 
     @Test("outputs name the improvement, and its model card states the final test")

@@ -132,6 +132,7 @@ extension TaskExamination {
                 "\(share(accuracy.meanAtK)) of samples, \(accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : "")on "
                     + counted(accuracy.n, "held-out problem"),
             ])
+            for measure in accuracy.jobMeasures ?? [] { rows.append([measure.name, "\(measure.text) for greedy responses"]) }
         }
         rows.append(["improve", job])
         rows.append(["faults", faultCount])

@@ -180,12 +180,10 @@ public struct TaskExamination: Sendable, Encodable {
                 line: line, row: row, bytes: problem.prompt.utf8.count, tokens: refused.isEmpty ? try reader?.tokens(problem.question) : nil
             )
         }
-        let hasTexts = [JobKind.text.verifier, JobKind.passages.verifier].contains(task.rowVerifier.name)
         firstProblem = task.problems.first.map { line, problem in
-            let answers = hasTexts ? TextVerifier.texts(in: problem.reference) : RightAnswers.all(in: problem.reference)
-            let answer = hasTexts ? answers.first ?? problem.reference : problem.reference
+            let answers = RightAnswers.all(in: problem.reference)
             return FirstProblem(
-                line: line, prompt: problem.prompt, answer: answer, alternatives: answers.count > 1 ? answers : nil,
+                line: line, prompt: problem.prompt, answer: problem.reference, alternatives: answers.count > 1 ? answers : nil,
                 roles: problem.conversation?.turns.map(\.speaker.rawValue))
         }
         longestPrompt = sizes.max { ($0.tokens ?? $0.bytes) < ($1.tokens ?? $1.bytes) }

@@ -150,6 +150,11 @@ package struct ComposedRun: Sendable {
     /// Refuses a policy that has no room for a prompt of the task, or would not get a conversation whole.
     package func check(_ policy: any Policy) throws {
         try task.checkPrompts(for: policy, levels: settings.levels)
+        try checkPreferences(for: policy)
+    }
+
+    /// Refuses a policy that would not get the conversation of a preference whole.
+    func checkPreferences(for policy: any Policy) throws {
         guard let file = preferences?.content else { return }
         var check = ConversationCheck(policy)
         for (line, preference) in zip(file.lines, file.preferences) {

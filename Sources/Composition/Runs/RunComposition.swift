@@ -152,6 +152,11 @@ extension RunRequest {
             fitted = try composed(programs: host, task: rows, preferences: run.preferences, parent: run.parent)
             fitted.teacherPlace = run.teacherPlace
             fitted.peerPlaces = run.peerPlaces
+        } else if run.namedTask.prepared != nil {
+            // The search for overlong rows has checked every prompt.
+            try run.task.checkLimit(for: policy)
+            try run.checkPreferences(for: policy)
+            return run
         }
         try fitted.check(policy)
         return fitted

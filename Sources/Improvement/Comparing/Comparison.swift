@@ -93,7 +93,8 @@ final class Comparison {
 
         var again = arena.request
         (again.model, again.seconds, again.tokens, again.rows, again.output) = (arena.modelName, nil, tokens, rows.count, nil)
-        var result = try CompareResult(base: record.base, contestants: record.outcomes, failures: failures, tokens: tokens, measure: ranking)
+        var result = try CompareResult(
+            base: record.base, contestants: record.outcomes, failures: failures, tokens: tokens, measure: ranking)
         (result.model, result.task) = (arena.modelName, arena.request.task.name ?? arena.family.card.slug)
         (result.seed, result.precision) = (arena.request.seed, PrecisionInForce(of: arena.policy)?.precision.rawValue)
         (result.seconds, result.timeLimit, result.plot) = (watch.seconds, arena.request.timeLimit, (plot ?? folder.plotFile).path)
