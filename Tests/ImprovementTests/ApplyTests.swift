@@ -4,7 +4,6 @@ import Foundation
 import Improvement
 import Reports
 import RunStore
-import Synchronization
 import TaskLibrary
 import Testing
 
@@ -12,23 +11,14 @@ import Testing
 struct ApplyTests {
     private let scratch: Scratch
     private let store: RunStore
-    private let notes = Notes()
-
-    private final class Notes: Sendable {
-        let all = Mutex<[String]>([])
-
-        func mention(_ text: String) -> Bool { all.withLock { $0.contains { $0.contains(text) } } }
-    }
+    private let notes = NoteLog()
 
     init() throws {
         scratch = try Scratch()
         store = try scratch.store()
     }
 
-    private var environment: RunEnvironment {
-        let world = World(clock: TickingClock(), disk: SystemDisk())
-        return RunEnvironment(modelsFolder: Scratch.models, world: world) { [notes] note in notes.all.withLock { $0.append(note) } }
-    }
+    private var environment: RunEnvironment { notes.environment() }
 
     /// Takes one step on a file whose prompts end in a line break.
     private func train(instruction: String = "Add.") async throws {
@@ -48,6 +38,8 @@ struct ApplyTests {
         return try scratch.text(name).components(separatedBy: "\r\n").filter { !$0.isEmpty }
     }
 
+    private func lacksConfidence(_ line: String) -> Bool { line.hasSuffix(",,true") || line.hasSuffix(",,false") }
+
     private func export(_ name: String = "last") async throws -> ExportSummary {
         var request = ExportRequest(run: name)
         request.model = scratch.path("out")
@@ -61,7 +53,14 @@ struct ApplyTests {
         #expect(summary.instructionInTemplate == (instruction == "Add.") && summary.improvement == nil)
         let stored = try await answers(of: "last")
         let exported = try await answers(of: scratch.path("out"))
-        #expect(exported == stored && stored.count == 3 && !stored[1].hasSuffix(","))
+        #expect(exported == stored && stored.count == 3 && !lacksConfidence(stored[1]))
+        guard instruction != "Add." else { return }
+        let settings = ["recipe.steps=1", "recipe.sequencesPerStep=2", "evaluation.problems=2", "evaluation.sealedProblems=0"]
+        let task = TaskRequest(scratch.path("sums.jsonl"), verifier: "number", maximumTokens: 3)
+        let next = RunRequest(
+            recipe: "sft", model: scratch.path("out"), task: task, settings: settings + ["gate.enabled=false", "retention.tasks="])
+        let manifest = try await next.run(in: store, environment: environment).manifest
+        #expect(try manifest.recordedInstruction == instruction)
     }
 
     @Test("a GGUF file knows the rows of its run")
@@ -80,7 +79,7 @@ struct ApplyTests {
         try await train()
         try FileManager.default.removeItem(atPath: scratch.path("sums.jsonl"))
         let lines = try await answers(of: "last")
-        #expect(lines.count == 3 && lines[1].hasSuffix(",") && notes.mention("has moved or changed"))
+        #expect(lines.count == 3 && lacksConfidence(lines[1]) && notes.mention("has moved or changed"))
         _ = try await export()
         #expect(notes.mention("no confidence for this export"))
     }
@@ -88,9 +87,9 @@ struct ApplyTests {
     @Test("a change of the separator and a skipped line are reported")
     func changedTable() async throws {
         let wide = try await answers(of: "seedling", to: ["prompt;id", "1+1;a", "2+1;b"])
-        #expect(wide[0] == "prompt,id,response,confidence" && notes.mention("has semicolons"))
+        #expect(wide[0] == "prompt,id,response,confidence,truncated" && notes.mention("has semicolons"))
         let narrow = try await answers(of: "seedling", to: ["prompt", "\"1+1", "+2\"", "3+1", "", "2+1"])
-        #expect(narrow.count == 4 && notes.mention("new.csv:5)"))
+        #expect(narrow.count == 5 && narrow[3] == ",,,")
     }
 
     @Test("outputs name the improvement, and its model card states the final test")

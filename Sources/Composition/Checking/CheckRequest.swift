@@ -118,7 +118,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         do {
             let job = try JobOutline(of: rows, rows: usable, fields: task.fields, kind: kind, options: options)
             return "It would judge by verifier \(job.header.verifierName.shown), hold out about \(job.sizes.heldOut) rows for the gate and "
-                + "\(job.sizes.sealed) for the test, and learn from the others."
+                + "\(job.sizes.sealed) for the test, and learn from the others. \(job.header.columnSummary)"
         } catch {
             return "It would refuse the file: \(error)."
         }
@@ -148,9 +148,13 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             if let failure = measurement.failure { throw failure }
             return measurement
         }
-        return EvalResultJSON(
+        var result = EvalResultJSON(
             model: model.name, task: task.family.card.slug, result: measurement.result, leftOut: measurement.leftOut,
             votedBy: task.rowTask?.table.votedBy,
             notes: measurement.conditions + measurement.notes)
+        guard let rows = task.rows as? JobTask, !measurement.greedy.isEmpty else { return result }
+        let measures: [MeasuredValue] = JobMeasure.all(for: rows.job.header).map { $0.measured(measurement.greedy) }
+        result.jobMeasures = measures.isEmpty ? nil : measures
+        return result
     }
 }
