@@ -45,8 +45,13 @@ package struct GGUFConversion: Sendable {
         }
     }
 
-    /// Reads a text of a file's metadata; nil if it lacks the key.
-    package static func text(_ key: String, in file: URL) throws -> String? { try GGUFFile(file).string(key) }
+    /// Reads the texts that a file's metadata has under these keys.
+    package static func texts(_ keys: [String], in url: URL) throws -> [String: String] {
+        let file = try GGUFFile(url)
+        var texts: [String: String] = [:]
+        for key in keys { texts[key] = try file.string(key) }
+        return texts
+    }
 
     // MARK: Sizes
 

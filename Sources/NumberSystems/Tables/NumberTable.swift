@@ -194,23 +194,11 @@ public struct NumberTable: Sendable {
     private static func read(_ path: String) throws -> (stream: RowStream, rows: [StreamedRow]) {
         do {
             var stream = try RowStream(table: path)
-            var rows = try stream.next(10)
-            // A title is read as the one name of a header; the real header is then the first row with several words.
-            if stream.columns.count(where: { !$0.isEmpty }) == 1, let names = rows.lazy.map(words).first(where: { $0.count > 1 }) {
-                (stream, rows) = (try RowStream(path: path, promptColumns: names), [])
-            }
-            rows += try stream.next(.max)
+            let rows = try stream.next(.max)
             return (stream, rows)
         } catch let error as TaskFileError where error.fault == .noRows {
             throw NumberError("\(path) has no rows; write the names of the columns, and a row of values in each further line")
         }
-    }
-
-    /// The parts of a row between separators that begin with a letter, in lower case; none if another part is a number.
-    private static func words(of row: StreamedRow) -> Set<String> {
-        let cells = row.fields.map { RowOutput.cell(json: $0.json) }.flatMap { $0.split { ",;\t".contains($0) } }
-        let parts = cells.map { String($0).withoutOuterSpace.lowercased() }
-        return parts.contains { Double($0) != nil } ? [] : Set(parts.filter { $0.first?.isLetter == true })
     }
 
     private func places(of names: [String]) throws(NumberError) -> [Int] { try columns(named: names).compactMap(columns.firstIndex) }
