@@ -8,3 +8,8 @@ extension Sequence {
     /// The distinct elements, in the order of their first appearance.
     package func uniqued() -> [Element] where Element: Hashable { uniqued { $0 } }
 }
+
+extension [Problem] {
+    /// The first occurrence of each problem; a file's problems repeat once all have been drawn.
+    package var distinct: [Problem] { uniqued(on: \.id) }
+}

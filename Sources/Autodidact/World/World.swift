@@ -24,6 +24,9 @@ public protocol WorldClock: Sendable {
     func secondsSince1970() -> Double
 }
 
+/// A clock whose seconds also pass for other programs, unlike those of a simulation.
+package protocol RealTimeClock: WorldClock {}
+
 /// The file operations that the run store needs.
 ///
 /// Each throws a `DiskError` that names file and action.

@@ -88,7 +88,7 @@ extension OpenedTask {
     /// Gives up the steps of a harness that still hang after so many seconds.
     package func setDeadline(inSeconds seconds: Double, of clock: any WorldClock) {
         // Programs run in real time, which the seconds of a simulated clock do not limit.
-        if clock is SystemClock { (family.innermost as? GoalTask)?.stopwatch.setDeadline(inSeconds: seconds) }
+        if clock is any RealTimeClock { (family.innermost as? GoalTask)?.stopwatch.setDeadline(inSeconds: seconds) }
     }
 
     /// Tries the harness, so that a broken one is found before the work.

@@ -19,6 +19,8 @@ public struct GenerationConfiguration: Hashable, Sendable {
     /// The most tokens of a completion.
     public var maximumNewTokens: Int?
 
+    static let fileName = "generation_config.json"
+
     /// A configuration; all parts are optional.
     public init(
         eosTokenIDs: [Int32] = [], padTokenID: Int32? = nil, bosTokenID: Int32? = nil, temperature: Double? = nil,
@@ -38,6 +40,16 @@ public struct GenerationConfiguration: Hashable, Sendable {
     public static func load(from url: URL) throws(ConfigurationError) -> GenerationConfiguration {
         try ConfigurationDocument.load(GenerationConfiguration.self, from: url)
     }
+
+    /// Reads the file in a model's folder; without one, the tokens are those of the model's configuration.
+    package static func load(in folder: URL, of model: ModelConfiguration) throws(ConfigurationError) -> GenerationConfiguration {
+        let file = folder.appendingPathComponent(fileName)
+        if FileManager.default.fileExists(atPath: file.path) { return try load(from: file) }
+        return GenerationConfiguration(eosTokenIDs: model.eosTokenIDs, padTokenID: model.padTokenID)
+    }
+
+    /// The tokens that end a model's response, the usual one first.
+    package func stopTokens(of model: ModelConfiguration) -> [Int32] { eosTokenIDs.isEmpty ? model.eosTokenIDs : eosTokenIDs }
 
     /// Writes the file atomically; equal configurations give equal files.
     /// - Throws: `ConfigurationError.unwritable`.

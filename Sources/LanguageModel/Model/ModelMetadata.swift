@@ -32,11 +32,7 @@ package struct ModelMetadata: Sendable {
         origin = folder
         do {
             configuration = try ModelConfiguration.load(from: folder.appendingPathComponent("config.json"))
-            let generationFile = folder.appendingPathComponent(Self.generationFile)
-            generation =
-                FileManager.default.fileExists(atPath: generationFile.path)
-                ? try GenerationConfiguration.load(from: generationFile)
-                : GenerationConfiguration(eosTokenIDs: configuration.eosTokenIDs, padTokenID: configuration.padTokenID)
+            generation = try GenerationConfiguration.load(in: folder, of: configuration)
         } catch {
             throw .configuration(error)
         }
@@ -65,7 +61,7 @@ package struct ModelMetadata: Sendable {
     }
 
     /// The tokens that end a response, the usual one first.
-    package var stopTokens: [Int32] { generation.eosTokenIDs.isEmpty ? configuration.eosTokenIDs : generation.eosTokenIDs }
+    package var stopTokens: [Int32] { generation.stopTokens(of: configuration) }
 
     /// The same model with other defaults for the programs that load it; none of its own sampling settings remain.
     ///
@@ -118,7 +114,7 @@ package struct ModelMetadata: Sendable {
 
     /// Writes the tokenizer's files, the chat template and `generation_config.json` into a folder that exists.
     package func saveTokenizerAndGeneration(to folder: URL) throws(ModelDirectoryError) {
-        do { try generation.save(to: folder.appendingPathComponent(Self.generationFile)) } catch { throw .configuration(error) }
+        do { try generation.save(to: folder.appendingPathComponent(GenerationConfiguration.fileName)) } catch { throw .configuration(error) }
         let special = tokenizer.specialTokens
         let end = stopTokens.lazy.compactMap { id in special.first { $0.id == id } }.first ?? special.first
         let padding = special.first { $0.id == configuration.padTokenID } ?? end
@@ -133,7 +129,6 @@ package struct ModelMetadata: Sendable {
         do { try chatTemplate?.save(to: folder) } catch { throw .conversation(error) }
     }
 
-    private static let generationFile = "generation_config.json"
 
     /// Files in which other libraries look for the same vocabulary.
     private static let vocabularyFiles = [

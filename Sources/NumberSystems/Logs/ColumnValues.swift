@@ -1,3 +1,5 @@
+import Autodidact
+
 /// The different values of a column of names, numbered in the order of their first rows.
 struct ColumnValues: Sendable, Codable {
     /// The name of the column.
@@ -7,9 +9,8 @@ struct ColumnValues: Sendable, Codable {
 
     /// The values among a column's labels.
     init(_ column: String, labels: [String]) {
-        var seen: Set<String> = []
         self.column = column
-        values = labels.filter { seen.insert($0).inserted }
+        values = labels.uniqued()
     }
 
     /// The number of each row's value; `values.count` for an unknown one.

@@ -19,11 +19,7 @@ public struct LocalText: RemoteText {
         let tokenizer = try BPETokenizer(tokenizerJSON: directory.appendingPathComponent("tokenizer.json"))
         let template = try ChatTemplate.load(from: directory)
         conversation = try ConversationEncoder(ConversationFormat(named: name, template: template), tokenizer: tokenizer)
-        let generationFile = directory.appendingPathComponent("generation_config.json")
-        let generation =
-            FileManager.default.fileExists(atPath: generationFile.path)
-            ? try GenerationConfiguration.load(from: generationFile).eosTokenIDs : []
-        let listed = generation.isEmpty ? configuration.eosTokenIDs : generation
+        let listed = try GenerationConfiguration.load(in: directory, of: configuration).stopTokens(of: configuration)
         firstEnd = listed.first
         ends = Set(listed).union([conversation.endOfTurn].compactMap(\.self))
     }

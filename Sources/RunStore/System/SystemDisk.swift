@@ -89,7 +89,7 @@ extension World {
 }
 
 /// The clocks of this machine.
-public struct SystemClock: WorldClock {
+public struct SystemClock: WorldClock, RealTimeClock {
     private let start = ContinuousClock.now
 
     /// Clocks whose monotonic time starts now.

@@ -30,13 +30,9 @@ public enum FrozenForm: Int32, Sendable, Hashable, CaseIterable {
         at precision: Precision, M: Int, N: Int, K: Int, repetitions: Int, elapsed: (() -> Void) -> Double
     ) -> Double {
         let matrix = FrozenMatrix(rows: N, columns: K, form: self, precision: precision), tape = Tape(recording: false)
-        let a = Storage(count: M * K), c = Storage(count: M * N)
-        a.fill(0.5)
-        let seconds = elapsed {
-            for _ in 0..<repetitions { unsafe matrix.multiply(M: M, a.base, stride: K, .transposed, into: c.base, addend: nil, on: tape) }
+        return MatrixProduct.speed(M: M, N: N, K: K, repetitions: repetitions, elapsed: elapsed) { a, c in
+            unsafe matrix.multiply(M: M, a.base, stride: K, .transposed, into: c.base, addend: nil, on: tape)
         }
-        withExtendedLifetime((a, c)) {}
-        return 2 * Double(M * N * K) * Double(repetitions) / seconds
     }
 }
 

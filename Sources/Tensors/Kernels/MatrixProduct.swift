@@ -67,23 +67,30 @@ public enum MatrixProduct {
 
     /// Speed of the product that the engine uses, or of BLAS if the system has it, on one core, in floating-point operations a second.
     public static func measuredFlops(M: Int, N: Int, K: Int, repetitions: Int, usingBLAS: Bool, elapsed: (() -> Void) -> Double) -> Double {
-        let a = Storage(count: M * K), b = Storage(count: K * N), c = Storage(count: M * N)
-        a.fill(0.5)
+        let b = Storage(count: K * N)
         b.fill(0.25)
         let packed = Storage(count: ck_packed_size(K, N))
         unsafe ck_pack(b.base, N, K, N, 0, packed.base)
-        let seconds = elapsed {
-            for _ in 0..<repetitions {
-                if usingBLAS {
-                    unsafe computeWithBLAS(
-                        M: M, N: N, K: K, a.base, stride: K, transposed: false, b.base, stride: N, transposed: false, into: c.base,
-                        addend: nil)
-                } else {
-                    unsafe ck_gemm(M, N, K, a.base, K, 0, packed.base, c.base, N, nil)
-                }
+        defer { withExtendedLifetime((b, packed)) {} }
+        return speed(M: M, N: N, K: K, repetitions: repetitions, elapsed: elapsed) { a, c in
+            if usingBLAS {
+                unsafe computeWithBLAS(
+                    M: M, N: N, K: K, a.base, stride: K, transposed: false, b.base, stride: N, transposed: false, into: c.base, addend: nil)
+            } else {
+                unsafe ck_gemm(M, N, K, a.base, K, 0, packed.base, c.base, N, nil)
             }
         }
-        withExtendedLifetime((a, b, c, packed)) {}
+    }
+
+    /// Times a product of A [M, K] into C [M, N], and returns its operations a second.
+    static func speed(
+        M: Int, N: Int, K: Int, repetitions: Int, elapsed: (() -> Void) -> Double, of product: @escaping (Storage, Storage) -> Void
+    ) -> Double {
+        let a = Storage(count: M * K)
+        let c = Storage(count: M * N)
+        a.fill(0.5)
+        let seconds = elapsed { for _ in 0..<repetitions { product(a, c) } }
+        withExtendedLifetime((a, c)) {}
         return 2 * Double(M * N * K) * Double(repetitions) / seconds
     }
 }
