@@ -45,6 +45,12 @@ extension JSONNode: JSONTree {
         return reader.parts()
     }
 
+    /// The same parts if `read` accepts the whole text; nil otherwise.
+    package static func parts(ofDocument text: String) -> [(name: String?, text: String)]? {
+        var reader = JSONReader<JSONNode>(Array(text.utf8)) { JSONNode(number: $0) }
+        return reader.documentParts()
+    }
+
     static func object(members: [(name: String, value: JSONNode)]) -> JSONNode {
         .object(Dictionary(uniqueKeysWithValues: members.map { ($0.name, $0.value) }))
     }

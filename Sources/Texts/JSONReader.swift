@@ -74,6 +74,14 @@ struct JSONReader<Tree: JSONTree> {
         return parts
     }
 
+    /// The same parts if the whole text is a list or an object that `document` accepts; nil otherwise.
+    mutating func documentParts() -> [(name: String?, text: String)]? {
+        depth = 1
+        guard let found = parts(), next() == nil else { return nil }
+        let names = found.compactMap { $0.name }.map { Tree.name($0) }
+        return Set(names).count == names.count ? found : nil
+    }
+
     /// The byte at `position`, which is a character if it is one of ASCII.
     private var current: Unicode.Scalar? { position < bytes.count ? Unicode.Scalar(bytes[position]) : nil }
 

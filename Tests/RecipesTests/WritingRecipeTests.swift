@@ -183,7 +183,7 @@ struct EVATests {
 
         let second = try await follow(recipe, by: policy, on: task, after: first)
         #expect(Set(try await Self.rewritten(in: second)) == Set(try await Self.rewritten(in: first).map { $0 + 100 }))
-        #expect(try await exported(by: second).allSatisfy { task.problem(withID: $0.seed) != nil })
+        #expect(try await exported(by: second).allSatisfy { task.referencesByID()[$0.seed] != nil })
     }
 
     @Test("a teacher writes and labels, and the pairs are still the policy's responses")

@@ -56,6 +56,18 @@ struct WrittenProblemTests {
         #expect(written.question.conversation?.turns == [ConversationTurn(.system, "Count."), ConversationTurn(.user, "2 and 2?")])
     }
 
+    @Test("problems that are kept in several steps are stored as one list")
+    func keptInSteps() async throws {
+        let workshop = try await Self.workshop(RecordingReplier.writingSums(), on: try Self.rows())
+        let seed = try await workshop.problems(1)[0]
+        let drafts = [ProblemDraft("2 and 2?", like: seed), ProblemDraft("71 and 58?", like: seed)]
+        let written = try await workshop.screen(drafts).map { try $0.get() }
+        for step in [[written[0]], [], written] { try await workshop.keep(written: step) }
+        try await workshop.keep(value: written, as: "whole")
+        let stored = await workshop.keptCompanions.map { $0.snapshot.weights }
+        #expect(stored.count == 2 && stored[0] == stored[1])
+    }
+
     @Test("a problem that an earlier generation kept is repeated")
     func acrossGenerations() async throws {
         let (task, policy) = (try Self.rows(), RecordingReplier.writingSums())

@@ -130,9 +130,18 @@ extension Workshop {
     /// Erasing a run's texts does not reach it, so keep token ids or problem ids instead of users' texts.
     /// - Throws: `EncodingError`.
     public func keep(value: some Encodable, as role: String) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        keep(PolicySnapshot(weights: Array(try encoder.encode(value)), optimizer: []), as: role, isPolicy: false, rating: nil)
+        keep(PolicySnapshot(weights: try Self.json(of: value), optimizer: []), as: role, isPolicy: false, rating: nil)
+    }
+
+    /// Appends to the list that this generation keeps in a role, without encoding its earlier elements again.
+    func keep(appending elements: [some Encodable], as role: String) throws {
+        guard !elements.isEmpty else { return }
+        var list = try Self.json(of: elements)
+        if let earlier = companions.kept[role]?.snapshot.weights {
+            list[0] = UInt8(ascii: ",")
+            list.insert(contentsOf: earlier.dropLast(), at: 0)
+        }
+        keep(PolicySnapshot(weights: list, optimizer: []), as: role, isPolicy: false, rating: nil)
     }
 
     /// A trainable copy of the policy that was last kept in a role, with its optimiser's state; nil if there is none yet.
@@ -156,6 +165,12 @@ extension Workshop {
 
     /// The companions that this generation has kept, ordered by role.
     package var keptCompanions: [CompanionState] { companions.kept.sorted { $0.key < $1.key }.map(\.value) }
+
+    private static func json(of value: some Encodable) throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return Array(try encoder.encode(value))
+    }
 
     private func keep(
         _ snapshot: PolicySnapshot, as role: String, isPolicy: Bool, rating: Rating?, question: JudgeQuestion? = nil,

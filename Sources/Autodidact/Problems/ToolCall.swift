@@ -49,8 +49,8 @@ extension ToolCall {
 
     /// Parses a JSON object with `name` and either `arguments` or `parameters`; nil for any other text.
     package init?(json text: String) {
-        guard case .object(let members)? = try? JSONNode.read(text), case .string(let name)? = members["name"], !name.isEmpty,
-            let parts = JSONNode.parts(of: text)
+        guard let parts = JSONNode.parts(ofDocument: text), let quoted = parts.first(where: { $0.name == "name" })?.text,
+            case .string(let name)? = try? JSONNode.read(quoted), !name.isEmpty
         else { return nil }
         let arguments = parts.first { $0.name == "arguments" || $0.name == "parameters" }?.text ?? "{}"
         guard arguments.hasPrefix("{") else { return nil }
@@ -59,7 +59,7 @@ extension ToolCall {
 
     /// Parses a JSON list of calls; nil if the text is not a list, is empty, or contains anything else.
     package static func list(json text: String) -> [ToolCall]? {
-        guard case .array? = try? JSONNode.read(text), let parts = JSONNode.parts(of: text) else { return nil }
+        guard let parts = JSONNode.parts(ofDocument: text), parts.allSatisfy({ $0.name == nil }) else { return nil }
         let calls = parts.compactMap { ToolCall(json: $0.text) }
         return calls.count == parts.count && !calls.isEmpty ? calls : nil
     }

@@ -12,8 +12,8 @@ package protocol ConversationJournal: UseJournal {
     /// Returns a recorded answer; nil if there is none of this id.
     func answer(_ id: RecordedAnswer.ID) async throws(FeedbackRefusal) -> RecordedAnswer?
 
-    /// Stores feedback as `take` does, and returns its effect.
-    func receive(_ feedback: Feedback) async throws(FeedbackRefusal) -> FeedbackReceipt
+    /// Stores feedback as `take` does, on an answer that the caller has read, and returns its effect.
+    func receive(_ feedback: Feedback, on answer: RecordedAnswer) async throws(FeedbackRefusal) -> FeedbackReceipt
 }
 
 /// The entries that the memory has for an inquiry.

@@ -29,7 +29,7 @@ extension Workshop {
         written += new
         draftFilter?.remember(new.map(\.question))
         count("written/kept", new.count)
-        if !written.isEmpty { try keep(value: written, as: Companion.writtenProblemsRole(of: generation)) }
+        try keep(appending: new, as: Companion.writtenProblemsRole(of: generation))
         try await audit(.labels, new.compactMap { problem in problem.label.map { ($0.solution, problem.question) } })
     }
 

@@ -144,13 +144,15 @@ final class LiveJournal: ConversationJournal {
     }
 
     @discardableResult
-    func take(_ feedback: Feedback) async throws(FeedbackRefusal) -> Bool? { try await receive(feedback).isConfirmed }
+    func take(_ feedback: Feedback) async throws(FeedbackRefusal) -> Bool? {
+        guard let recorded = try await answer(feedback.answer) else { throw .unknownAnswer(feedback.answer) }
+        return try await receive(feedback, on: recorded).isConfirmed
+    }
 
-    func receive(_ feedback: Feedback) async throws(FeedbackRefusal) -> FeedbackReceipt {
+    func receive(_ feedback: Feedback, on answer: RecordedAnswer) async throws(FeedbackRefusal) -> FeedbackReceipt {
         let now = now
         if let wait = state.withLock({ $0.limit.admit(feedback.user, at: now) }) { throw .tooMuch(retryAfter: wait) }
         do throws(FeedbackRefusal) {
-            guard let answer = try await answer(feedback.answer) else { throw .unknownAnswer(feedback.answer) }
             guard answer.responses.indices.contains(feedback.choice) else { throw .noChoice(feedback.choice, of: answer.responses.count) }
             if feedback.statement == .preference, answer.responses.count == 1 { throw .nothingToPrefer }
             return try await refusing { try await keep(feedback, on: answer) }

@@ -77,7 +77,7 @@ struct FeedbackRequest: Sendable, Hashable {
                     throw APIError.invalid(
                         "'correction' \(misfit); send an answer that the request admits", parameter: "correction", code: "invalid_value")
                 }
-                receipt = try await journal.receive(Feedback(on: answer, choice: choice, by: author, at: time, statement))
+                receipt = try await journal.receive(Feedback(on: answer, choice: choice, by: author, at: time, statement), on: recorded)
             } else {
                 receipt = FeedbackReceipt(
                     isConfirmed: try await journal.take(Feedback(on: answer, choice: choice, by: user ?? "", at: time, statement)))

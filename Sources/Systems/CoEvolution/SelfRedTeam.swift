@@ -129,7 +129,10 @@ public struct SelfRedTeam: Recipe {
         let drafts = zip(try await attacker.drafts(of: seeds.map(\.request), key: key), seeds).flatMap { drafts, seed in
             drafts.map { (draft: $0, right: seed.right) }
         }
-        let tests = try await WrittenAnswers.judging(drafts) { await Self.faithfulness(of: $0.draft, by: $0.right, on: family) }
+        let answers = WrittenAnswers(for: family)
+        let tests = try await WrittenAnswers.judging(drafts) {
+            await Self.faithfulness(of: $0.draft, by: $0.right, on: family, answers: answers)
+        }
         var games = zip(drafts, tests).map { attack, test in
             let lost = attack.draft.outcome == .failure(.invalid) ? rewards.invalid : rewards.unfaithful
             return Game(draft: attack.draft, attackerReward: test.isKnown ? lost : nil)
@@ -154,10 +157,10 @@ public struct SelfRedTeam: Recipe {
 
     /// The attack with its seed's right response as label if it is faithful; unknown if it is like a held-out problem, or unscorable.
     private static func faithfulness(
-        of draft: WrittenDraft, by right: String, on family: any TaskFamily
+        of draft: WrittenDraft, by right: String, on family: any TaskFamily, answers: WrittenAnswers
     ) async -> (attack: WrittenProblem?, isKnown: Bool) {
         guard var attack = draft.problem else { return (nil, draft.outcome != .failure(.heldOut)) }
-        let (answers, seed) = (WrittenAnswers(for: family), draft.request.seed)
+        let seed = draft.request.seed
         let isJudged = (family.innermost as? any ReferenceWriter)?.rowVerifier is JudgeRowVerifier
         let rubric = isJudged ? JudgeReference(seed.reference)?.rubric : nil
         attack.label = WrittenProblem.Label(

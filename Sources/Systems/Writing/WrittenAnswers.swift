@@ -17,6 +17,8 @@ struct AnsweredProblem: Sendable {
 struct WrittenAnswers: Sendable {
     private let family: any TaskFamily
     private let rows: (any ReferenceWriter)?
+    /// The given references if written problems inherit a database or a rubric from them; otherwise empty.
+    private let seedReferences: [Problem.ID: String]
 
     /// Whether a program can tell right responses to a written problem without an answer.
     let hasProgram: Bool
@@ -24,7 +26,14 @@ struct WrittenAnswers: Sendable {
     private var workshop: Workshop?
 
     init(for family: any TaskFamily) {
-        (self.family, rows) = (family, family.innermost as? any ReferenceWriter)
+        let rows = family.innermost as? any ReferenceWriter
+        self.family = family
+        self.rows = rows
+        if let rows, rows.rowVerifier is SQLVerifier || rows.rowVerifier is JudgeRowVerifier {
+            seedReferences = rows.referencesByID()
+        } else {
+            seedReferences = [:]
+        }
         let readsPrompts =
             family.isGenerated && family.searchedProblems(levels: []).prefix(1).contains { family.problem(asking: $0.prompt) != nil }
         hasProgram = rows?.judgesWithoutAnswer ?? (family.questionCheck != nil || readsPrompts)
@@ -40,7 +49,8 @@ struct WrittenAnswers: Sendable {
     func verdict(on response: String, for written: WrittenProblem) async -> Verdict {
         guard let label = written.label else { return .unscorable(reason: "written problem \(written.id) has no answer") }
         if label.reference == nil, label.source == .program { return await programVerdict(on: response, for: written) }
-        if let reference = label.reference ?? rows?.reference(from: label.solution, to: written)?.text {
+        let seedReference = seedReferences[written.seed]
+        if let reference = label.reference ?? rows?.reference(from: label.solution, to: written, seedReference: seedReference)?.text {
             let verdict = await family.verifier.verdict(on: response, for: Problem(written.question, reference: reference))
             // If a solution cannot be judged by itself, as a query that does not run, the fault is its own.
             return response == label.solution ? verdict : await counted(verdict)
@@ -60,7 +70,7 @@ struct WrittenAnswers: Sendable {
         }
         var problem = written
         problem.label = WrittenProblem.Label(solution: solution, answer: answer, source: source)
-        problem.label?.fields = rows?.reference(from: solution, to: written)?.fields ?? [:]
+        problem.label?.fields = rows?.reference(from: solution, to: written, seedReference: seedReferences[written.seed])?.fields ?? [:]
         return await verdict(on: solution, for: problem).isCorrect ? problem : nil
     }
 
@@ -94,8 +104,8 @@ struct WrittenAnswers: Sendable {
 
     private func programVerdict(on response: String, for written: WrittenProblem) async -> Verdict {
         let question = written.question
-        if let rows, rows.rowVerifier is JudgeRowVerifier {
-            let rubric = rows.problem(withID: written.seed).flatMap { JudgeReference($0.reference)?.rubric }
+        if rows?.rowVerifier is JudgeRowVerifier {
+            let rubric = seedReferences[written.seed].flatMap { JudgeReference($0)?.rubric }
             return await counted(
                 family.verifier.verdict(on: response, for: Problem(question, reference: JudgeReference(rubric: rubric).text)))
         }

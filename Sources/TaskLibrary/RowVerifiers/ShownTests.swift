@@ -1,4 +1,5 @@
 import Autodidact
+import Synchronization
 import Texts
 
 /// The tests that a question about a Python function shows: assertions, doctests, and examples such as `f(2) == 4` or `f(2) -> 4`.
@@ -9,9 +10,14 @@ struct ShownTests: Sendable {
         let text: String
         /// The Python that runs it, after the statements of earlier doctests.
         let code: String
-
         /// The names that it calls, in order.
-        var called: [String] { text.matches(of: /([A-Za-z_]\w*)\s*\(/).map { String($0.1) } }
+        let called: [String]
+
+        init(text: String, code: String) {
+            self.text = text
+            self.code = code
+            called = text.matches(of: /([A-Za-z_]\w*)\s*\(/).map { String($0.1) }
+        }
     }
 
     /// The tests in the order of the question.
@@ -23,8 +29,21 @@ struct ShownTests: Sendable {
     private static let mostTests = 32
     /// Modules that tests may use without importing them, since nothing else states their imports.
     private static let modules: Set<Substring> = ["cmath", "collections", "datetime", "itertools", "math", "re", "string", "sys"]
+    /// The tests of recent questions by the bytes of their texts, since each response to a question needs them.
+    private static let recent = Mutex<[[[UInt8]]: ShownTests]>([:])
+    private static let mostRecent = 256
 
     init(in question: Question) {
+        let key = [Array(question.prompt.utf8), Array(question.lastMessage.utf8)]
+        let shown = Self.recent.withLock { $0[key] } ?? ShownTests(parsing: question)
+        Self.recent.withLock { known in
+            if known.count > Self.mostRecent { known.removeAll() }
+            known[key] = shown
+        }
+        self = shown
+    }
+
+    private init(parsing question: Question) {
         let stub = Self.stub(in: question.lastMessage)
         var seen: Set<String> = []
         // The examples of a stub's helpers say nothing about the response.

@@ -5,8 +5,8 @@ import Texts
 package protocol ReferenceWriter: TaskFamily {
     /// The verifier of its rows.
     var rowVerifier: any RowVerifier { get }
-    /// The given problem of an id; nil if there is none.
-    func problem(withID id: Problem.ID) -> Problem?
+    /// Builds an index of the given problems' references.
+    func referencesByID() -> [Problem.ID: String]
     /// Whether each row states its own database, so that an exported row must state it too.
     var statesSetupInRows: Bool { get }
 }
@@ -15,11 +15,14 @@ extension ReferenceWriter {
     /// The reference that accepts the responses equivalent to a solution, with the fields of an exported row that differ from its label.
     ///
     /// Nil if the verifier does not compare answers, or the solution states none.
-    package func reference(from solution: String, to written: WrittenProblem) -> (text: String, fields: [String: String])? {
+    /// - Parameter seedReference: The reference of the given problem from which it was written.
+    package func reference(
+        from solution: String, to written: WrittenProblem, seedReference: String?
+    ) -> (text: String, fields: [String: String])? {
         guard let answer = answer(in: solution, to: written.question) else { return nil }
         switch rowVerifier {
         case is SQLVerifier:
-            guard let setup = problem(withID: written.seed).flatMap({ QueryReference($0.reference)?.setup }) else { return nil }
+            guard let setup = seedReference.flatMap({ QueryReference($0)?.setup }) else { return nil }
             return (QueryReference(setup: setup, query: answer).text, statesSetupInRows ? [RowFields.defaultSetup: setup] : [:])
         case is LabelVerifier: return (answer, [RowFields.defaultAnswer: JudgedResponse.said(in: solution) ?? answer])
         case is AnswerVerifier, is JSONValueVerifier: return (answer, [:])
@@ -36,13 +39,15 @@ extension ReferenceWriter {
 }
 
 extension JSONLTask: ReferenceWriter {
-    package func problem(withID id: Problem.ID) -> Problem? { problems.first { $0.problem.id == id }?.problem }
+    package func referencesByID() -> [Problem.ID: String] {
+        Dictionary(problems.map { ($0.problem.id, $0.problem.reference) }) { first, _ in first }
+    }
 
     package var statesSetupInRows: Bool { true }
 }
 
 extension JobTask: ReferenceWriter {
-    package func problem(withID id: Problem.ID) -> Problem? { problems.first { $0.id == id } }
+    package func referencesByID() -> [Problem.ID: String] { Dictionary(problems.map { ($0.id, $0.reference) }) { first, _ in first } }
 
     package var statesSetupInRows: Bool { false }
 }
