@@ -15,6 +15,8 @@ public final class Tape {
     /// Whether logits are kept for the backward pass, which spares one of the head's products; a head's own gradient is then summed in
     /// another order.
     package var keepsLogits = false
+    /// The floats of activations beyond which a model should use `checkpoint`.
+    package var activationLimit = Int.max
     /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
     var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
@@ -80,6 +82,26 @@ public final class Tape {
     /// tensor.
     public func forget(_ tensor: Tensor) {
         if isRecording { tensor.forget() }
+    }
+
+    /// Computes `body(x)` and frees its activations, which the backward pass computes again (gradient checkpointing, arXiv:1604.06174).
+    ///
+    /// Gradients keep their bits. `body` must return a new tensor with the same values each time, and pass on no other.
+    package func checkpoint(_ x: Tensor, _ body: @escaping (Tensor) -> Tensor) -> Tensor {
+        let first = steps.count
+        let result = body(x)
+        steps.removeSubrange(first...)
+        // The result itself may hold its inputs, from which it can be computed again.
+        let y = Tensor(shape: result.shape, storage: result.storage, offset: result.offset, requiresGradient: result.requiresGradient)
+        guard y.requiresGradient else { return y }
+        steps.append { [self, recorded = strips] in
+            guard let gradient = y.gradient else { return }
+            self.strips = recorded
+            // The steps that this records are the next to be played.
+            body(x).gradient = gradient
+            y.gradient = nil
+        }
+        return y
     }
 
     /// Computes an operation's result, and states how to do it again.

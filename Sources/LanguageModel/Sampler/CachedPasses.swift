@@ -82,7 +82,7 @@ struct CachedPasses {
         let tape = Tape(pool: pool, workers: workers)
         let places = copies.map { KVCache.Placement(rows: $0.row..<$0.row + 1, slot: $0.slot, start: Int(positions[$0.row])) }
         let hidden = transformer.hiddenStates(tape, tokens: tokens, positions: positions, adapter: adapter, mixes: mixes) {
-            layer, queries, keys, values in
+            [cache, transformer] layer, queries, keys, values in
             tape.store(keys: keys, values: values, at: places, in: cache, layer: layer)
             return tape.cachedAttention(
                 q: queries, k: keys, v: values, cache: cache, layer: layer, slots: slots, positions: positions,

@@ -109,7 +109,9 @@ public final class Sampler: Sendable {
         base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
-            let most = transformer.rowsTogether(capacity: job.cachedPositions, cores: cores)
+            let caches = base == nil ? 1 : 2
+            let fitting = transformer.rowsFitting(prompts: entries.map { caches * requests[$0.request].prompt.count })
+            let most = min(fitting, transformer.rowsTogether(capacity: job.cachedPositions, cores: cores))
             // As many in the last batch as in the first, if they end together.
             let batches = max(1, (entries.count + most - 1) / most), rows = (entries.count + batches - 1) / batches
             let queue = ContinuationQueue(entries[...])

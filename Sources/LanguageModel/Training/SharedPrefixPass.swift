@@ -21,6 +21,7 @@ extension Trainer {
         let slopes = parts.count > 1 && !isSeparable ? evaluate(Array(sequences.indices), logprobs(sequences, as: nil)) : nil
         let results = Mutex(sequences.map { _ in [Float]() }), work = WorkBoard.current?.underWay
         prepare(forBackward: true)
+        pools.trim(to: activationLimit)
         WorkerGroup.with(cores) { workers in
             for part in parts where !Cancellation.isCancelled {
                 let own = part.map { sequences[$0] }
@@ -41,6 +42,7 @@ extension Trainer {
     }
 
     private func forwardSharingPrefixes(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
+        tape.activationLimit = activationLimit
         // The last target predicts nothing, so it need not pass through the model.
         let tree = PackedPrefixes(sequences.map { $0.context + $0.targets.dropLast() })
         let predicting = zip(sequences, tree.paths).flatMap { $1.suffix($0.targets.count) }
@@ -60,7 +62,7 @@ extension Transformer {
     func hiddenStates(_ tape: Tape, of tree: PackedPrefixes, at wanted: [Int], adapter: LowRankAdapter?) -> (hidden: Tensor, rows: [Int]) {
         let kept = Set(wanted).sorted(), places = Dictionary(uniqueKeysWithValues: zip(kept, 0...))
         let hidden = hiddenStates(tape, tokens: tree.tokens, positions: tree.positions, adapter: adapter, rows: kept.isEmpty ? nil : kept) {
-            _, queries, keys, values in
+            [self] _, queries, keys, values in
             tape.attention(q: queries, k: keys.allColumns, v: values, headWidth: architecture.headWidth, tree: tree)
         }
         return (hidden, wanted.compactMap { places[$0] })

@@ -71,6 +71,7 @@ public final class Trainer: Sendable {
     }
 
     func forward(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
+        tape.activationLimit = activationLimit
         // The last target predicts nothing, so it need not pass through the model.
         let packed = PackedSequences(lengths: sequences.map { max($0.count - 1, 1) })
         var tokens: [Int32] = []
@@ -151,6 +152,8 @@ extension Trainer {
     private func pass(_ sequences: [ScoringSequence], evaluate: SlopesOfSome) -> [[Float]] {
         let plan = ShardPlan(lengths: sequences.map(\.count), limit: Self.shards)
         prepare(forBackward: true)
+        // Otherwise each core's pool would in turn grow to the size of the longest sequence.
+        pools.trim(to: activationLimit)
         let logprobs = Mutex(sequences.map { _ in [Float]() }), work = WorkBoard.current?.underWay
         WorkerGroup.forEach(min(lanes.count, plan.shards.count), on: cores) { lane, workers in
             for shard in stride(from: lane, to: plan.shards.count, by: lanes.count) where !Cancellation.isCancelled {

@@ -98,41 +98,59 @@ public final class Transformer: Sendable {
     ///   - rows: The rows to return, rising and at least one; all if nil. The others stop after the last block's attention.
     func hiddenStates(
         _ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, mixes: RowAdapters = RowAdapters(),
-        rows: [Int]? = nil, shift: Tensor? = nil, attend: Attend
+        rows: [Int]? = nil, shift: Tensor? = nil, attend: @escaping Attend
     ) -> Tensor {
-        let a = architecture
-        var mixes = mixes
         var x_TC = embedded(tape, tokens, positions)
         // A leaf that is added to the embeddings gets their gradient, position by position.
         if let shift { x_TC = tape.add(x_TC, shift) }
-        for (layer, block) in blocks.enumerated() where !Cancellation.isCancelled {
-            let update = adapter?.layers[layer]
-            func mixed(_ matrix: Int) -> [RowUpdates] { mixes.updates(ofMatrix: 4 * layer + matrix) }
-            let h_TC = normalized(tape, x_TC, block.norms.beforeAttention)
-            let qkv = tape.project(h_TC, block.queryKeyValue, update: update?.queryKeyValue, mixed: mixed(0))
-            let queries = scaled(tape, placed(tape, qkv.columns(0..<a.queryWidth), gain: block.headGains?.queries, block, positions))
-            var keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
-            let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
-            if parameters.precision == .fastest {
-                // A KV cache holds fp16, so every pass attends over these numbers.
-                keys = tape.roundedToHalf(keys)
-                tape.roundToHalf(values)
+        // The last blocks keep their activations, as many as fit; the others keep only their input.
+        let floatsPerBlock = tokens.count * architecture.activationsPerToken / max(1, blocks.count)
+        let keptBlocks = max(1, tape.activationLimit / max(1, floatsPerBlock))
+        for layer in blocks.indices where !Cancellation.isCancelled {
+            let wanted = layer == blocks.count - 1 ? rows : nil
+            let block: (Tensor) -> Tensor = {
+                self.output(tape, ofBlock: layer, $0, positions: positions, adapter: adapter, mixes: mixes, rows: wanted, attend: attend)
             }
-            var attended = attend(layer, queries, keys, values)
-            if let rows, layer == blocks.count - 1 {
-                (attended, x_TC) = tape.keeping(rows, of: attended, x_TC)
-                mixes = mixes.keeping(rows)
-            }
-            x_TC = added(tape, attended, block.attentionOutput, update?.attentionOutput, mixed(1), block.norms.afterAttention, to: x_TC)
-            let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
-            let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp, mixed: mixed(2)))
-            x_TC = added(tape, s_TF, block.down, update?.down, mixed(3), block.norms.afterFeedForward, to: x_TC)
-            // A fifth of a block's activations; computing it again takes a hundredth of the products' time.
-            for tensor in [h_TC, queries, keys, g_TC] { tape.forget(tensor) }
-            // Another fifth, but with exponentials: worth it if the model is large, as those with adapters usually are.
-            if sharesWeights || adapter != nil { tape.forget(s_TF) }
+            x_TC = blocks.count - layer > keptBlocks ? tape.checkpoint(x_TC, block) : block(x_TC)
         }
         return normalized(tape, x_TC, finalNorm)
+    }
+
+    /// The residual stream after one block, at `rows` or at all rows.
+    private func output(
+        _ tape: Tape, ofBlock layer: Int, _ input: Tensor, positions: [Int32], adapter: LowRankAdapter?, mixes: RowAdapters, rows: [Int]?,
+        attend: Attend
+    ) -> Tensor {
+        let a = architecture
+        let block = blocks[layer]
+        var mixes = mixes
+        var x_TC = input
+        let update = adapter?.layers[layer]
+        func mixed(_ matrix: Int) -> [RowUpdates] { mixes.updates(ofMatrix: 4 * layer + matrix) }
+        let h_TC = normalized(tape, x_TC, block.norms.beforeAttention)
+        let qkv = tape.project(h_TC, block.queryKeyValue, update: update?.queryKeyValue, mixed: mixed(0))
+        let queries = scaled(tape, placed(tape, qkv.columns(0..<a.queryWidth), gain: block.headGains?.queries, block, positions))
+        var keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
+        let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
+        if parameters.precision == .fastest {
+            // A KV cache holds fp16, so every pass attends over these numbers.
+            keys = tape.roundedToHalf(keys)
+            tape.roundToHalf(values)
+        }
+        var attended = attend(layer, queries, keys, values)
+        if let rows {
+            (attended, x_TC) = tape.keeping(rows, of: attended, x_TC)
+            mixes = mixes.keeping(rows)
+        }
+        x_TC = added(tape, attended, block.attentionOutput, update?.attentionOutput, mixed(1), block.norms.afterAttention, to: x_TC)
+        let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
+        let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp, mixed: mixed(2)))
+        x_TC = added(tape, s_TF, block.down, update?.down, mixed(3), block.norms.afterFeedForward, to: x_TC)
+        // A fifth of a block's activations; computing it again takes a hundredth of the products' time.
+        for tensor in [h_TC, queries, keys, g_TC] { tape.forget(tensor) }
+        // Another fifth, but with exponentials: worth it if the model is large, as those with adapters usually are.
+        if sharesWeights || adapter != nil { tape.forget(s_TF) }
+        return x_TC
     }
 
     /// The embeddings of tokens, with those of their positions if these are learned.
@@ -191,7 +209,7 @@ public final class Transformer: Sendable {
         _ tape: Tape, tokens: [Int32], sequences: PackedSequences, adapter: LowRankAdapter? = nil, rows: [Int]? = nil, shift: Tensor? = nil
     ) -> Tensor {
         hiddenStates(tape, tokens: tokens, positions: sequences.positions, adapter: adapter, rows: rows, shift: shift) {
-            layer, queries, keys, values in
+            [self] layer, queries, keys, values in
             tape.attention(
                 q: queries.allColumns, k: keys.allColumns, v: values, headWidth: architecture.headWidth, sequences: sequences,
                 window: architecture.attention(ofBlock: layer).window)
@@ -203,7 +221,7 @@ public final class Transformer: Sendable {
         _ tape: Tape, of pass: PackedBranches, cache: KVCache, adapter: LowRankAdapter?, mixes: RowAdapters = RowAdapters(), rows: [Int]
     ) -> Tensor {
         hiddenStates(tape, tokens: pass.tokens, positions: pass.positions, adapter: adapter, mixes: mixes, rows: rows) {
-            layer, queries, keys, values in
+            [self] layer, queries, keys, values in
             tape.branchAttention(
                 q: queries, k: keys, v: values, cache: cache, layer: layer, pass: pass,
                 window: architecture.attention(ofBlock: layer).window)
@@ -318,6 +336,19 @@ extension Transformer {
         return max(Self.fewestRows, min(parameters.count * MemoryLayout<Float>.size / slot, Self.mostRows))
     }
 
+    /// How many of the longest prompts have their keys and values within 2 GiB, or the size of the weights in fp32; at least one.
+    func rowsFitting(prompts lengths: [Int]) -> Int {
+        var room = max(Self.promptCacheLimit, parameters.count * MemoryLayout<Float>.size)
+        var rows = 0
+        for length in lengths.sorted(by: >) {
+            room -= cacheBytes(ofRow: length)
+            if room < 0 { break }
+            rows += 1
+        }
+        return max(1, rows)
+    }
+
+    private static let promptCacheLimit = 1 << 31
     private static let fewestRows = 16
     private static let mostRows = 128
 

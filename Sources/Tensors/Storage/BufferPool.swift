@@ -126,6 +126,14 @@ package final class PoolStack: Sendable {
     /// Frees the pools at rest.
     package func drain() { idle.withLock { $0 = [] } }
 
+    /// Frees all pools at rest but the largest, if together they hold more than `limit` floats.
+    package func trim(to limit: Int) {
+        guard held > limit else { return }
+        idle.withLock { pools in
+            if let largest = pools.max(by: { $0.held < $1.held }) { pools = [largest] }
+        }
+    }
+
     /// Floats that the pools at rest hold.
     package var held: Int { idle.withLock { $0.reduce(0) { $0 + $1.held } } }
 
