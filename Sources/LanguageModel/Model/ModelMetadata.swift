@@ -114,7 +114,8 @@ package struct ModelMetadata: Sendable {
 
     /// Writes the tokenizer's files, the chat template and `generation_config.json` into a folder that exists.
     package func saveTokenizerAndGeneration(to folder: URL) throws(ModelDirectoryError) {
-        do { try generation.save(to: folder.appendingPathComponent(GenerationConfiguration.fileName)) } catch { throw .configuration(error) }
+        let generationFile = folder.appendingPathComponent(GenerationConfiguration.fileName)
+        do { try generation.save(to: generationFile) } catch { throw .configuration(error) }
         let special = tokenizer.specialTokens
         let end = stopTokens.lazy.compactMap { id in special.first { $0.id == id } }.first ?? special.first
         let padding = special.first { $0.id == configuration.padTokenID } ?? end
@@ -128,7 +129,6 @@ package struct ModelMetadata: Sendable {
         }
         do { try chatTemplate?.save(to: folder) } catch { throw .conversation(error) }
     }
-
 
     /// Files in which other libraries look for the same vocabulary.
     private static let vocabularyFiles = [
