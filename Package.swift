@@ -101,8 +101,9 @@ let package = Package(
         .target(
             name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: optimised),
-.target(
-            name: "Predictors", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
+        .target(
+            name: "Predictors",
+            dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
             swiftSettings: optimised),
         .target(
             name: "Remote",
@@ -133,7 +134,8 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote",
+                "Reports",
                 "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
@@ -141,7 +143,8 @@ let package = Package(
         .target(
             name: "Improvement",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote", "Reports",
+                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote",
+                "Reports",
                 "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
@@ -164,7 +167,8 @@ let package = Package(
         .target(
             name: "Learning",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Predictors", "Remote", "Reports", "RunStore", "Serving",
+                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Predictors", "Remote", "Reports", "RunStore",
+                "Serving",
                 "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
             ],
             swiftSettings: quick
@@ -266,9 +270,10 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "PredictorsTests", dependencies: ["Predictors", "Autodidact", "Embeddings", "Randomness", "TaskLibrary", "Tensors", "TestSupport"],
+            name: "PredictorsTests",
+            dependencies: ["Predictors", "Autodidact", "Embeddings", "Randomness", "TaskLibrary", "Tensors", "TestSupport"],
             swiftSettings: quick),
-.testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
+        .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(
             name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Randomness", "SQLiteAccess", "TestSupport"],
             exclude: ["Fixtures"],
@@ -282,7 +287,8 @@ let package = Package(
         .testTarget(
             name: "ImprovementTests",
             dependencies: [
-                "Improvement", "Autodidact", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems", "Composition", "Randomness", "Reports",
+                "Improvement", "Autodidact", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems", "Composition",
+                "Randomness", "Reports",
                 "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors", "TestSupport",
             ],
             exclude: ["Fixtures"], swiftSettings: quick

@@ -35,7 +35,9 @@ struct ErrorAnalysis {
     /// The improved model's episodes; those without a verdict count as wrong.
     private var judged: [Episode] { measured.after }
     /// Whether the probability of a response says anything about its being right.
-    private var hasConfidence: Bool { kind != .text && kind != .scores && (measured.predictor == nil || job.job.header.codec?.kind != .score) }
+    private var hasConfidence: Bool {
+        kind != .text && kind != .scores && (measured.predictor == nil || job.job.header.codec?.kind != .score)
+    }
 
     /// The figures of the result; the caller adds the improvement's names, stages and times.
     func result(beside baselines: Baselines, isChanged: Bool) async -> ImprovementResult {
@@ -98,7 +100,9 @@ struct ErrorAnalysis {
 
     private var measure: String {
         if job.job.header.harness != nil { return "one episode for each, decoded greedily" }
-        if let predictor = measured.predictor { return "answers of the \(predictor.name), judged by verifier \(job.job.header.verifierName)" }
+        if let predictor = measured.predictor {
+            return "answers of the \(predictor.name), judged by verifier \(job.job.header.verifierName)"
+        }
         return switch job.responseSpace {
         case .ranking: "right if the model finds the chosen response more likely, per token, than the rejected one"
         case .labels where !measured.isAtEndpoint: "greedy answers, held to the set of labels"
@@ -161,7 +165,9 @@ struct ErrorAnalysis {
             } else if kind == .passages {
                 let isAnswerable = job.row(of: episode.problem)?.response != PassageVerifier.noAnswer
                 let answered = episode.response.withoutOuterSpace == PassageVerifier.noAnswer ? "no answer" : "a wrong text"
-                count(isAnswerable ? "answerable" : "unanswerable", isRight: isRight, confusion: [isAnswerable ? "an answer" : "no answer", answered])
+                count(
+                    isAnswerable ? "answerable" : "unanswerable", isRight: isRight,
+                    confusion: [isAnswerable ? "an answer" : "no answer", answered])
             } else if kind == .labelSets || kind == .entities {
                 guard let row = job.row(of: episode.problem), let expected = items(of: row.shownAnswer, in: row) else { continue }
                 let answered = isRight ? expected : items(of: episode.response, in: row) ?? [:]

@@ -111,7 +111,8 @@ struct FinalTest {
         return Measurement(
             after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating, calibration: Calibration(of: calibrating),
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
-            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor)
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor
+        )
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.

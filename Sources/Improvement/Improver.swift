@@ -117,7 +117,9 @@ final class Improver {
         if let measured = stages.first?.secondsPerSequence, planner.kind == .preferences { planner.costs.training = measured }
         var left = record.request.seconds - open.watch.seconds
         // The predictors' test may exceed the limit a little, rather than take the time that the first stage needs.
-        if let contest = record.contest { left = max(left - contest.testSeconds, stages.isEmpty ? min(left, planner.leastLimit(spent: 0)) : 0) }
+        if let contest = record.contest {
+            left = max(left - contest.testSeconds, stages.isEmpty ? min(left, planner.leastLimit(spent: 0)) : 0)
+        }
         return try planner.next(after: stages.map(\.summary), left: left, gateSpent: evaluationSeconds - baselineSeconds).get()
     }
 

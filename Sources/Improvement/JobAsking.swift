@@ -16,7 +16,9 @@ struct JobAsking {
     private let environment: RunEnvironment
 
     /// Checks the job and the file of answers, and opens the encoder off the clock; nil if the request has none of the options.
-    init?(_ request: ImprovementRequest, for prepared: PreparedJob, environment: RunEnvironment, pausing watch: inout Stopwatch) async throws {
+    init?(_ request: ImprovementRequest, for prepared: PreparedJob, environment: RunEnvironment, pausing watch: inout Stopwatch)
+        async throws
+    {
         guard let option = request.askingOption, let name = request.encoderName else { return nil }
         let (job, rows) = (prepared.job, prepared.files.rows)
         let labelsRows = request.means != .encoder && job.header.kind == .labels && job.rows.contains { $0.reference == nil }

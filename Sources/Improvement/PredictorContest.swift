@@ -156,7 +156,8 @@ struct PredictorContest {
     /// Records and reports a trial.
     private func add(_ name: String, value: Double, n: Int, seconds: Double, steps: Int?) throws {
         let text = JobScoring(open.record.header).text(of: value)
-        open.record.contest?.trials.append(ImprovementResult.Trial(name: name, value: value, text: text, n: n, seconds: seconds, steps: steps))
+        open.record.contest?.trials.append(
+            ImprovementResult.Trial(name: name, value: value, text: text, n: n, seconds: seconds, steps: steps))
         try open.save()
         environment.notify("Tried \(name): \(text) on \(counted(n, "held-out row")), \(Figures.seconds(seconds))")
     }

@@ -2,14 +2,17 @@ package import TaskLibrary
 
 /// The pretrained encoders that suit a job's language and kind; all are licensed under Apache 2.0 or MIT, and need no account.
 package enum EncoderChoice {
-    private static let english = ["sentence-transformers/all-MiniLM-L6-v2", "intfloat/e5-small-v2", "sentence-transformers/all-MiniLM-L12-v2"]
+    private static let english = [
+        "sentence-transformers/all-MiniLM-L6-v2", "intfloat/e5-small-v2", "sentence-transformers/all-MiniLM-L12-v2",
+    ]
     private static let multilingual = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
     /// An encoder that has learned to mark answers, which a few thousand rows cannot teach.
     private static let englishReader = "distilbert/distilbert-base-cased-distilled-squad"
 
     /// Frequent English words that are rare in other languages.
     private static let englishWords: Set<Substring> = [
-        "the", "and", "you", "that", "this", "with", "are", "not", "it", "what", "how", "can", "from", "be", "they", "your", "would", "there",
+        "the", "and", "you", "that", "this", "with", "are", "not", "it", "what", "how", "can", "from", "be", "they", "your", "would",
+        "there",
         "why", "who", "which", "when", "where", "were", "been", "does", "please", "about", "she", "his", "have", "my", "of",
     ]
 

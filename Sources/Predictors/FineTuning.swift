@@ -13,7 +13,7 @@ struct FineTuning {
         let mostSteps: Int
     }
 
-private let features: EncoderFeatures
+    private let features: EncoderFeatures
     private let space: OutputSpace
     private let settings: Settings
     private let cores: Cores
@@ -28,7 +28,7 @@ private let features: EncoderFeatures
 
     /// The steps over which the learning rate rises, and the pace is measured.
     static let warmUp = 20
-private static let dropout: Float = 0.1
+    private static let dropout: Float = 0.1
     private static let labelSmoothing: Float = 0.1
     /// The head's learning rate, relative to the root mean square of its first weights.
     private static let relativeHeadRate: Float = 0.01

@@ -70,14 +70,18 @@ struct Leaderboard {
     mutating func offer(_ candidate: Candidate) -> Bool {
         if let best {
             let lead = candidate.value - best.value
-            guard abs(lead) > standardError(of: candidate, against: best) + 1e-9 ? lead > 0 : candidate.loss < best.loss else { return false }
+            guard abs(lead) > standardError(of: candidate, against: best) + 1e-9 ? lead > 0 : candidate.loss < best.loss else {
+                return false
+            }
         }
         best = candidate
         return true
     }
 
     private func standardError(of first: Candidate, against second: Candidate) -> Double {
-        guard let measure else { return Double(zip(first.statistics, second.statistics).count { $0 != $1 }).squareRoot() / Double(rows.count) }
+        guard let measure else {
+            return Double(zip(first.statistics, second.statistics).count { $0 != $1 }).squareRoot() / Double(rows.count)
+        }
         let difference = measure.comparison(of: first.statistics, with: second.statistics).difference
         return (difference.high - difference.low) / (2 * 1.96)
     }
@@ -97,7 +101,8 @@ struct Leaderboard {
         for index in cards.indices { cards[index].weight = blend.weights[index] }
         let name = members.count == 1 ? members[0].kind : "blend of \(members.count) models"
         return Candidate(
-            predictor: Predictor(Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
+            predictor: Predictor(
+                Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
             value: value(of: statistics), loss: blend.loss, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics)
     }
 
@@ -115,5 +120,7 @@ struct Leaderboard {
 }
 
 extension Example {
-    init(_ row: Job.Row, codec: AnswerCodec) { self.init(texts: codec.texts(in: row.prompt), target: codec.target(of: row), kind: codec.kind) }
+    init(_ row: Job.Row, codec: AnswerCodec) {
+        self.init(texts: codec.texts(in: row.prompt), target: codec.target(of: row), kind: codec.kind)
+    }
 }

@@ -15,7 +15,9 @@ enum Member: Sendable {
 
     /// A name for its folder that differs between models: any training changes the last layer.
     var folderName: String {
-        func digest(_ values: [Float]) -> Substring { ContentHash.hexadecimal(of: SafetensorsWriter.data(tensors: [("", [values.count], values)])).prefix(12) }
+        func digest(_ values: [Float]) -> Substring {
+            ContentHash.hexadecimal(of: SafetensorsWriter.data(tensors: [("", [values.count], values)])).prefix(12)
+        }
         switch self {
         case .words(let model): return "words-" + digest(model.classifier.arrays.sorted { $0.key < $1.key }.flatMap(\.value))
         case .encoder(_, let head): return "encoder-" + digest(head.weights + head.biases)

@@ -99,7 +99,9 @@ package struct Predictor: Sendable {
 // MARK: - Storage
 
 extension Predictor {
-    package static func exists(in folder: URL) -> Bool { FileManager.default.fileExists(atPath: folder.appending(path: Card.fileName).path) }
+    package static func exists(in folder: URL) -> Bool {
+        FileManager.default.fileExists(atPath: folder.appending(path: Card.fileName).path)
+    }
 
     /// Reads a folder that `save` wrote.
     ///
@@ -111,7 +113,9 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard format == 1 else { throw JobError("\(file.path.shown) has format \(format), and this program reads 1; use a newer release") }
+            guard format == 1 else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1; use a newer release")
+            }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {
             throw Self.damage(of: file)
@@ -148,5 +152,7 @@ extension Predictor {
         }
     }
 
-    static func damage(of place: URL) -> JobError { JobError("\(place.path.shown) is damaged; export the model again, or restore a backup") }
+    static func damage(of place: URL) -> JobError {
+        JobError("\(place.path.shown) is damaged; export the model again, or restore a backup")
+    }
 }

@@ -99,7 +99,9 @@ package struct PredictorSearch {
                 if let start = try probe(features, name: name, isOptional: encoder != encoders[0]) { starts.append(start) }
             }
         }
-        if starts.isEmpty && !encoders.isEmpty && !isSolved { notes.append("the time is too short for an encoder to read these rows; give it more --time") }
+        if starts.isEmpty && !encoders.isEmpty && !isSolved {
+            notes.append("the time is too short for an encoder to read these rows; give it more --time")
+        }
         try fineTune(starts)
         return notes
     }
@@ -148,10 +150,14 @@ package struct PredictorSearch {
         }
         if blocks.count * size < rows.count { notes.append("frozen \(name) had time for \(blocks.count * size) of \(rows.count) rows") }
         let cut = tokens.count(where: \.isTruncated)
-        if cut > 0 && !isOptional { notes.append("\(name) reads only the beginning of long rows: \(cut) of \(tokens.count) held-out rows are cut") }
+        if cut > 0 && !isOptional {
+            notes.append("\(name) reads only the beginning of long rows: \(cut) of \(tokens.count) held-out rows are cut")
+        }
         vectors += try features.values(of: Array(tokens[sample.count...]), cores: cores)
         func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }
-        let head = try stored ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head { try board.loss(of: logits(under: $0)) }
+        let head =
+            try stored
+            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head { try board.loss(of: logits(under: $0)) }
         let validated = logits(under: head)
         try enter(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace, began: began)
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)

@@ -94,7 +94,8 @@ struct PredictorContestTests {
     @Test("a gain on three of 75 rows is not proved, and 200 rows would decide")
     func unproved() throws {
         let all = Array(repeating: true, count: 75)
-        var result = ImprovementResult(after: .init("model", right: all), before: .init("base", right: (0..<75).map { $0 >= 3 }, improved: all))
+        var result = ImprovementResult(
+            after: .init("model", right: all), before: .init("base", right: (0..<75).map { $0 >= 3 }, improved: all))
         result.winner = "model"
         result.settleClaim()
         let rows = try #require(result.rowsToDecide)

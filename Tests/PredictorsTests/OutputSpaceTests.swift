@@ -48,7 +48,8 @@ struct OutputSpaceTests {
     func blend() throws {
         let examples = (0..<200).map { Example(texts: [""], target: .label($0 % 2), kind: .label) }
         let right: [[Float]] = (0..<200).map { $0 % 2 == 0 ? [1, 0] : [0, 1] }
-        let blend = try Blend([right, right.map { $0.reversed() }], on: examples, space: OutputSpace(.label, names: ["a", "b"], training: []))
+        let blend = try Blend(
+            [right, right.map { $0.reversed() }], on: examples, space: OutputSpace(.label, names: ["a", "b"], training: []))
         #expect(blend.weights[0] > 10 * blend.weights[1])
         #expect(blend.loss < 0.05)
     }

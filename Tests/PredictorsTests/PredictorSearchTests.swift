@@ -26,7 +26,8 @@ struct PredictorSearchTests {
         texts.enumerated().map { row, text in
             let start = 2 * (row / 2 % 4)
             let span = Target.Span(start..<start + 1, type: kind == .passage ? 0 : row % 2)
-            return Example(texts: kind == .entities ? [text] : ["where", text], target: kind == .label ? .label(row % 2) : .spans([span]), kind: kind)
+            return Example(
+                texts: kind == .entities ? [text] : ["where", text], target: kind == .label ? .label(row % 2) : .spans([span]), kind: kind)
         }
     }
 
@@ -83,13 +84,18 @@ struct PredictorSearchTests {
         try await inFolder { folder in
             var trials: [PredictorSearch.Trial] = []
             var best: Predictor?
-            var search = PredictorSearch(job: job, codec: try #require(AnswerCodec(job)), seed: 1, cores: Cores(1), seconds: 1e6, clock: ManualClock()) {
+            var search = PredictorSearch(
+                job: job, codec: try #require(AnswerCodec(job)), seed: 1, cores: Cores(1), seconds: 1e6, clock: ManualClock()
+            ) {
                 trials.append($0)
                 try $1?.save(to: folder)
                 best = $1 ?? best
             }
             #expect(try search.run(encoders: [EncoderSource(name: "tiny", folder: Self.encoder)]) == [])
-            #expect(trials.map(\.name).filter { !$0.hasPrefix("blend") } == ["linear model on words", "frozen encoder tiny", "fine-tuned encoder tiny"])
+            #expect(
+                trials.map(\.name).filter { !$0.hasPrefix("blend") } == [
+                    "linear model on words", "frozen encoder tiny", "fine-tuned encoder tiny",
+                ])
             #expect(trials[0].value == 0.95)
             let answers = try await Predictor(folder: folder, cores: Cores(2)).predictions(for: ["a x e i", "u m y q"])
             #expect(answers.map(\.response) == ["ex", "why"])

@@ -166,7 +166,8 @@ extension Gate {
     private func verdict(_ evidence: GateEvidence) -> String {
         switch (evidence.isBetter, evidence.isGreedyWorse) {
         case (true, false): settings.needsProof ? "better: " : "not behind, and no proof was asked for: "
-        case (false, false): settings.needsProof ? "not shown to be better: " : settings.minimumImprovement > 0 ? "too little gain: " : "behind: "
+        case (false, false):
+            settings.needsProof ? "not shown to be better: " : settings.minimumImprovement > 0 ? "too little gain: " : "behind: "
         case (true, true): "better in samples but worse in greedy answers: "
         case (false, true): "not shown to be better, and worse in greedy answers: "
         }

@@ -1,10 +1,10 @@
-package import TaskLibrary
-package import Predictors
 package import Autodidact
 import Embeddings
 import Foundation
+package import Predictors
 import Remote
 import RunStore
+package import TaskLibrary
 import Texts
 
 /// Opens the sentence encoder that `--embeddings` names: a folder, `OWNER/NAME[@REVISION]` of the hub, or `openai+URL#MODEL`.
@@ -94,8 +94,10 @@ private enum EncoderName {
         return folder
     }
 
-/// The files of an encoder in the cache; the hub is asked only if one of them may be missing.
-    private static func fetch(_ model: HubModelName, _ shelf: ModelShelf, _ environment: RunEnvironment, mayBePlain: Bool = false) async throws -> HubSnapshot {
+    /// The files of an encoder in the cache; the hub is asked only if one of them may be missing.
+    private static func fetch(_ model: HubModelName, _ shelf: ModelShelf, _ environment: RunEnvironment, mayBePlain: Bool = false)
+        async throws -> HubSnapshot
+    {
         if let cached = shelf.cache.snapshot(of: model), cached.unknownFiles(among: EncoderConfiguration.files).isEmpty { return cached }
         let selection = HubSelection(adding: EncoderConfiguration.files + EncoderConfiguration.optionalFiles) {
             _ = try mayBePlain ? EncoderConfiguration(checkpoint: $0) : EncoderConfiguration(folder: $0)

@@ -36,13 +36,15 @@ extension ImprovementResult {
     /// The conclusion about the model, in a few words.
     public var headline: String {
         guard isChanged else {
-            return keepsEarlier == true ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage passed the gate"
+            return keepsEarlier == true
+                ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage passed the gate"
         }
         let measured = primary(before)
         let measure = primaryMeasure == nil ? "" : " in \(measured.name)"
         let gain = measured.difference?.value ?? 0
         if let p = measured.pValue, p < Self.level {
-            return "\(gain > 0 ? "Better" : "Worse") than the \(startName)\(measure) on rows it had never seen" + (gain > 0 ? reservation : "")
+            return "\(gain > 0 ? "Better" : "Worse") than the \(startName)\(measure) on rows it had never seen"
+                + (gain > 0 ? reservation : "")
         }
         guard isProved != nil else { return "No improvement shown on the test rows" }
         guard let rowsToDecide else { return "Gain not proved: level with the \(startName)\(measure) on \(before.n) test rows" }

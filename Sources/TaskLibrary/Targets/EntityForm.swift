@@ -40,10 +40,11 @@ struct EntityForm: Sendable, Hashable, Codable {
             offsets = EntityOffsets(unit: .tokens)
         } else {
             scheme = nil
-            offsets = EntityOffsets.fitting(sample.map { row -> (entities: [EntityAnswer.Entity], text: IndexedText) in
-                let answer: String = row.response ?? row.reference ?? ""
-                return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
-            })
+            offsets = EntityOffsets.fitting(
+                sample.map { row -> (entities: [EntityAnswer.Entity], text: IndexedText) in
+                    let answer: String = row.response ?? row.reference ?? ""
+                    return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
+                })
         }
         guard locatesMost(of: sample) else { return nil }
     }

@@ -31,11 +31,12 @@ struct EngineGradientTests {
         let sequences = PackedSequences(lengths: [1, 5, 33])
         GradientCase("bidirectional attention, width \(D)", [.init([sequences.rows, 6 * D], seed: 25)]) {
             $0.bidirectionalAttention(
-                q: $1[0].columns(0..<2 * D), k: $1[0].columns(2 * D..<4 * D), v: $1[0].columns(4 * D..<6 * D), headWidth: D, sequences: sequences)
+                q: $1[0].columns(0..<2 * D), k: $1[0].columns(2 * D..<4 * D), v: $1[0].columns(4 * D..<6 * D), headWidth: D,
+                sequences: sequences)
         }.check(asParameters: false)
     }
 
-@Test("of attention over the last positions alone", arguments: [1, 3], [2, 7, 18, 40])
+    @Test("of attention over the last positions alone", arguments: [1, 3], [2, 7, 18, 40])
     func windowedAttention(group: Int, window: Int) {
         Self.attention(group: group, headWidth: 16, fused: true, window: window).check(asParameters: false)
         Self.attention(group: group, headWidth: 8, fused: false, window: window).check(asParameters: false)
