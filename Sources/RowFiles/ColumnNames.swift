@@ -11,6 +11,10 @@ package struct ColumnNames {
 
     /// Whether the first record of a table is its header, whatever its names are.
     package var acceptsAnyName = false
+    /// Whether a first line of one cell may be a title above such a header, and not the name of a column of texts.
+    package var mayHaveTitle = true
+    /// Whether the columns of delimited text without a header are named by their content.
+    private(set) var infersNames = false
 
     /// Names of fields that hold a prompt in rows of some trainer or data set.
     private static let prompts: Set<String> = [
@@ -28,9 +32,10 @@ package struct ColumnNames {
     }
 
     /// Names of columns that hold prompts with their responses, or related values.
-    package init(whole names: Set<String>, implied: [String] = []) {
+    package init(whole names: Set<String>, implied: [String] = [], infersNames: Bool = false) {
         (named, whole) = ([], names)
         self.implied = implied
+        self.infersNames = infersNames
     }
 
     /// Whether a field of that name may hold a prompt.

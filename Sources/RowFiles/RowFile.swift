@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// A file of rows: JSON lines, JSON, CSV or TSV, an Excel workbook or Parquet, each plain or compressed by gzip.
+/// A file of rows: JSON lines, JSON, CSV or TSV, CoNLL, XML, an Excel workbook or Parquet, each plain or compressed by gzip.
 ///
 /// The format is detected from the content, never from the name. Each row is kept as unparsed JSON. Exact repetitions of a row are dropped
 /// at once, since some published files have each row a hundred times.
@@ -24,6 +24,8 @@ public struct RowFile: Sendable {
     package let encodingGuess: EncodingGuess?
     /// The layout of the rows, for the conversion commands in messages.
     package let layout: RowLayout
+    /// The names that the columns of a table without a header were given; nil for any other file.
+    package let inferredNames: [String]?
 
     /// One of the rows.
     package struct Row: Sendable {
@@ -65,6 +67,7 @@ public struct RowFile: Sendable {
         let bytes = try Self.unpacked(file)
         var (all, layout, numbers) = ([Row](), RowLayout.other, NumberStyle())
         var guess: EncodingGuess?
+        var inferred: [String]?
         var (unit, faults) = (RowUnit.line, [(line: Int, fault: TaskFileFault)]())
         if ParquetTable.hasMagic(bytes) {
             (all, unit) = (try Self.parquetRows(of: bytes), .row)
@@ -78,7 +81,10 @@ public struct RowFile: Sendable {
             do { (text, guess) = try TextEncoding.utf8(bytes) } catch { throw RowFileFault(error) }
             text = Self.withoutFrame(text)
             guard let first = JSONCutter.content(of: text).first else { throw RowFileFault(.noRows) }
-            if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") {
+            if let converted = try Self.converted(text) {
+                all = converted.rows
+                unit = converted.unit
+            } else if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") {
                 let found = try JSONRows(text, names: columns).rows
                 (all, unit) = Self.numbered(found, in: text)
                 let isLines = unit == .line && !all.contains { $0.json.contains(UInt8(ascii: "\n")) }
@@ -87,11 +93,13 @@ public struct RowFile: Sendable {
                 let table = try DelimitedRows(text, names: columns)
                 all = table.rows.enumerated().map { Row(number: $0.element.line, place: $0.offset + 1, json: $0.element.json[...]) }
                 (faults, layout, numbers) = (table.faults, .delimited(table.separator), table.numbers)
+                inferred = table.inferredNames
             }
         }
         if all.isEmpty && faults.isEmpty { throw RowFileFault(.noRows) }
         (self.unit, self.faults, self.layout) = (unit, faults, isPacked ? .other : layout)
         (self.numbers, encodingGuess) = (numbers, guess)
+        inferredNames = inferred
         var (known, rows, repetitions) = ([ArraySlice<UInt8>: Int](), [Row](), [(line: Int, earlier: Int)]())
         for row in all {
             if let earlier = known[row.json] {
@@ -108,6 +116,22 @@ public struct RowFile: Sendable {
     static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
         if Gzip.hasMagic(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }
         return Gzip.hasMagic(file) ? try table(.gzip) { () throws(TableFault) in try Gzip.content(of: file, atMost: mostBytes) } : file
+    }
+
+    /// Whether a text with this start is CoNLL or XML.
+    static func needsConversion(_ start: ArraySlice<UInt8>) -> Bool { XMLRows.isDeclared(in: start) || CoNLLLayout(start) != nil }
+
+    /// The rows of CoNLL or XML; nil for a text of another format.
+    static func converted(_ text: ArraySlice<UInt8>) throws(RowFileFault) -> (rows: [Row], unit: RowUnit)? {
+        if XMLRows.isDeclared(in: text) {
+            guard let rows = XMLRows.rows(of: text) else {
+                let form = "XML must be well-formed, without a DTD, and have rows such as <row><text>…</text><label>…</label></row>"
+                throw RowFileFault(.unreadableFile(reason: form))
+            }
+            return (rows: rows, unit: .row)
+        }
+        guard let layout = CoNLLLayout(text) else { return nil }
+        return (rows: try layout.rows(of: text), unit: .line)
     }
 
     /// The rows of a Parquet file.

@@ -15,6 +15,8 @@ struct DelimitedHeader: Sendable {
     private var isQuiz = false
     /// The first record's line, for messages.
     private let text: String
+    /// The refusal of a first record that holds data, with names that fit the whole columns; nil if the records differ in width.
+    private var missingHeader: TaskFileFault?
 
     /// The most lines above the names.
     static let mostTitles = 10
@@ -39,15 +41,23 @@ struct DelimitedHeader: Sendable {
         }
         let (line, written) = reader.nextRecord(between: separator) ?? (1, [])
         let names = written.map { columns.common($0.withoutOuterSpace) }
-        let header = DelimitedHeader(
+        var header = DelimitedHeader(
             separator: separator, line: line, written: written, names: names,
             mayBeQuiz: !names.contains(where: columns.isRead) && likelyNames(of: written).first == "question",
             text: String(decoding: first, as: UTF8.self))
+        // Two known names make a header for certain, and most files have them.
+        if !header.mayBeQuiz, names.count(where: columns.isRead) < 2, let sample = TableSample(text) {
+            if columns.infersNames, sample.lacksHeader(columns: columns) {
+                let named = DelimitedHeader(separator: sample.separator, line: 1, written: [], names: sample.names, mayBeQuiz: false, text: "")
+                return (named, RecordReader(text))
+            }
+            header.missingHeader = .noHeader(likely: sample.taskNames, separator: String(UnicodeScalar(sample.separator)))
+        }
         return (header, reader)
     }
 
     /// The names of the columns as they are written.
-    var columns: [String] { isQuiz ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written }
+    var columns: [String] { isQuiz || written.isEmpty ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written }
 
     /// Whether a record has the same quiz form as the first.
     func fitsQuiz(_ cells: [String]) -> Bool {
@@ -62,6 +72,7 @@ struct DelimitedHeader: Sendable {
         } else if names.count(where: { !$0.isEmpty }) < 2, !names.contains(where: { !$0.isEmpty && columns.isRead($0) }) {
             throw RowFileFault(line: line, fault: .noJSON(line: text.withoutOuterSpace, looksLikeCSV: false))
         } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns) {
+            if case .noHeader = fault, let missingHeader { throw RowFileFault(line: line, fault: missingHeader) }
             throw RowFileFault(line: line, fault: fault)
         }
     }
@@ -112,6 +123,7 @@ struct DelimitedHeader: Sendable {
     /// A title has fewer cells than the header has known names.
     private static func header(in text: ArraySlice<UInt8>, names: ColumnNames) -> RecordReader {
         let all = RecordReader(text)
+        if names.acceptsAnyName, names.mayHaveTitle, let reader = belowTitle(all) { return reader }
         var (reader, mostCells) = (all, 0)
         for _ in 0...mostTitles {
             var (known, cells) = (0, 0)
@@ -126,6 +138,24 @@ struct DelimitedHeader: Sendable {
             guard reader.record(between: UInt8(ascii: ",")) != nil, reader.openQuote == nil else { break }
         }
         return all
+    }
+
+    /// Returns a reader that begins at the first line of several words and no number; nil unless a title of one cell comes first.
+    private static func belowTitle(_ start: RecordReader) -> RecordReader? {
+        var reader = start
+        var hasTitle = false
+        for _ in 0...mostTitles {
+            let records = separators.map { separator -> [String] in
+                var line = reader
+                return (line.record(between: separator)?.cells ?? []).map(\.withoutOuterSpace).filter { !$0.isEmpty }
+            }
+            let cells = records.max { $0.count < $1.count } ?? []
+            if cells.count > 1 && !hasTitle { return nil }
+            if cells.count(where: { $0.first?.isLetter == true }) > 1, cells.allSatisfy({ Double($0) == nil }) { return reader }
+            hasTitle = hasTitle || !cells.isEmpty
+            guard reader.record(between: UInt8(ascii: ",")) != nil, reader.openQuote == nil else { break }
+        }
+        return nil
     }
 
     /// Whether a cell is empty, or part of the rule below a header.
@@ -154,11 +184,7 @@ struct DelimitedHeader: Sendable {
     /// The fault of a header that holds data instead of names, or one name twice; nil if it has none.
     static func fault(of header: [String], separator: String, columns: ColumnNames) -> TaskFileFault? {
         let known = header.filter { !$0.isEmpty }
-        // Names are short, and neither numbers nor questions.
-        let isText = { (cell: String) in
-            Double(cell) != nil || cell.count > 40 || cell.contains("?") || cell.split(separator: " ").count > 2
-        }
-        if !known.contains(where: columns.isRead), known.contains(where: isText) {
+        if !known.contains(where: columns.isRead), known.contains(where: TableSample.isData) {
             return .noHeader(likely: likelyNames(of: header), separator: separator)
         }
         return known.first { name in known.count { $0 == name } > 1 }.map { .repeatedColumn($0) }

@@ -9,6 +9,8 @@ struct DelimitedRows {
     private(set) var faults: [(line: Int, fault: TaskFileFault)] = []
     /// The byte between cells; 0 if there is one column, whose cells may contain anything.
     let separator: UInt8
+    /// The names that the columns of a table without a header were given; nil if it has one.
+    let inferredNames: [String]?
 
     /// How numbers are written.
     private(set) var numbers = NumberStyle()
@@ -19,6 +21,7 @@ struct DelimitedRows {
     init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
         var (header, reader) = DelimitedHeader.read(text, columns: names)
         separator = header.separator
+        inferredNames = header.written.isEmpty ? header.names : nil
         var (ahead, isQuiz) = (reader, header.mayBeQuiz)
         while isQuiz, let record = ahead.nextRecord(between: separator) { isQuiz = header.fitsQuiz(record.cells) }
         try header.settle(isQuiz: isQuiz, columns: names)

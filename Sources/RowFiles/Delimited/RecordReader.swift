@@ -76,6 +76,7 @@ struct RecordReader: Sendable {
                 continue
             }
             guard place == bytes.endIndex || bytes[place] == separator || bytes[place].isLineEnd else { return nil }
+            if separator == UInt8(ascii: "\t"), spansRecords(until: place) { return nil }
             line += Self.lineEnds(in: bytes[position..<place])
             position = place
             return String(decoding: text, as: UTF8.self)
@@ -84,6 +85,16 @@ struct RecordReader: Sendable {
         isPlain = separator == UInt8(ascii: "\t")
         if !isPlain { (openQuote, position) = (line, bytes.endIndex) }
         return nil
+    }
+
+    /// Whether the quotes here and before `end` are text in different records: all their lines have the same number of tabs.
+    private func spansRecords(until end: Int) -> Bool {
+        let tab = UInt8(ascii: "\t")
+        guard bytes[position..<end].contains(tab), bytes[position..<end].contains(where: \.isLineEnd) else { return false }
+        let first = bytes[..<position].lastIndex(where: \.isLineEnd) ?? bytes.startIndex
+        let last = bytes[end...].firstIndex(where: \.isLineEnd) ?? bytes.endIndex
+        let tabs = bytes[first..<last].split(whereSeparator: \.isLineEnd).map { line in line.count { $0 == tab } }
+        return Set(tabs).count == 1
     }
 
     private static func lineEnds(in text: ArraySlice<UInt8>) -> Int {

@@ -39,7 +39,9 @@ package struct GoalFile: Sendable {
         let read: RowFile
         do { read = try RowFile(bytes, named: name, columns: columns) } catch {
             guard [".csv", ".tsv"].contains(where: name.lowercased().hasSuffix) else { throw error }
-            (columns.acceptsAnyName, isRewritten) = (true, true)
+            columns.acceptsAnyName = true
+            columns.mayHaveTitle = false
+            isRewritten = true
             read = try RowFile(bytes, named: name, columns: columns)
         }
         file = read
