@@ -10,9 +10,9 @@ extension Job {
         [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
     }
 
-    /// The job as it was recognised, in one sentence; the sizes of the measured splits are stated if a gate reads one.
+    /// The job as it was recognised, without any of its rows; the sizes of the measured splits are stated if a gate reads one.
     package func summary(hasGate: Bool = true) -> String {
-        let (train, columns) = (answered(.train), header.columns)
+        let train = answered(.train)
         if let harness = header.harness { return summary(in: harness) }
 
         let kind =
@@ -26,12 +26,16 @@ extension Job {
             case .queries: "SQL queries"
             case .toolCalls: "tool calls"
             case .programs: "Python programs with tests"
+            case .text: "free text"
+            case .labelSets: "sets of labels"
+            case .scores: "scores"
+            case .entities: "entities"
+            case .passages: "questions on a passage"
+            case .calculations: "calculations"
+            case .exact: "answers that must be equal character by character"
             case .preferences: "preferences (pairs of a chosen and a rejected response)"
             }
-        let places = [
-            header.verifier.map { "judged by \($0.shown)" },
-            columns.prompt.isEmpty ? nil : "prompts in \(columns.promptInWords)", columns.answer.map { "answers in '\($0.shown)'" },
-        ]
+        let places: [String?] = [header.verifier.map { "judged by \($0.shown)" }, header.readColumns]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [
             "\(counted(train.count - unsolved, header.kind == .preferences ? "pair" : "answer")) to learn from",
@@ -39,9 +43,32 @@ extension Job {
             unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil,
             hasGate ? "\(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test" : nil,
         ]
-        return "The rows were taken for "
-            + ([kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places).compactMap(\.self).joined(separator: ", ")
-            + ": " + counts.compactMap(\.self).joined(separator: ", ") + "."
+        let job = [kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places.compactMap(\.self)
+        let sizes = counts.compactMap(\.self).joined(separator: ", ")
+        return "The rows were taken for \(job.joined(separator: ", ")): \(sizes).\(header.unreadColumns)"
+    }
+}
+
+extension PreparedJob {
+    /// The first lines for the user: the job with its columns, and one training row as the model gets it.
+    package var introduction: [String] {
+        var lines = [job.summary()]
+        let rows = job.rows.lazy.filter { $0.split == .train && $0.file == nil }
+        guard job.header.harness == nil, let row = rows.first(where: { $0.response != nil }) ?? rows.first else { return lines }
+        lines.append("One row as the model will see it:")
+        let parts = [("instruction", instruction), ("prompt     ", row.prompt), ("answer     ", row.response ?? "")]
+        for (name, text) in parts where !text.isEmpty {
+            let line = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\\n")
+            lines.append("  \(name)  " + line.replacing("\t", with: "\\t").shown)
+        }
+        let columns = job.header.columns
+        if let decisive = columns.decisive {
+            let all = (columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt) + [decisive]
+            lines.append(
+                "note: rows with equal prompts have different answers, and column '\(decisive.shown)' tells them apart; if the model "
+                    + "needs it, add: --prompt-field \(all.joined(separator: ",").shown.shellWord)")
+        }
+        return lines
     }
 }
 
@@ -63,6 +90,39 @@ extension Job {
 }
 
 extension Job.Header {
+    /// The columns that are read and those that are left out, in one or two sentences.
+    package var columnSummary: String { "It finds \(readColumns ?? "the usual columns").\(unreadColumns)" }
+
+    /// The columns that are read, as a phrase; nil if they were not recorded.
+    fileprivate var readColumns: String? {
+        let prompts = columns.prompt + (columns.impliedPrompt ?? [])
+        let single: [String?] = [columns.answer ?? columns.impliedAnswer]
+        let answers = columns.answers ?? single.compactMap(\.self)
+        var parts: [String] = []
+        if !prompts.isEmpty { parts.append("prompts in " + JobColumns.listed(prompts, separator: " and ")) }
+        if !answers.isEmpty { parts.append("answers in " + JobColumns.listed(answers, separator: " and ")) }
+        if let solution = columns.solution, readsSolutions {
+            parts.append("\(kind == .queries ? "results" : "solutions") in '\(solution.shown)'")
+        }
+        return parts.isEmpty ? nil : parts.joined(separator: ", ")
+    }
+
+    /// A space and a sentence on the columns that are left out; empty if there are none.
+    fileprivate var unreadColumns: String {
+        var unread = columns.unread ?? []
+        if let solution = columns.solution, !readsSolutions { unread.append(solution) }
+        if kind == .text { unread.removeAll { $0 == "references" } }
+        if unread.isEmpty { return "" }
+        // These verifiers may read further columns.
+        let fate = verifier != nil || kind == .queries ? "that the model does not see" : "left out"
+        return " Columns \(fate): \(JobColumns.listed(unread))."
+    }
+
+    private var readsSolutions: Bool {
+        let kinds: [JobKind] = [.numbers, .math, .choices, .calculations, .queries]
+        return kinds.contains(kind) || columns.answer == nil && columns.impliedAnswer == nil
+    }
+
     /// Whether an agent or an environment writes the prompts, so that the model does not get those of the rows.
     package var isPromptedByHarness: Bool { harness?.tools.isEmpty == true }
 }

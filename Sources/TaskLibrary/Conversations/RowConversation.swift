@@ -81,7 +81,9 @@ struct RowConversation: Sendable, Hashable {
         func isAnswer(_ message: JSONNode) -> Bool {
             Self.speaker(of: (message[["role"]] ?? message[["from"]])?.anything ?? "") == .assistant
         }
-        func counts(_ message: JSONNode) -> Bool { isAnswer(message) && message[["weight"]].flatMap { Double($0.anything) } != 0 }
+        func counts(_ message: JSONNode) -> Bool {
+            isAnswer(message) && (message[["weight"]] ?? message[["loss_weight"]]).flatMap { Double($0.anything) } != 0
+        }
         guard let last = messages.last, isAnswer(last), !counts(last) else { return messages[...] }
         remarks.insert(.unweighted)
         if let answer = messages.lastIndex(where: counts) { return messages[...answer] }
@@ -188,8 +190,11 @@ extension RowConversation {
     private static let speakers: [String: ConversationTurn.Speaker] = [
         "system": .system, "developer": .system, "user": .user, "human": .user, "assistant": .assistant, "gpt": .assistant,
         "model": .assistant, "bot": .assistant, "chatgpt": .assistant, "function_call": .assistant, "tool": .tool, "function": .tool,
-        "observation": .tool, "ipython": .tool, "function_response": .tool,
+        "observation": .tool, "ipython": .tool, "function_response": .tool, "chatbot": .assistant, "ai": .assistant,
     ]
+
+    /// Members of a message that are not meant for the model.
+    private static let annotations: Set = ["type", "annotations", "weight", "loss_weight"]
 
     /// The speaker that a role names in any of the forms; nil if it names none.
     static func speaker(of role: String) -> ConversationTurn.Speaker? { speakers[role.lowercased()] }
@@ -205,16 +210,38 @@ extension RowConversation {
             throw .wrongType(field: field, found: "the role '\(role.prefix(40))'", expected: "the roles system, user, assistant and tool")
         }
         let content = parts.removeValue(forKey: "content") ?? parts.removeValue(forKey: "value") ?? parts.removeValue(forKey: "refusal")
-        var turn = ConversationTurn(speaker, try Self.text(of: content ?? .string(""), by: speaker, field: field))
+        var turn = try self.turn(of: speaker, content: content ?? .string(""), field: field)
         if role == "function_call" { (turn.calls, turn.text) = (try Self.calls(.string(turn.text), field: field), "") }
         for name in ["tool_calls", "function_call"] where speaker == .assistant {
             if let calls = parts.removeValue(forKey: name) { turn.calls += try Self.calls(calls, field: field) }
         }
         if case .string(let name)? = parts.removeValue(forKey: "name") { turn.name = name }
         if case .string(let id)? = parts.removeValue(forKey: "tool_call_id"), speaker == .tool { turn.callID = id }
-        for (name, value) in parts where !["type", "annotations", "weight"].contains(name) && !["", "[]"].contains(value.anything) {
+        for (name, value) in parts where !Self.annotations.contains(name) && !["", "[]"].contains(value.anything) {
             remarks.insert(.unread("\(field).\(name)"))
         }
+        return turn
+    }
+
+    /// The turn with a message's content, of which an assistant's parts may be calls or thoughts.
+    private mutating func turn(of speaker: ConversationTurn.Speaker, content: JSONNode, field: String) throws(TaskFileFault)
+        -> ConversationTurn
+    {
+        guard speaker == .assistant, case .array(let parts) = content else {
+            return ConversationTurn(speaker, try Self.text(of: content, by: speaker, field: field))
+        }
+        var texts: [JSONNode] = []
+        var calls: [ToolCall] = []
+        for part in parts {
+            let type = part[["type"]]?.anything ?? ""
+            switch type {
+            case "tool_call": calls += try Self.calls(part[["value"]] ?? part, field: field)
+            case "reasoning", "thinking": remarks.insert(.unread("\(field).content.\(type)"))
+            default: texts.append(part)
+            }
+        }
+        var turn = ConversationTurn(speaker, try Self.text(of: .array(texts), by: speaker, field: field))
+        turn.calls = calls
         return turn
     }
 
@@ -223,7 +250,7 @@ extension RowConversation {
         if case .string(let text) = content { return text }
         if case .array(let parts) = content {
             let texts = parts.compactMap { part -> String? in
-                guard case .string(let text)? = part[["text"]], case .string(let type)? = part[["type"]] else { return nil }
+                guard case .string(let text)? = part[["text"]] ?? part[["value"]], case .string(let type)? = part[["type"]] else { return nil }
                 return ["text", "input_text", "output_text"].contains(type) ? text : nil
             }
             if texts.count == parts.count { return texts.joined(separator: "\n") }

@@ -7,7 +7,13 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var prompt: [String] = []
     /// The column of the answer, or of the query; nil if it is inferred from the rows' fields.
     package var answer: String?
-    /// The column of a worked solution, or of a query's result.
+    /// The columns of an answer that has several, which `answer` then names with commas between them.
+    package var answers: [String]?
+    /// True if those columns hold only 0 and 1.
+    package var areFlags: Bool?
+    /// True if the prompt's column holds lists of tokens beside their tags, which are joined by spaces.
+    package var joinsTokens: Bool?
+    /// The column of a worked solution, of an equation, or of a query's result.
     package var solution: String?
     /// The system message that all rows share.
     ///
@@ -17,6 +23,14 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var isTaskFile: Bool?
     /// True for a run of a release before conversations, whose model saw no history or tools, and templated text unchanged.
     package var isFlat: Bool?
+    /// The columns that reach the model besides `prompt`, because of the rows' shape; only messages use it.
+    package var impliedPrompt: [String]?
+    /// The column in which the rows' shape has the answer, if `answer` is nil; only messages use it.
+    package var impliedAnswer: String?
+    /// The columns that are left out; nil if there are none.
+    package var unread: [String]?
+    /// One of those that tells apart rows with equal prompts and different answers, and so may belong into the prompt.
+    package var decisive: String?
 
     /// Columns with this prompt, and no others known.
     package init(prompt: [String] = []) { self.prompt = prompt }
@@ -24,13 +38,13 @@ package struct JobColumns: Sendable, Hashable, Codable {
     /// The usual names of columns, by which a table's header is distinguished from a title.
     package static let usualNames = Set(promptNames + answerNames + solutionNames + ["chosen", "rejected"])
 
-    private static let promptNames = [
+    static let promptNames = [
         "text", "input", "sentence", "message", "utterance", "review", "content", "body", "comment", "tweet", "description", "request",
         "query", "document", "email", "ticket", "title", "subject", "headline", "nl", "input_text", "user_message",
     ]
-    private static let headings = ["title", "subject", "headline"]
+    static let headings = ["title", "subject", "headline"]
     /// Columns that belong together in one prompt.
-    private static let promptPairs =
+    static let promptPairs =
         headings.flatMap { head in
             ["text", "body", "content", "description", "message", "review"].map { [head, $0] }
         }
@@ -39,20 +53,28 @@ package struct JobColumns: Sendable, Hashable, Codable {
         ]
     /// Names that say that a column holds class labels.
     static let labelNames = ["label", "label_text", "label_name", "category", "class", "intent", "sentiment", "topic", "tag"]
-    private static let answerNames =
+    static let answerNames =
         labelNames + [
             "answer", "answers", "final_answer", "target", "output", "completion", "response", "ground_truth", "expected",
             "expected_output",
             "gold", "result", "fields", "json", "entities", "slots", "labels", "tags",
         ]
     static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
+    /// Names of a column whose value is computed from the prompt, and gives the answer.
+    static let equationNames = ["equation", "expression", "formula"]
+    static let tokenNames = ["tokens", "words"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
-    private static let resultNames = ["result", "results", "rows", "answer"]
+    static let resultNames = ["result", "results", "rows", "answer"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
-    private static let metadataNames = [
+    static let metadataNames = [
         "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt",
         "system_message", "chat_template_kwargs",
     ]
+
+    /// Names of columns for a message, of which the first twelve are shown.
+    package static func listed(_ names: [String], separator: String = ", ") -> String {
+        names.prefix(12).map { "'\($0.shown)'" }.joined(separator: separator) + (names.count > 12 ? " and \(names.count - 12) more" : "")
+    }
 
     /// The form in which column names are compared.
     static func key(_ name: String) -> String { name.withoutOuterSpace.lowercased().replacing(" ", with: "_").replacing("-", with: "_") }
@@ -63,7 +85,9 @@ struct JobFields {
     /// The fields as task files read them.
     let members: [String: JSONNode]
 
-    init(_ written: [String: JSONNode]) { members = RowReading.said(in: written, names: ColumnNames(RowFields())) }
+    init(_ written: [String: JSONNode]) {
+        members = Self.joiningSegments(RowReading.said(in: written, names: ColumnNames(RowFields())))
+    }
 
     /// The name under which the row has a column.
     func name(of column: String) -> String? {
@@ -75,6 +99,23 @@ struct JobFields {
         let value = name(of: column).flatMap { members[$0] } ?? JSONNode.object(members)[column.split(separator: ".").map(String.init)]
         if case .string(let text)? = value, text.withoutOuterSpace.isEmpty { return nil }
         return value == .null ? nil : value
+    }
+
+    /// The fields with `text` and `entities` in place of Snips' `data`: the segments of a text, of which some name an entity.
+    private static func joiningSegments(_ members: [String: JSONNode]) -> [String: JSONNode] {
+        guard members.count == 1, case .array(let segments)? = members["data"] else { return members }
+        var whole = ""
+        var entities: [JSONNode] = []
+        for segment in segments {
+            guard case .object(let parts) = segment, case .string(let text)? = parts["text"],
+                Set(parts.keys).isSubset(of: ["text", "entity", "slot_name"])
+            else { return members }
+            whole += text
+            if let type = parts["slot_name"] ?? parts["entity"] {
+                entities.append(.object(["text": .string(text.withoutOuterSpace), "type": type]))
+            }
+        }
+        return ["text": .string(whole), "entities": .array(entities)]
     }
 }
 
@@ -103,6 +144,7 @@ extension JobColumns {
             guard let value = row[column] else { return nil }
             stated = (column, value)
             if case .array = value {} else { stated.value = .string(value.anything) }
+            if joinsTokens == true, let tokens = Self.tokens(value) { stated.value = .string(tokens.joined(separator: " ")) }
         } else {
             do { stated = try TaskRow.prompt(in: row.members, fields: RowFields()) } catch {
                 guard case .missing = error else { throw error }
@@ -118,7 +160,7 @@ extension JobColumns {
         }
         // A column that is the prompt or the answer is nothing else.
         var beside = row.members
-        for column in prompt + [answer, solution].compactMap(\.self) { beside[row.name(of: column) ?? column] = nil }
+        for column in named { beside[row.name(of: column) ?? column] = nil }
         if isFlat == true {
             beside = beside.filter { $0.key == "system" }
             if case .string = stated.value { stated.value = .array([.object(["role": .string("user"), "content": stated.value])]) }
@@ -131,6 +173,12 @@ extension JobColumns {
 
     /// The answer that a row states, with its field; nil if it has none.
     func answer(in row: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
+        if let answers {
+            var members: [String: JSONNode] = [:]
+            for column in answers { members[column] = row[column].map { areFlags == true ? Self.flag($0) ?? $0 : $0 } }
+            if members.isEmpty { return nil }
+            return (answers.joined(separator: ","), .object(members))
+        }
         if let answer {
             guard case .string(let text)? = row[answer] else { return row[answer].map { (row.name(of: answer) ?? answer, $0) } }
             return (row.name(of: answer) ?? answer, .string(TemplatedText.withoutEnd(text)))
@@ -145,6 +193,28 @@ extension JobColumns {
 
     /// The conversation of a row in such a survey.
     func readableQuestion(in row: JobFields) -> AskedConversation? { ((try? question(in: row)) ?? nil)?.conversation.asked }
+
+    /// The columns that are named as prompt, answer or solution.
+    var named: [String] {
+        let single: [String?] = [answer, solution]
+        return prompt + (answers ?? []) + single.compactMap(\.self)
+    }
+
+    /// The number 0 or 1 that a value states; nil if it states neither.
+    static func flag(_ value: JSONNode) -> JSONNode? {
+        switch value.anything.withoutOuterSpace.lowercased() {
+        case "0", "0.0", "false": .number("0")
+        case "1", "1.0", "true": .number("1")
+        default: nil
+        }
+    }
+
+    /// The words of a list, which may be spelled in a cell; nil for any other value.
+    static func tokens(_ value: JSONNode) -> [String]? {
+        guard case .array(let elements) = value.spelled else { return nil }
+        let words = elements.compactMap { element -> String? in if case .string(let word) = element { word } else { nil } }
+        return words.count == elements.count ? words : nil
+    }
 
     static func hasTests(_ row: JobFields) -> Bool {
         row.members["test_list"] != nil || (row.members["tests"] ?? row.members["test"]) != nil && row.members["entry_point"] != nil
@@ -162,26 +232,10 @@ extension JobColumns {
     ///   - mayLackAnswers: Whether the verifier can judge rows that have only a prompt.
     /// - Throws: `JobError` if a named column is absent, or if columns could mean two things.
     init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool, mayLackAnswers: Bool = false) throws(JobError) {
-        let table = Table(rows: rows, file: file)
-        if let named = fields.prompt {
-            prompt = table.has(named) ? [named] : named.split(separator: ",").map { String($0).withoutOuterSpace }
-        }
-        answer = fields.answer
-        for (option, column) in prompt.map({ ("--prompt-field", $0) }) + [answer].compactMap({ $0.map { ("--answer-field", $0) } })
-        where !table.has(column) {
-            throw JobError("\(file): \(option) names '\(column.shown)', which no row has a value for; the columns are \(table.listed)")
-        }
-        let isProgram = rows.contains(where: Self.hasTests)
-        if answer == nil { answer = (Self.queryNames + (hasDatabase ? Self.answerNames : [])).first(where: table.holdsSQL) }
-        if hasDatabase { solution = Self.resultNames.first { table.has($0) && $0 != answer } }
-        let lacksAnswers = mayLackAnswers && !Self.answerNames.contains(where: table.has)
-        let needsAnswer = answer == nil && !isProgram && !lacksAnswers && !(hasDatabase && solution != nil)
-        let hasShape = prompt.isEmpty && table.hasShape
-        if prompt.isEmpty && !hasShape { prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self)) }
-        if needsAnswer { try findAnswer(in: table, hasShape: hasShape) }
-        if prompt.isEmpty && !hasShape { try findPrompt(in: table) }
-        if hasShape && !isProgram { try refuseUnreadPrompt(in: table) }
-        if !hasDatabase && !isProgram { solution = Self.solutionNames.first { table.has($0) && $0 != answer } }
+        let table = ColumnTable(rows: rows)
+        var finder = ColumnFinder(JobColumns(), in: table, file: file)
+        self = try finder.all(fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers)
+        recordUse(of: table)
         let first = rows.first.flatMap(readableQuestion)?.turns.first, shared = first?.text.withoutOuterSpace
         let isShared =
             first?.speaker == .system
@@ -193,141 +247,74 @@ extension JobColumns {
 
     /// The fields that the user named, and for the others these columns if the rows have them.
     func completing(_ fields: RowFields, in rows: [JobFields]) -> RowFields {
-        let table = Table(rows: rows, file: "")
+        let table = ColumnTable(rows: rows)
         let hasPrompt = !prompt.isEmpty && prompt.allSatisfy(table.has)
         return RowFields(
             prompt: fields.prompt ?? (hasPrompt ? prompt.joined(separator: ",") : nil),
-            answer: fields.answer ?? answer.flatMap { table.has($0) ? $0 : nil })
+            answer: fields.answer ?? answer.flatMap { (answers ?? [$0]).allSatisfy(table.has) ? $0 : nil })
     }
 
     /// Finds the prompt's columns anew, in rows that may have no answer.
     package mutating func findPrompt(in rows: [[String: JSONNode]], file: String) throws(JobError) {
-        let table = Table(rows: rows.map(JobFields.init), file: file)
-        prompt = []
-        if table.hasShape { return }
-        prompt = try Self.promptColumns(in: table, besides: [answer, solution].compactMap(\.self))
-        if prompt.isEmpty { try findPrompt(in: table) }
+        var finder = ColumnFinder(self, in: ColumnTable(rows: rows.map(JobFields.init)), file: file)
+        self = try finder.withNewPrompt()
     }
+}
 
-    /// Refuses a column that is named like a prompt, and that the rows' shape would leave out of it.
-    private func refuseUnreadPrompt(in table: Table) throws(JobError) {
-        let rows = table.rows.prefix(50), taken = [answer, solution].compactMap(\.self).map(Self.key) + Self.headings + ["query"]
-        for column in Self.promptNames where table.has(column) && !taken.contains(column) {
-            let unread = rows.filter { row in
-                guard case .string(let value)? = row[column], let text = readableQuestion(in: row)?.transcript else { return false }
-                // Some data sets repeat the whole row, formatted, in a column `text`.
-                return !text.contains(value.withoutOuterSpace.prefix(20)) && !value.contains(text.prefix(20))
-            }
-            guard 2 * unread.count > rows.count, let field = try? TaskRow.prompt(in: unread[0].members, fields: RowFields()).field else {
-                continue
-            }
-            throw table.ambiguity([field, column], role: "prompt")
-        }
-    }
+// MARK: - Columns that are left out
 
-    /// The prompt's columns by their usual names; empty if none has one.
-    private static func promptColumns(in table: Table, besides taken: [String]) throws(JobError) -> [String] {
-        let found = promptNames.filter { table.has($0) && !taken.map(key).contains($0) }
-        if let pair = promptPairs.first(where: { $0.allSatisfy(table.has) && found.allSatisfy($0.contains) }) { return pair }
-        guard found.count <= 1 else { throw table.ambiguity(found, role: "prompt") }
-        return found
-    }
+extension JobColumns {
+    /// Fields that the verifier of programs reads.
+    private static let programNames: Set = [
+        "tests", "test", "test_list", "entry_point", "setup", "test_imports", "test_setup_code", "solution", "canonical_solution", "code",
+    ]
 
-    private mutating func findAnswer(in table: Table, hasShape: Bool) throws(JobError) {
-        var found = Self.answerNames.filter { table.has($0) && !prompt.map(Self.key).contains($0) }
-        // Data sets of the hub often have a label's number beside its name.
-        if found.contains("label_text") || found.contains("label_name") { found.removeAll { $0 == "label" } }
-        // `answer` is the answer, and `category` or `topic` beside it only describes the row.
-        if let plain = ["final_answer", "answer"].first(where: found.contains) { found.removeAll { $0 != plain && $0 != "output" } }
-        let isStated = hasShape && table.rows.contains { readableAnswer(in: $0) != nil }
-        if isStated && found.allSatisfy({ $0 != "label" && Self.labelNames.contains($0) }) { return }
-        if let first = found.first {
-            let differing = found.filter { other in table.rows.contains { $0[other] != $0[first] } }
-            guard differing.isEmpty else { throw table.ambiguity([first] + differing, role: "answer") }
-            // Some fields, such as HellaSwag's label, can only be read by the row's shape.
-            if !isStated || table.rows.contains(where: { readableAnswer(in: $0).map { Self.key($0.field) != first } ?? false }) {
-                answer = first
-            }
-            return
-        }
-        let shaped = hasShape ? ["prompt", "question", "problem", "instruction", "input", "context", "passage", "messages"] : []
-        let others = table.others(besides: prompt + shaped + Self.solutionNames)
-        if prompt.isEmpty && !hasShape && others.count == 2 {
-            // Two columns of unknown names: the one with clearly longer texts holds the prompts.
-            let (short, long) = table.length(of: others[0]) < table.length(of: others[1]) ? (others[0], others[1]) : (others[1], others[0])
-            guard table.length(of: long) >= 1.5 * table.length(of: short) else { throw table.ambiguity(others, role: "answer") }
-            (prompt, answer) = ([long], short)
-        } else if others.count == 1 && (hasShape || !prompt.isEmpty) {
-            answer = others[0]
-        } else if let only = Self.solutionNames.first(where: table.has), others.isEmpty {
-            answer = only
-        } else if others.count > 1 {
-            throw table.ambiguity(others, role: "answer")
-        } else {
-            throw JobError(
-                "\(table.file): no row has an answer (the columns are \(table.listed)); give at least \(JobSplits.fewestRows) rows one, "
-                    + "in a column 'answer' or 'label', or name their column with --answer-field")
-        }
-    }
-
-    private mutating func findPrompt(in table: Table) throws(JobError) {
-        let others = table.others(besides: [answer, solution].compactMap(\.self) + Self.solutionNames)
-        guard others.count <= 1 else { throw table.ambiguity(others, role: "prompt") }
-        guard !others.isEmpty else {
-            throw JobError("\(table.file): no column holds a prompt (the columns are \(table.listed)); add a column 'text' or 'prompt'")
-        }
-        prompt = others
-    }
-
-    /// Rows of a file, for questions about their columns.
-    private struct Table {
-        let rows: [JobFields]
-        let file: String
-        /// The columns in which some row has a value, in alphabetical order.
-        private let names: [String]
-
-        init(rows: [JobFields], file: String) {
-            (self.rows, self.file) = (rows, file)
-            names = rows.reduce(into: Set<String>()) { $0.formUnion($1.members.keys) }.sorted()
-        }
-
-        /// Whether rows have their prompt in a place that task files know.
-        var hasShape: Bool { rows.contains { (try? TaskRow.prompt(in: $0.members, fields: RowFields())) != nil } }
-
-        var listed: String { names.prefix(12).map { "'\($0.shown)'" }.joined(separator: ", ") }
-
-        func has(_ column: String) -> Bool {
-            (column.contains(".") || names.contains { key($0) == key(column) }) && rows.contains { $0[column] != nil }
-        }
-
-        func holdsSQL(_ column: String) -> Bool {
-            guard has(column) else { return false }
-            let values = rows.lazy.compactMap { $0[column]?.anything }.prefix(200).map { $0.lowercased().collapsingSpace }
-            return 2 * values.count { $0.hasPrefix("select ") || $0.hasPrefix("with ") && $0.contains("select ") } > values.count
-        }
-
-        func others(besides taken: [String]) -> [String] {
-            names.filter {
-                !(taken.map(key) + metadataNames).contains(key($0)) && !key($0).hasSuffix("_id") && has($0) && !isOfConversation($0)
+    /// Records which columns are read: those without which a row would be read differently.
+    private mutating func recordUse(of table: ColumnTable) {
+        let columns = self
+        // A row that cannot be read without a column needs that column; other faults are reported when all rows are read.
+        func asked(_ members: [String: JSONNode]) -> AskedConversation? { try? columns.conversation(in: members, kind: .choices) }
+        let taken = Set(named.flatMap { [Self.key($0), Self.key(String($0.prefix { $0 != "." }))] })
+        var shown: [String] = []
+        var left: [String] = []
+        for name in table.names where !taken.contains(Self.key(name)) {
+            let sample = table.firstRows(with: name, atMost: 3)
+            guard let first = sample.first else { continue }
+            let field = sample.compactMap { columns.readableAnswer(in: $0)?.field }.first { $0 == name || $0.hasPrefix(name + ".") }
+            if answer == nil, let field { impliedAnswer = field }
+            let isShown = sample.contains { row in asked(row.members) != asked(row.members.filter { $0.key != name }) }
+            // The answer's column can make a shape, as `target` does beside `input`; only messages hold both parts.
+            if isShown && (field == nil || RowFields.mayEndInReply(name) || name == "text" || name == RowFields.defaultPrompt) {
+                shown.append(name)
+            } else if field == nil && !(Self.hasTests(first) && Self.programNames.contains(name)) {
+                left.append(name)
             }
         }
+        impliedPrompt = shown.isEmpty ? nil : shown
+        unread = left.isEmpty ? nil : left
+        decisive = columns.decisiveColumn(among: left.filter { !Self.metadataNames.contains(Self.key($0)) }, in: table)
+    }
 
-        /// Whether a column holds earlier turns or tools, and is not just named so.
-        private func isOfConversation(_ column: String) -> Bool {
-            ["history", "tools", "functions"].contains(column)
-                && rows.lazy.compactMap { $0[column] }.prefix(200).allSatisfy { RowConversation.reads($0, in: column) }
+    /// The first column that resolves most contradictions, if at least one row in twenty has one.
+    private func decisiveColumn(among candidates: [String], in table: ColumnTable) -> String? {
+        if candidates.isEmpty { return nil }
+        let rows = table.rows.prefix(2_000).compactMap { row -> (fields: JobFields, prompt: String, answer: JSONNode)? in
+            guard let asked = readableQuestion(in: row), asked.unlessPlain == nil, let stated = readableAnswer(in: row) else { return nil }
+            return (fields: row, prompt: asked.transcript, answer: stated.value)
         }
-
-        /// The mean length of a column's values, in bytes.
-        func length(of column: String) -> Double {
-            let lengths = rows.compactMap { $0[column]?.anything.utf8.count }
-            return Double(lengths.reduce(0, +)) / Double(max(1, lengths.count))
+        func contradictions(byPrompt: Bool, column: String?) -> Int {
+            var known: [[String]: JSONNode] = [:]
+            var count = 0
+            for row in rows {
+                let cell = column.flatMap { row.fields.members[$0] }?.anything ?? ""
+                let key = [byPrompt ? row.prompt : "", cell]
+                if let earlier = known[key] { count += earlier == row.answer ? 0 : 1 } else { known[key] = row.answer }
+            }
+            return count
         }
-
-        func ambiguity(_ columns: [String], role: String) -> JobError {
-            let named = columns.prefix(12).map { "'\($0.shown)'" }.joined(separator: " or ")
-            let several = role == "prompt" ? " (several with commas between them)" : ""
-            return JobError("\(file): the \(role) could be in column \(named); name it with --\(role)-field\(several)")
-        }
+        let all = contradictions(byPrompt: true, column: nil)
+        guard all > 0, 20 * all >= rows.count else { return nil }
+        // A column that alone gives the answer identifies the row, or repeats the answer.
+        return candidates.first { 5 * contradictions(byPrompt: true, column: $0) <= all && contradictions(byPrompt: false, column: $0) > 0 }
     }
 }

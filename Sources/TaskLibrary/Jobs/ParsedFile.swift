@@ -17,7 +17,8 @@ struct ParsedFile {
     /// - Throws: `TaskFileError` for the first row that is not well-formed.
     init(_ content: JobReader.File, fields: RowFields, seconds: Double?) throws(TaskFileError) {
         let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
-        file = try RowFile(content.bytes, named: content.name, columns: ColumnNames(whole: JobColumns.usualNames.union(named)))
+        let columns = ColumnNames(whole: JobColumns.usualNames.union(named), infersNames: true)
+        file = try RowFile(content.bytes, named: content.name, columns: columns)
         var faults = file.faults
         for row in Self.affordable(file.rows, within: seconds) {
             do { rows.append((row, JobFields(try row.members()))) } catch {
@@ -26,6 +27,13 @@ struct ParsedFile {
         }
         if let first = faults.min(by: { $0.line < $1.line }) {
             throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
+        }
+    }
+
+    /// A remark on the names of a table without a header; nil for any other file.
+    var note: String? {
+        file.inferredNames.map { names in
+            "\(file.name) has no header, so its columns are called \(JobColumns.listed(names)); if that is wrong, name them in a first line"
         }
     }
 
