@@ -124,10 +124,7 @@ public struct RowFile: Sendable {
     /// The rows of CoNLL or XML; nil for a text of another format.
     static func converted(_ text: ArraySlice<UInt8>) throws(RowFileFault) -> (rows: [Row], unit: RowUnit)? {
         if XMLRows.isDeclared(in: text) {
-            guard let rows = XMLRows.rows(of: text) else {
-                let form = "XML must be well-formed, without a DTD, and have rows such as <row><text>…</text><label>…</label></row>"
-                throw RowFileFault(.unreadableFile(reason: form))
-            }
+            guard let rows = XMLRows.rows(of: text) else { throw RowFileFault(.noJSON(line: XMLRows.declaration, looksLikeCSV: false)) }
             return (rows: rows, unit: .row)
         }
         guard let layout = CoNLLLayout(text) else { return nil }

@@ -9,10 +9,12 @@ enum XMLRows {
         var hasGrandchildren = false
     }
 
+    /// The start of a document.
+    static let declaration = "<?xml"
     private static let mostDepth = 64
 
     /// Whether a text begins with an XML declaration.
-    static func isDeclared(in text: ArraySlice<UInt8>) -> Bool { JSONCutter.content(of: text).starts(with: "<?xml".utf8) }
+    static func isDeclared(in text: ArraySlice<UInt8>) -> Bool { JSONCutter.content(of: text).starts(with: declaration.utf8) }
 
     /// The rows; nil if the document is not well-formed, or is not one flat table.
     static func rows(of text: ArraySlice<UInt8>) -> [RowFile.Row]? {

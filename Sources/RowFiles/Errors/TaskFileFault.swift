@@ -148,6 +148,8 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .lineTooLong(let bytes, let limit): "the line has \(bytes) bytes, and the limit is \(limit); shorten or remove the row"
         case .notUTF8(let byte): "byte \(byte) of the line is not UTF-8; save the file as UTF-8"
         case .notJSON(let column, let found, let expected): "column \(column) is not JSON: found \(found.shown), expected \(expected.shown)"
+        case .noJSON(let line, _) where line == XMLRows.declaration:
+            "the XML is not well-formed, has a DTD, or is not a flat table; write rows such as <row><text>…</text><label>…</label></row>"
         case .noJSON(let line, let looksLikeCSV):
             "the line is not a JSON object" + (looksLikeCSV ? ", perhaps CSV" : "") + " ('\(String(line.prefix(40)).shown)'); each row "
                 + "must be one line such as \(Self.sample)"

@@ -25,6 +25,8 @@ let rowFileTargets = [
                 ("json", #"{"prompt": {"0": "a", "1": "b"}, "answer": {"0": 1, "1": 2}}"#),
                 ("json", columns), ("json", #"{"rows": [{"row_idx": 0, "row": \#(rows[0])}, {"row_idx": 1, "row": \#(rows[1])}]}"#),
                 ("csv", table),
+                ("conll", "-DOCSTART- O\n\nin O\nUlm B-LOC\n\n# 2\nBad B-LOC\nTölz I-LOC\n"),
+                ("xml", #"<?xml version="1.0"?><all><row id="1"><prompt>a &amp; b</prompt><answer>1</answer></row></all>"#),
                 ("tsv", table.replacing(";", with: "\t")), ("csv", "prompt\na\nb"), ("jsonl", rows.joined(separator: "\n")),
             ]
             let wide = Array(table.utf16).flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
