@@ -120,7 +120,7 @@ struct DelimitedHeader: Sendable {
 
     /// Returns a reader that begins at the header, below any title or export notes.
     ///
-    /// A title has fewer cells than the header has known names.
+    /// A title has fewer cells than the header has known names, or one cell above several names of which one is known.
     private static func header(in text: ArraySlice<UInt8>, names: ColumnNames) -> RecordReader {
         let all = RecordReader(text)
         if names.acceptsAnyName, names.mayHaveTitle, let reader = belowTitle(all) { return reader }
@@ -130,7 +130,9 @@ struct DelimitedHeader: Sendable {
             for separator in separators {
                 var line = reader
                 let found = (line.record(between: separator)?.cells ?? []).filter { !$0.allSatisfy(\.isWhitespace) }
-                known = max(known, found.count { names.isRead($0.withoutOuterSpace) })
+                let read = found.count { names.isRead($0.withoutOuterSpace) }
+                if mostCells == 1, read > 0, found.count > 1, !found.contains(where: TableSample.isData) { return reader }
+                known = max(known, read)
                 cells = max(cells, found.count)
             }
             if known > mostCells { return reader }

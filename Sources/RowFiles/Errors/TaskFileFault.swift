@@ -152,7 +152,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
             "the XML is not well-formed, has a DTD, or is not a flat table; write rows such as <row><text>…</text><label>…</label></row>"
         case .noJSON(let line, let looksLikeCSV):
             "the line is not a JSON object" + (looksLikeCSV ? ", perhaps CSV" : "") + " ('\(String(line.prefix(40)).shown)'); each row "
-                + "must be one line such as \(Self.sample)"
+                + "must be one line such as \(Self.sample); a plain list of texts needs a first line 'text'"
         case .notAnObject(let found): "the line holds \(found.shown), not a JSON object such as \(Self.sample)"
         case .missing(let field, let option, let known):
             "field '\(field.shown)' is missing; the row has "

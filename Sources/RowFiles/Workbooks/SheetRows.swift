@@ -4,6 +4,8 @@ import Texts
 struct SheetRows {
     /// The names of the columns as they are written; empty for a column without a name.
     let written: [String]
+    /// The number of the header's row in the sheet.
+    let headerNumber: Int
     /// Each with its number in the sheet.
     let records: [(number: Int, cells: [String])]
     /// The names by which fields are found.
@@ -26,6 +28,7 @@ struct SheetRows {
     private init(_ sheet: Workbook.Sheet, names columns: ColumnNames) throws(RowFileFault) {
         if let cell = sheet.uncomputedCell { throw RowFileFault(.uncomputedFormula(cell: cell)) }
         let start = Self.header(of: sheet, names: columns), header = sheet.rows[start]
+        headerNumber = header.number
         records = sheet.rows[(start + 1)...].filter { $0.cells != header.cells }
         let width = records.reduce(header.cells.count) { max($0, $1.cells.count) }
         written = header.cells + repeatElement("", count: width - header.cells.count)

@@ -37,6 +37,9 @@ struct TextLayoutTests {
         #expect(try rows("id\ttext\tz\n1\t\"a\nb\"\tc\n") == [#"{"id":"1","text":"a\nb","z":"c"}"#])
     }
 
+    @Test("a header with one known name is found below a title")
+    func title() throws { #expect(try rows("Lamps in May,\n,\nid,text\n1,a\n") == [#"{"id":"1","text":"a"}"#]) }
+
     @Test("the advised header has the table's separator and order")
     func advisedHeader() {
         let error = #expect(throws: TaskFileError.self) { try rows("on;Well, the lamp is lit\noff;It is dark, cold, and late\n") }
