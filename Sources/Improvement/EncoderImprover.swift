@@ -26,7 +26,7 @@ struct EncoderImprover {
         }
         let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
-        if sources.isEmpty && (codec.kind == .entities || codec.kind == .passage) {
+        if sources.isEmpty && codec.kind == .passage {
             throw BadInput("the answers of \(prepared.files.rows) need a sentence encoder; name one with --embeddings, or leave --by out")
         }
         try await asking?.label(&prepared, pausing: &watch)
