@@ -93,6 +93,54 @@ struct JobRecognitionTests {
             kind: .programs,
             prompt: "q7", response: nil),
         Shape(
+            testDescription: "sentences", header: "input,output",
+            row: { "m\($0),Bus \($0) is late again." },
+            kind: .text, prompt: "m7", response: "Bus 7 is late again."),
+        Shape(
+            testDescription: "a script without spaces", header: "input,output",
+            row: { "m\($0),第\($0)路公共汽车又晚点了" },
+            kind: .text, prompt: "m7", response: "第7路公共汽车又晚点了"),
+        Shape(
+            testDescription: "labels in a cell", header: "text,label",
+            row: { "m\($0)," + ["a", "b|c", "c", "c|a"][$0 % 4] },
+            kind: .labelSets, prompt: "m7", response: "c|a"),
+        Shape(
+            testDescription: "paths in a hierarchy", header: "text,label",
+            row: { "m\($0)," + ["a", "a|x", "b|y", "b|z"][$0 % 4] },
+            kind: .labels, prompt: "m7", response: "b|z"),
+        Shape(
+            testDescription: "lists of labels",
+            row: { #"{"text":"m\#($0)","labels":["z","k\#($0 % 3)"]}"# },
+            kind: .labelSets, prompt: "m7", response: #"["z", "k1"]"#),
+        Shape(
+            testDescription: "columns of flags", header: "text,late,rude",
+            row: { "m\($0),\($0 % 2),\($0 / 40)" },
+            kind: .labelSets, prompt: "m7", response: #"{"late": 1, "rude": 0}"#),
+        Shape(
+            testDescription: "scores", header: "text,score",
+            row: { "m\($0),\($0).50" },
+            kind: .scores, prompt: "m7", response: "7.50"),
+        Shape(
+            testDescription: "stars", header: "text,rating",
+            row: { "m\($0),\($0 % 5 + 1)" },
+            kind: .labels, prompt: "m7", response: "3"),
+        Shape(
+            testDescription: "tokens and tags",
+            row: { #"{"tokens":["to","t\#($0)"],"tags":["O","B-LOC"]}"# },
+            kind: .entities, prompt: "to t7", response: #"["O", "B-LOC"]"#),
+        Shape(
+            testDescription: "equations", header: "question,equation,answer",
+            row: { "q\($0),\($0) + 2,\($0 + 2)" },
+            kind: .calculations, prompt: "q7", response: "7 + 2"),
+        Shape(
+            testDescription: "restored accents", header: "input,output",
+            row: { "cafe \($0),Café \($0)" },
+            kind: .exact, prompt: "cafe 7", response: "Café 7"),
+        Shape(
+            testDescription: "telephone numbers", header: "text,answer",
+            row: { "m\($0),+3312345\($0)" },
+            kind: .exact, prompt: "m7", response: "+33123457"),
+        Shape(
             testDescription: "conversations",
             row: {
                 #"{"messages":[{"role":"system","content":"Sort."},{"role":"user","content":"m\#($0)"},"#
@@ -208,7 +256,6 @@ struct JobRecognitionTests {
             (["question,sentence,label"] + (0..<80).map { "q\($0),s\($0),k\($0 % 2)" }, ["'question' or 'sentence'", "--prompt-field"]),
             (["text,label"] + (0..<80).map { "m\($0)," }, ["no row has an answer"]),
             (["text,label"] + (0..<80).map { "m\($0),same" }, ["every answer is 'same'"]),
-            (["prompt,response"] + (0..<80).map { "m\($0),\(String(repeating: "word ", count: 30))\($0)" }, ["free text", "judge:MODEL"]),
             (["text,label", "a,b,c"] + (0..<80).map { "m\($0),k\($0 % 2)" }, ["rows.csv:2", "3 cells"]),
         ] as [([String], [String])])
     func badInput(lines: [String], expected: [String]) async {

@@ -101,6 +101,11 @@ package struct PreparedJob: Sendable {
                     + "learned, so add the old rows to the file if you have them")
         }
         notes.append("\(counted(train.count - old, "new row")) will be learned, and \(old) old ones rehearsed; old rows keep their splits")
+        if reading.rehearsed.isEmpty {
+            notes.append(
+                "the earlier answers are not known, so a corrected row counts as old and is learned less often than a new one; to have "
+                    + "corrections found, give --from the improvement's id in its store")
+        }
         if corrected > 0 { notes.append("\(files.rows) corrects the answer of \(counted(corrected, "old row")); such rows count as new") }
     }
 
@@ -125,6 +130,7 @@ package struct PreparedJob: Sendable {
         }
         let added = job.header.labels.count - known
         job.header.labels.sort()
+        job.header.codec = AnswerCodec(job)
         notes.append(
             "\(counted(all - labels.count, "row")) got their label from \(path)"
                 + (added > 0 ? ", which adds \(counted(added, "label")) that \(files.rows) lacks; test rows with these can be right" : ""))
@@ -190,7 +196,7 @@ package struct PreparedJob: Sendable {
         }
         let header = job.header
         let responses =
-            header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? [$0.response].compactMap(\.self) } : header.labels
+            header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? $0.responses } : header.labels
         let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
         let lengths = try sample.map { try policy.encode($0).count }.sorted()
         var limit = JSONLTask.defaultMaximumTokens
@@ -200,16 +206,19 @@ package struct PreparedJob: Sendable {
         }
         // A few recorded episodes do not show the longest turn that a goal needs.
         if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
-        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs].contains(header.kind) ? 512 : 64) }
+        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs, .calculations].contains(header.kind) ? 512 : 64) }
         limit = maximumTokens ?? max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
         if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count
         let tooLong = try shown.filter { row in
-            let answers = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : []
+            // The longest texts exceed the limit of responses, and are still learned whole.
+            let texts: [String] = header.kind == .text && row.split == .train ? row.responses : []
+            let answers: [String] = header.kind == .preferences ? [row.response, row.rejected].compactMap(\.self) : texts
             // A token covers at least one byte, so most rows need not be encoded.
             let bytes = row.prompt.utf8.count + (answers.map(\.utf8.count).max() ?? 0)
             guard frame + 2 * bytes + (row.conversation?.mostFramingTokens ?? 0) + limit >= policy.contextLength else { return false }
-            let room = try answers.map { try policy.turn(saying: $0).count }.max() ?? limit + 1
+            let longest = try answers.map { try policy.turn(saying: $0).count }.max() ?? 0
+            let room = header.kind == .preferences ? longest : max(longest, limit + 1)
             return try policy.prompt(asking: job.problem(of: row).question).count + room > policy.contextLength
         }
         guard let first = tooLong.first else { return limit }

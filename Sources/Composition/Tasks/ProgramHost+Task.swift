@@ -83,7 +83,9 @@ extension ProgramHost {
             if refusal.fault != .noRule { throw refusal }
             throw BadInput("\(error); or \(refusal.fault)")
         }
-        if reading.reportsJob { environment.notify(prepared.job.summary()) }
+        if reading.reportsJob {
+            for line in prepared.introduction { environment.notify(line) }
+        }
         for note in prepared.notes { environment.notify("note: " + note) }
         var task = try prepared.task(host: self).saved(as: prepared.job.header, path: prepared.files.rows, bytes: try prepared.job.file())
         task.prepared = prepared
@@ -103,6 +105,9 @@ extension TaskRequest {
     /// Whether a file was refused only for want of options that recognition can supply.
     func mayBeJob(despite refusal: TaskFileError) -> Bool {
         guard tableOption == nil else { return false }
+        if case .noHeader = refusal.fault { return true }
+        // Only jobs join several columns.
+        if case .missing = refusal.fault, [fields.prompt, fields.answer].contains(where: { $0?.contains(",") == true }) { return true }
         guard case .missing(RowFields.defaultPrompt, _, _) = refusal.fault else { return refusal.fault == .noRule }
         // If the first rows have a prompt, the fault is in a row and not in the options.
         return fields.prompt == nil && refusal.line ?? 0 <= 2 && refusal.others > 0

@@ -24,6 +24,10 @@ package struct TaskReading: Sendable {
     private(set) var rehearsed: [Job.Row] = []
     /// The content hash of the file that the only model was trained on, if that is a job file and so states its splits.
     private(set) var ownJobHash: String?
+    /// The job of a continued result that has no language model, and so no card.
+    private var predictorJob: Job.Header?
+
+    private var learnedJob: Job.Header? { learned?.job ?? predictorJob }
 
     /// A reading for these models; if they know a row in different splits, the first decides, unless another was trained on it.
     package init(for results: [TrainedResult?] = []) throws {
@@ -39,9 +43,20 @@ package struct TaskReading: Sendable {
         try self.init(for: [result])
         continues = true
         learned = try result.card()
-        guard let job = try result.job() else { return }
-        rehearsed = job.rows
-        for index in rehearsed.indices where rehearsed[index].file == nil { rehearsed[index].file = job.header.name + " (earlier)" }
+        if let job = try result.job() { rehearse(job.rows, of: job.header) }
+    }
+
+    /// A reading that continues a result without a language model.
+    package init(continuing header: Job.Header, rows: [Job.Row], known: KnownRows) {
+        self.known = known
+        continues = true
+        predictorJob = header
+        rehearse(rows, of: header)
+    }
+
+    private mutating func rehearse(_ rows: [Job.Row], of header: Job.Header) {
+        rehearsed = rows
+        for index in rehearsed.indices where rehearsed[index].file == nil { rehearsed[index].file = header.name + " (earlier)" }
     }
 
     /// A warning that some of the model's training rows cannot be told from others; nil if all can.
@@ -53,7 +68,7 @@ package struct TaskReading: Sendable {
 
     /// The request with the learned job's verifier and database, unless it names its own.
     func completing(_ request: TaskRequest) throws(BadInput) -> TaskRequest {
-        guard let job = learned?.job else { return request }
+        guard let job = learnedJob else { return request }
         var request = request
         if continues { request.harness = request.harness ?? job.harness }
         guard request.verifier == nil, request.kind == nil else { return request }
@@ -74,23 +89,23 @@ package struct TaskReading: Sendable {
         if let name, request.database != nil, implied != .queries {
             throw BadInput("--database would have no effect: it is for verifier sql, not \(name)")
         }
-        let learnedKind = learned?.isRecognised == true ? learned?.job.kind : nil
-        let kind = request.kind ?? learnedKind ?? implied
+        let recognised = learned?.isRecognised == false ? nil : learnedJob
+        let kind = request.kind ?? recognised?.kind ?? implied
         var options = JobReader.Options()
         options.verifier = implied != nil && implied == kind ? nil : name
         options.known = known
         options.rehearsed = rehearsed
         options.isTestOnly = isTestOnly
         options.seconds = seconds
-        guard let learned, learned.isRecognised else { return (kind, options) }
-        let isSameKind = kind == nil || kind == learned.job.kind
+        guard let job = recognised else { return (kind, options) }
+        let isSameKind = kind == nil || kind == job.kind
         // Rehearsed rows hold their references in the form of their own verifier.
-        if !rehearsed.isEmpty, !isSameKind || options.verifier?.kind != learned.job.verifier.flatMap({ VerifierName($0)?.kind }) {
+        if !rehearsed.isEmpty, !isSameKind || options.verifier?.kind != job.verifier.flatMap({ VerifierName($0)?.kind }) {
             throw BadInput(
-                "--from continues a job of \(learned.job.kind.rawValue) with verifier \(learned.job.verifierName.shown); leave --kind and "
+                "--from continues a job of \(job.kind.rawValue) with verifier \(job.verifierName.shown); leave --kind and "
                     + "--verifier out, or export the model and name its folder with --model")
         }
-        if isSameKind { options.learned = learned.job }
+        if isSameKind { options.learned = job }
         return (kind, options)
     }
 }

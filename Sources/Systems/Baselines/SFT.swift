@@ -44,15 +44,21 @@ public struct SFT: Recipe {
     public func improve(in workshop: Workshop) async throws {
         var given = try await workshop.solvedProblems(settings.problems)
         var rehearsal: Rehearsal?
+        let job = workshop.family.innermost as? JobTask
+        var references = job.flatMap { ReferenceCycle($0) }
         if settings.newShare > 0 {
-            let job = workshop.family.innermost as? JobTask
             let problems = given.next(settings.problems).distinct
             rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) {
                 job?.row(of: $0)?.isOld == true
             }
+        } else if let references {
+            let problems = references.repeating(given.next(settings.problems).uniqued(on: \.id))
+            given = ProblemStream(of: problems, recycles: true, key: workshop.seed("references"))
         }
         try await workshop.fineTune(by: settings.plan, isOffline: true) { _ in
-            try await workshop.givenAnswers(to: rehearsal?.next(settings.sequencesPerStep) ?? given.next(settings.sequencesPerStep))
+            let problems = rehearsal?.next(settings.sequencesPerStep) ?? given.next(settings.sequencesPerStep)
+            guard let responses = references?.next(for: problems) else { return try await workshop.givenAnswers(to: problems) }
+            return try await workshop.givenAnswers(responses, to: problems)
         }
     }
 }

@@ -25,6 +25,20 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
     case preferences
     /// Calls of tools, among which some rows may answer in words.
     case toolCalls = "tool-calls"
+    /// Free text, such as summaries, replies and translations, compared with one or several references.
+    case text
+    /// Any number of labels from a fixed set, in any order.
+    case labelSets = "label-sets"
+    /// Numbers on a scale, of which a close one is better than a distant one.
+    case scores
+    /// Typed parts of the prompt, as spans or as a tag for each token.
+    case entities
+    /// Questions on a passage, of which some may have no answer.
+    case passages
+    /// Numbers for which the model writes an arithmetic expression.
+    case calculations
+    /// Texts that must be equal character by character.
+    case exact
 
     /// The name of the verifier that judges responses.
     public var verifier: String {
@@ -39,6 +53,21 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
         case .programs: "python-tests"
         case .toolCalls: "tool-calls"
         case .preferences: AnswerRule.exact.rawValue
+        case .text: "text"
+        case .labelSets: "label-set"
+        case .scores: "score"
+        case .entities: "entities"
+        case .passages: "passage"
+        case .calculations: "calculation"
+        case .exact: "verbatim"
+        }
+    }
+
+    /// The oldest format in which a job file of this kind is written.
+    fileprivate var format: Int {
+        switch self {
+        case .labels, .shortAnswers, .objects, .numbers, .math, .choices, .queries, .programs, .preferences, .toolCalls: 2
+        case .text, .labelSets, .scores, .entities, .passages, .calculations, .exact: 5
         }
     }
 }
@@ -55,7 +84,9 @@ package struct Job: Sendable, Hashable {
         var autodidactJob = 2
         /// The name of the user's file, without folders.
         package var name: String
-        package var kind: JobKind
+        package var kind: JobKind {
+            didSet { autodidactJob = max(kind.format, autodidactJob) }
+        }
         package var columns: JobColumns
         /// The only responses that are admitted; empty if any text is.
         package var labels: [String] = []
@@ -74,16 +105,19 @@ package struct Job: Sendable, Hashable {
         ///
         /// A job with one has format 4.
         package var verifier: String? {
-            didSet { if verifier != nil { autodidactJob = 4 } }
+            didSet { if verifier != nil { autodidactJob = max(4, autodidactJob) } }
         }
         /// The rubric of that verifier, if it is a judge.
         package var rubric: TaskRubric?
+        /// The form of the answers for a model with a task head; nil if no such model can give them.
+        package var codec: AnswerCodec?
 
         package init(name: String, kind: JobKind, columns: JobColumns, labels: [String] = []) {
             self.name = name
             self.kind = kind
             self.columns = columns
             self.labels = labels
+            autodidactJob = kind.format
         }
 
         /// The name of the verifier that judges responses.
@@ -91,6 +125,13 @@ package struct Job: Sendable, Hashable {
 
         /// Whether rows keep their messages apart; in format 1 each was one user's message.
         package var keepsConversations: Bool { autodidactJob > 1 }
+
+        /// Whether different texts can be right for one prompt.
+        var isFreeText: Bool {
+            if harness != nil { return false }
+            guard let verifier else { return kind == .text }
+            return JudgeRowVerifier.owns(verifier) && (kind == .text || kind == .shortAnswers)
+        }
     }
 
     /// A prompt with the answer or other reference that the user's file has for it.
@@ -113,6 +154,20 @@ package struct Job: Sendable, Hashable {
         package var isOld: Bool?
         /// The name of the earlier file that a rehearsed row is from; nil for a row of the job's own files.
         package var file: String?
+        /// Further right responses of free text; nil if there are none.
+        package var alternatives: [String]?
+
+        /// All responses to learn from.
+        package var responses: [String] { response.map { [$0] + (alternatives ?? []) } ?? [] }
+
+        /// Adds right responses of free text; a judge keeps the first as its reference.
+        mutating func add(_ texts: [String], in header: Header) {
+            let all = (responses + texts).uniqued()
+            guard let first = all.first else { return }
+            response = first
+            alternatives = all.count > 1 ? Array(all.dropFirst()) : nil
+            if header.verifier == nil { reference = TextVerifier.reference(all) }
+        }
 
         /// The text that rows have in common if they differ only in case, spacing, punctuation or the system message.
         var twin: String { KnownRows.twin(prompt, conversation) }
@@ -155,12 +210,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...4 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...5 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...4 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 4; use a newer release")
+        guard 1...5 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 5; use a newer release")
         }
     }
 }

@@ -27,9 +27,12 @@ package struct JobOutline: Sendable {
 
 extension Job.Header {
     /// Finds the columns and the kind of a file's rows.
+    ///
+    /// - Returns: A remark if the rows could be read as another kind too.
+    @discardableResult
     mutating func recognise(
         _ rows: [JobFields], of file: RowFile, fields: RowFields, kind given: JobKind?, hasDatabase: Bool, options: JobReader.Options
-    ) throws(JobError) {
+    ) throws(JobError) -> String? {
         let own = options.verifier
         verifier = own?.description
         columns = try JobColumns(
@@ -38,14 +41,23 @@ extension Job.Header {
         // The model has the learned job's system message as its instruction; any other must stay in the rows.
         if let learned = options.learned { columns.system = learned.columns.system }
         if options.isTestOnly { columns.isFlat = options.learned?.columns.isFlat }
+        var remark: String?
         if let given {
             kind = given
-            return
+        } else {
+            let survey = AnswerSurvey(rows, columns: columns, numbers: file.numbers)
+            let found = survey.kind(hasDatabase: hasDatabase)
+            // Other kinds give prompts and responses the form that their own verifier reads.
+            let isJudged = found == .text && JudgeRowVerifier.owns(own?.description ?? "")
+            let keepsKind = own == nil || isJudged || found == .choices || found == .labels && columns.answer != nil
+            kind = keepsKind ? found : .shortAnswers
+            if own == nil { remark = survey.otherReading(than: found) }
         }
-        kind = try JobKind(
-            of: rows, columns: columns, numbers: file.numbers, hasDatabase: hasDatabase, admitsFreeText: own != nil, file: file.name)
-        // Other kinds give prompts and responses the form that their own verifier reads.
-        let keepsKind = kind == .choices || kind == .labels && columns.answer != nil
-        if own != nil && !keepsKind { kind = .shortAnswers }
+        // An equation is not a worked solution.
+        if kind != .calculations, let column = columns.solution, JobColumns.equationNames.contains(JobColumns.key(column)) {
+            columns.solution = nil
+            columns.unread = (columns.unread ?? []) + [column]
+        }
+        return remark
     }
 }

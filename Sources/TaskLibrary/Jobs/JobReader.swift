@@ -6,6 +6,8 @@ import Texts
 package struct JobReader {
     /// A file's name, as messages show it, and its content.
     package typealias File = (name: String, bytes: [UInt8])
+    /// A row of a file with its fields.
+    typealias SourceRow = (source: RowFile.Row, fields: JobFields)
 
     /// The circumstances of a reading, beyond the files and their columns.
     package struct Options: Sendable {
@@ -21,6 +23,8 @@ package struct JobReader {
         package var isTestOnly = false
         /// The time limit of the whole work, of which reading a file takes about an eighth at most; nil for none.
         package var seconds: Double?
+        /// Whether the rows become goals of a harness, and are split again then.
+        var areGoals = false
 
         package init() {}
     }
@@ -30,7 +34,7 @@ package struct JobReader {
     package private(set) var job: Job
     /// Remarks for the user: guesses that were made, and rows that were left out.
     package private(set) var notes: [String] = []
-    /// Rows that give another answer than an earlier row with the same prompt.
+    /// Rows that give another answer than a twin, or than the equal row that counts.
     package private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
     package private(set) var preferences: [UInt8]?
@@ -77,24 +81,34 @@ package struct JobReader {
             try readPreferences(file, test: test ?? foundTests.first)
             return
         }
-        let all = main.rows.map(\.fields)
+        let sources = withoutBadReplies(main, fields: fields)
+        let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
-        try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
             throw JobError("\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database")
         }
-        let reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
-        var rows = try await read(main, by: reader), tested: [Job.Row]?
+        let columns = job.header.columns
+        var reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
+        if job.header.kind == .passages {
+            let answers: [JSONNode] = all.compactMap { columns.readableAnswer(in: $0)?.value.spelled }
+            reader.blankIsUnanswerable = !answers.contains { RightAnswers.all(in: $0).isEmpty }
+        }
+        var rows = try await read(sources, of: main, by: reader)
+        var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
-            let own = try await read(try ParsedFile(candidate, fields: fields, seconds: options.seconds), by: reader)
+            let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds)
+            let offered = withoutBadReplies(parsed, fields: fields)
+            let own = try await read(offered, of: parsed, by: reader)
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
                 continue
             }
-            (tested, testName) = (own, candidate.name)
+            tested = parsed.file.repeating(own)
+            testName = candidate.name
         }
-        let columns = job.header.columns
+        if let doubt { notes.append(doubt) }
         if job.header.kind == .shortAnswers, options.verifier == nil,
             all.contains(where: { RightAnswers.all(in: columns.readableAnswer(in: $0)?.value ?? .null).count > 1 })
         {
@@ -107,35 +121,70 @@ package struct JobReader {
         if job.header.kind == .choices && job.header.columns.solution == nil {
             job.header.labels = Set(rows.compactMap(\.response) + (options.learned?.labels ?? [])).sorted()
         }
-        let written = Set(main.rows.filter(\.fields.members.isWrittenByModel).map(\.source.number))
-        if !written.isEmpty { notes.append("\(counted(written.count, "row")) that a model wrote will be trained on, and never test") }
+        let answered = Set(rows.filter { $0.reference != nil }.map(\.line))
+        let isTrained = !options.isTestOnly && !options.areGoals
+        let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
+        let marks = SplitMarks(
+            of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
+        notes += marks.notes
+        if !marks.stated.isEmpty { job.header.columns.unread?.removeAll { JobColumns.key($0) == SplitMarks.column } }
         rows = limited(rows, in: file.name)
-        // Of equal prompts the first counts, but corrections are appended to a file.
-        let continues = options.learned != nil && !options.isTestOnly
-        let splits = split(continues ? rows.reversed() : rows, test: tested, written: written)
+        let splits = split(main.file.repeating(rows), test: tested, marks: marks)
         contradictions = splits.contradictions
-        if let (row, other) = contradictions.first(where: { $0.row.file == nil }) {
-            notes.append(
-                "\(file.name) gives different answers to the same prompt \(counted(contradictions.count { $0.row.file == nil }, "time")) "
-                    + "(\(main.file.unit.place(row.line, in: file.name)) and \(other.line)); if prompts are exactly equal, the "
-                    + "\(continues ? "last" : "first") row counts, so delete the wrong ones")
-        }
+        note(splits, of: main.file, isTrained: isTrained)
         dropCorrectedLabels()
-        let repetitions = splits.repetitions + main.file.repetitions.count
+        try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
+        if isTrained {
+            let turns = ChatTurns(of: job, sources: sources, known: options.known)
+            if let remark = turns.add(to: &job) { notes.append(remark) }
+        }
+        let learned: AnswerCodec? = options.isTestOnly && options.verifier == nil ? options.learned?.codec : nil
+        let whole = job
+        job.header.codec = learned ?? AnswerCodec(whole)
+    }
+
+    /// Reports the rows that splitting merged or left out, and the labels that it could not test.
+    private mutating func note(_ splits: JobSplits, of file: RowFile, isTrained: Bool) {
+        let own = splits.contradictions.filter { $0.row.file == nil }
+        if let (row, other) = own.first {
+            notes.append(
+                "\(file.name) gives different answers to the same prompt \(counted(own.count, "time")) "
+                    + "(\(file.unit.place(row.line, in: file.name)) and \(other.line)); if prompts are exactly equal, the last row counts, "
+                    + "or a majority of at least \(JobSplits.fewestToOutvote), so delete the wrong ones")
+        }
+        let repetitions = splits.repetitions
         if repetitions > 0 {
-            notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; each prompt counts once")
+            let rule = job.header.isFreeText ? "all answers to a prompt count as right" : "each prompt counts once"
+            notes.append("\(counted(repetitions, "row")) repeat\(repetitions == 1 ? "s" : "") an earlier prompt; \(rule)")
         }
         if splits.testTwins > 0 {
             notes.append(
                 "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
                     + "are not trained on")
         }
-        try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
+        guard isTrained else { return }
+        if splits.keepsPassages { notes.append("rows on the same passage stay in one split") }
+        if let first = splits.untestedLabels.first {
+            notes.append(
+                "the test has no row for \(counted(splits.untestedLabels.count, "label")), such as '\(first.shown)', so the result says "
+                    + "nothing about them; add rows that have them")
+        }
+    }
+
+    /// The rows of a file; of chats whose replies are marked as good or bad, the good ones without their mark.
+    private mutating func withoutBadReplies(_ parsed: ParsedFile, fields: RowFields) -> [SourceRow] {
+        let named = fields.answer ?? options.learned?.columns.answer
+        guard named == nil, !parsed.rows.isEmpty, parsed.rows.allSatisfy({ $0.fields.isGoodReply != nil }) else { return parsed.rows }
+        let good = parsed.rows.filter { $0.fields.isGoodReply == true }
+        notes.append(
+            "\(parsed.file.name): 'label' is taken to mark replies as good or bad, so those with true are the answers, and "
+                + "\(counted(parsed.rows.count - good.count, "row")) with false left out; to learn the mark, add --answer-field label")
+        return good.map { row -> SourceRow in (source: row.source, fields: JobFields(row.fields.members.filter { $0.key != "label" })) }
     }
 
     /// Makes these rows and the rehearsed ones those of the job.
-    private mutating func split(_ rows: [Job.Row], test: [Job.Row]?, written: Set<Int> = []) -> JobSplits {
-        let splits = JobSplits(withRehearsed(rows), test: test, written: written, known: options.known)
+    private mutating func split(_ rows: [Job.Row], test: [Job.Row]?, marks: SplitMarks = SplitMarks()) -> JobSplits {
+        let splits = JobSplits(withRehearsed(rows), test: test, header: job.header, marks: marks, known: options.known)
         job.rows = splits.rows
         if splits.trainedTestRows > 0 {
             notes.append("\(counted(splits.trainedTestRows, "test row")) left out that the model was trained on")
@@ -165,19 +214,20 @@ package struct JobReader {
     }
 
     /// The rows of a file that can be used; a few that cannot are left out with a note.
-    private mutating func read(_ parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
+    private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
+        if let note = parsed.note { notes.append(note) }
         if parsed.rows.count < parsed.file.rows.count {
             notes.append(
                 "a random \(parsed.rows.count) of the \(parsed.file.rows.count) rows of \(name) are read; a longer --time reads more")
         }
-        let reading = try reader.reading(of: parsed.file, first: parsed.rows.map(\.fields))
+        let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
-        let work = LongWork("reading \(name)", of: parsed.rows.count, "rows")
+        let work = LongWork("reading \(name)", of: sources.count, "rows")
         defer { work.end() }
-        for (source, fields) in parsed.rows {
+        for (source, fields) in sources {
             try Task.checkCancellation()
             work.advance()
             do throws(TaskFileFault) {
@@ -216,6 +266,17 @@ package struct JobReader {
             }
             notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
         }
+        if job.header.kind == .calculations, let column = job.header.columns.solution {
+            let stating = Set(sources.filter { $0.fields[column] != nil }.map(\.source.number))
+            let wrong = rows.filter { $0.response == nil && stating.contains($0.line) }
+            if let first = wrong.first {
+                let place = unit.place(first.line, in: name)
+                notes.append("\(counted(wrong.count, "equation")) left out whose value is not the row's answer (\(place))")
+            }
+        }
+        if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
+            notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")
+        }
         if job.header.kind == .toolCalls, let caveat = ToolCallVerifier.caveat(references: rows.compactMap(\.reference)) {
             notes.append("\(name): \(caveat)")
         }
@@ -224,11 +285,23 @@ package struct JobReader {
 
     /// Gives each label one spelling, the learned one or else its most frequent, and records the set.
     private mutating func fixLabels(of rows: inout [Job.Row], test: inout [Job.Row]?, in file: String) throws(JobError) {
-        var spellings = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key).mapValues { written in
+        let groups = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key)
+        var spellings = groups.mapValues { written in
             Dictionary(written.map { ($0, 1) }, uniquingKeysWith: +).max { ($0.value, $1.key) < ($1.value, $0.key) }?.key ?? ""
         }
         for label in options.learned?.labels ?? [] { spellings[LabelVerifier.key(label)] = label }
-        job.header.labels = spellings.values.sorted()
+        // The verifier accepts a label with a full stop or in quotes, so these make no other label.
+        let learned = Set((options.learned?.labels ?? []).map(LabelVerifier.key))
+        for key in spellings.keys.sorted() where options.verifier == nil {
+            guard let bare = LabelVerifier.readings(of: key).last(where: { $0 != key && spellings[$0] != nil }) else { continue }
+            let weights: [Int] = [key, bare].map { learned.contains($0) ? Int.max : groups[$0, default: []].count }
+            if weights[0] > weights[1] {
+                spellings[bare] = spellings[key]
+            } else if !learned.contains(key) {
+                spellings[key] = spellings[bare]
+            }
+        }
+        job.header.labels = Set(spellings.values).sorted()
         if job.header.labels.count == 1 && !options.isTestOnly {
             throw JobError(
                 "\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
@@ -239,7 +312,12 @@ package struct JobReader {
         }
         // The user's own verifier may tell spellings apart.
         if options.verifier == nil {
+            let written = rows.map(\.response)
             rows = rows.map(respelled)
+            let changed = zip(written, rows.map(\.response)).filter { $0.0 != $0.1 }
+            if let old = changed.first?.0, let new = changed.first?.1 {
+                notes.append("a label gets its usual spelling in \(counted(changed.count, "row")): '\(old.shown)' is '\(new.shown)'")
+            }
             test = test?.map(respelled)
         }
         let unknown = (test ?? []).compactMap(\.response).filter { spellings[LabelVerifier.key($0)] == nil }
@@ -365,6 +443,7 @@ extension JobReader {
             if harness.environment == nil {
                 // The rows are split, and their number is checked, once they have their goals.
                 var plain = Options()
+                plain.areGoals = true
                 plain.verifier = options.verifier
                 plain.learned = options.learned?.isUnverified == true ? nil : options.learned
                 plain.isTestOnly = options.isTestOnly || !options.rehearsed.isEmpty
@@ -383,6 +462,7 @@ extension JobReader {
         let name = String(file.name.split(separator: "/").last ?? "")
         job = verified?.job ?? Job(header: Job.Header(name: name, kind: .shortAnswers, columns: JobColumns()), rows: [])
         (job.header.harness, job.header.labels, job.header.isUnverified) = (harness, [], verified == nil ? true : nil)
+        job.header.codec = nil
         (notes, testName) = (verified?.notes ?? [], test?.name)
         func rows(of goals: GoalFile, isTest: Bool) throws -> [Job.Row] {
             let read =

@@ -6,6 +6,8 @@ struct JobRowReader {
     let header: Job.Header
     let verifier: any RowVerifier
     let hasDatabase: Bool
+    /// Whether an empty cell marks a question as unanswerable, since the file has no lists that could be empty.
+    var blankIsUnanswerable = false
 
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
@@ -39,7 +41,11 @@ struct JobRowReader {
             row.reference = query.map { QueryReference(setup: "", query: $0).text }
             return row
         }
-        guard let answer = try columns.answer(in: fields) else { return row }
+        guard let answer = try self.answer(in: fields) else { return row }
+        if header.kind == .text {
+            row.add(TextVerifier.alternatives(in: answer.value), in: header)
+            return row
+        }
         if header.kind == .toolCalls {
             let calls = ToolCall.response(stated: answer.value, offersTools: asked.tools != nil)
             row.response = calls ?? answer.value.anything.withoutOuterSpace
@@ -64,6 +70,33 @@ struct JobRowReader {
             }
         }
         return row
+    }
+
+    /// The answer that a row states, in its column or in the other ways that the kind has.
+    private func answer(in fields: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
+        let stated = try header.columns.answer(in: fields)
+        switch header.kind {
+        case .text, .shortAnswers:
+            let name = JobFields.referencesName
+            guard !header.columns.prompt.contains(name), let listed = fields[name]?.spelled else { return stated }
+            guard let stated, JobColumns.key(stated.field) != name else { return (name, listed) }
+            // A list that lacks the answer may hold its sources.
+            guard header.kind == .text, let others = listed.elements, others.contains(stated.value) else { return stated }
+            return (stated.field, .array([stated.value] + others))
+        case .passages where stated == nil && blankIsUnanswerable:
+            return (RowFields.defaultAnswer, .array([]))
+        case .calculations:
+            guard let stated else {
+                guard let column = header.columns.solution, let equation = fields[column] else { return nil }
+                return (column, equation)
+            }
+            // A value may have its unit in parentheses.
+            let parts = stated.value.anything.split(separator: "(" as Character)
+            guard parts.count == 2, parts[1].first?.isLetter == true else { return stated }
+            return (stated.field, .string(String(parts[0]).withoutOuterSpace))
+        default:
+            return stated
+        }
     }
 
     /// A row with the reference that the user's own verifier reads in it.
@@ -102,18 +135,34 @@ struct JobRowReader {
         case .numbers: return worked.map { AnswerRule.number.concluding($0, with: reference) } ?? reference
         case .math: return worked.map { AnswerRule.math.concluding($0, with: reference) } ?? "\\boxed{\(reference)}"
         case .choices: return worked.map { AnswerRule.choice.concluding($0, with: reference) } ?? reference
-        case .objects:
+        case .objects, .labelSets, .entities:
+            if let names = header.columns.answers, case .object(let members) = answer.value {
+                let values: [String] = names.compactMap { members[$0] }.map { JSONNode.spaced($0.text) }
+                return JSONLine.object(keys: names.filter { members[$0] != nil }, values: values)
+            }
+            if header.kind != .objects, case .string(let cell) = answer.value.spelled { return cell.withoutMarks.withoutOuterSpace }
             // The members keep the order in which the user wrote them, which is often that of the text.
             let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
             return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: false) }
-                ?? JSONNode.spaced(reference)
+                ?? JSONNode.spaced(header.kind == .objects ? reference : answer.value.spelled.text)
         case .queries:
             return answer.value.anything.withoutOuterSpace
         case .shortAnswers:
             return RightAnswers.all(in: answer.value).first?.anything.withoutMarks.withoutOuterSpace
         case .labels:
             return answer.value.anything.withoutMarks.withoutOuterSpace
-        case .programs, .preferences, .toolCalls:
+        case .scores:
+            // The verifier would misread a response with the file's decimal comma.
+            let written = answer.value.anything.withoutOuterSpace
+            return ScoreVerifier.number(in: written) == ScoreVerifier.number(in: reference) ? written : reference
+        case .calculations:
+            let expression = (solution ?? answer.value.anything).withoutOuterSpace
+            let isValue = solution == nil && !expression.dropFirst().contains { "+-−*×·/÷^".contains($0) }
+            guard !isValue, CalculationVerifier.value(of: expression) != nil else { return nil }
+            return CalculationVerifier().verdict(onAnswer: expression, reference: reference).isCorrect ? expression : nil
+        case .text, .passages:
+            return TextVerifier.texts(in: reference).first
+        case .programs, .preferences, .toolCalls, .exact:
             return reference
         }
     }

@@ -8,7 +8,7 @@ import Texts
 struct JobSplits {
     /// The rows with their splits; each prompt occurs once.
     private(set) var rows: [Job.Row] = []
-    /// Rows that give another answer than an earlier twin, with that twin.
+    /// Rows that give another answer than an earlier twin or than the equal row that counts, with that row.
     private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
     /// How many rows were left out because they repeat an earlier prompt exactly.
     private(set) var repetitions = 0
@@ -18,6 +18,13 @@ struct JobSplits {
     private(set) var trainedTestRows = 0
     /// How many rows of an earlier test were left out because a test file takes their place.
     private(set) var replacedTestRows = 0
+    /// Whether the questions on each passage were kept in one split.
+    private(set) var keepsPassages = false
+    /// The labels of training rows that no test row has, if the test rows are from the same file.
+    private(set) var untestedLabels: [String] = []
+
+    /// The fewest equal rows whose answer outvotes that of the last, which is otherwise taken for a correction.
+    static let fewestToOutvote = 3
 
     /// The fewest rows of the held-out and of the sealed split.
     static let fewestMeasured = 12
@@ -28,19 +35,17 @@ struct JobSplits {
 
     /// Splits the rows of a file; `test` holds those of a test file, which are the sealed split then.
     ///
-    /// - Parameters:
-    ///   - written: The lines of rows that a model wrote, which never measure.
-    ///   - known: The model's earlier rows, which keep their splits.
-    init(_ all: [Job.Row], test: [Job.Row]?, written: Set<Int> = [], known: KnownRows) {
-        let offered = unique(test ?? [], notingContradictions: false).filter { $0.reference != nil }
+    /// - Parameter known: The model's earlier rows, which keep their splits.
+    init(_ all: [Job.Row], test: [Job.Row]?, header: Job.Header, marks: SplitMarks, known: KnownRows) {
+        let offered = unique(test ?? [], in: header, notingContradictions: false).filter { $0.reference != nil }
         var sealed = offered.filter { known.split(ofTwin: $0.twin) != .train }
         trainedTestRows = offered.count - sealed.count
         for index in sealed.indices { sealed[index].split = .sealed }
         let tested = Dictionary(sealed.map { ($0.twin, 1) }, uniquingKeysWith: +)
-        var groups = Dictionary(grouping: unique(all, notingContradictions: true), by: \.twin)
+        var groups = Dictionary(grouping: unique(all, in: header, notingContradictions: true), by: \.twin)
         for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
         var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
-        for twins in ordered {
+        for twins in ordered where !header.isFreeText {
             // Under another system message, another answer is not a contradiction.
             for answered in Dictionary(
                 grouping: twins.filter { $0.reference != nil }, by: { $0.conversation.map { JSONLTask.folded($0.transcript) } }
@@ -51,24 +56,42 @@ struct JobSplits {
         // A row that another one continues has its answer shown there, so it never measures.
         let openings = AskedConversation.continued(among: all.map { ($0.prompt, $0.conversation) })
         var splits = ordered.map { known.isEmpty ? nil : known.split(ofTwin: $0[0].twin) }
+        let hasEarlierSplits = splits.contains(.heldOut)
+        var stated: [String: Split] = [:]
+        for row in all where row.file == nil {
+            if let split = marks.stated[row.line], stated[row.twin] != .sealed { stated[row.twin] = split }
+        }
+        for index in ordered.indices where !stated.isEmpty && splits[index] == nil { splits[index] = stated[ordered[index][0].twin] }
         let answered = ordered.indices.filter {
             ordered[$0].contains { $0.reference != nil }
-                && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && written.contains($0.line) }
+                && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && marks.written.contains($0.line) }
         }
         let fresh = answered.filter { splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = fresh.filter { ordered[$0].allSatisfy { $0.response == nil } }
         // If the earlier rows have measured ones of their own, the new rows only add their share.
-        let share = Self.share(of: splits.contains(.heldOut) ? fresh.count : answered.count)
-        func needed(_ split: Split) -> Int {
+        let share = Self.share(of: hasEarlierSplits ? fresh.count : answered.count)
+        func needed(_ split: Split, wanted: Int) -> Int {
             let kept = answered.count { splits[$0] == split }
-            return max(Self.fewestMeasured - kept, share)
+            return max(Self.fewestMeasured - kept, stated.values.contains(split) ? 0 : wanted)
         }
-        let heldOutCount = min(Self.mostHeldOut, max(needed(.heldOut), resultsOnly.count / 5))
-        let measuredCount = heldOutCount + (test == nil ? min(Self.mostSealed, needed(.sealed)) : 0)
-        let measured = (resultsOnly.count >= 2 * measuredCount ? resultsOnly : fresh).prefix(measuredCount)
-        for (place, index) in measured.enumerated() { splits[index] = place < heldOutCount ? .heldOut : .sealed }
-        for (index, split) in splits.map({ $0 ?? .train }).enumerated() {
+        // A stated test may be most of the file, and validation must leave rows for training.
+        let wanted = stated.isEmpty ? share : Self.share(of: fresh.count)
+        let heldOutCount = min(Self.mostHeldOut, needed(.heldOut, wanted: max(wanted, resultsOnly.count / 5)))
+        let sealedCount = test == nil ? min(Self.mostSealed, needed(.sealed, wanted: wanted)) : 0
+        let units = ordered.indices.map { index -> SplitDraw.Unit in
+            let first = ordered[index][0]
+            let passage: String? = first.file == nil ? marks.passages[first.line] : nil
+            let labels: [String] = ordered[index].flatMap { Self.labels(of: $0, in: header) }.uniqued()
+            return SplitDraw.Unit(split: splits[index], labels: labels, passage: passage ?? ContentHash.hexadecimal(of: first.prompt))
+        }
+        let candidates = resultsOnly.count >= 2 * (heldOutCount + sealedCount) ? resultsOnly : fresh
+        let draw = SplitDraw(units, candidates: candidates, heldOut: heldOutCount, sealed: sealedCount)
+        keepsPassages = draw.keepsPassages
+        if test == nil {
+            untestedLabels = Set(units.flatMap(\.labels)).subtracting(draw.units.filter { $0.split == .sealed }.flatMap(\.labels)).sorted()
+        }
+        for (index, split) in draw.units.map({ $0.split ?? Split.train }).enumerated() {
             if split != .train { ordered[index].removeAll { $0.reference == nil } }
             if split == .sealed && test != nil {
                 replacedTestRows += ordered[index].count
@@ -91,22 +114,64 @@ struct JobSplits {
 
     private static func agree(_ first: Job.Row, _ second: Job.Row) -> Bool { first.reference == second.reference }
 
-    /// Each prompt once: its first row that has an answer, and among those the first that has a response.
-    private mutating func unique(_ rows: [Job.Row], notingContradictions: Bool) -> [Job.Row] {
-        var (kept, places) = ([Job.Row](), [String: Int]())
+    /// The labels or entity types in a row's answer.
+    private static func labels(of row: Job.Row, in header: Job.Header) -> [String] {
+        guard let response = row.response, row.goal == nil else { return [] }
+        switch header.kind {
+        case .labels: return [response]
+        case .labelSets: return LabelSetVerifier.keys(in: response) ?? []
+        case .entities, .objects:
+            if header.kind == .objects && response.hasPrefix("{") {
+                // Several members that are all flags are labels.
+                return response.contains(",") ? LabelSetVerifier.keys(in: response) ?? [] : []
+            }
+            guard let answer = EntityAnswer(response), header.kind == .entities || answer.tags.isEmpty else { return [] }
+            // Pairs in a list of objects may be anything.
+            if header.kind == .objects, case .tuples? = answer.notation { return [] }
+            return answer.entities.map { $0.type }
+        default: return []
+        }
+    }
+
+    /// Each prompt once: with all its responses if they are free text, and else with the answer that counts.
+    private mutating func unique(_ rows: [Job.Row], in header: Job.Header, notingContradictions: Bool) -> [Job.Row] {
+        var groups = Dictionary(grouping: rows, by: \.prompt)
+        repetitions += rows.count - groups.count
+        var kept: [Job.Row] = []
         for row in rows {
-            guard let place = places[row.prompt] else {
-                places[row.prompt] = kept.count
-                kept.append(row)
+            guard let equal = groups.removeValue(forKey: row.prompt) else { continue }
+            let solved = equal.filter { $0.response != nil }
+            if header.isFreeText, var first = solved.first {
+                first.add(solved.flatMap(\.responses), in: header)
+                kept.append(first)
                 continue
             }
-            repetitions += 1
-            if kept[place].reference == nil || kept[place].response == nil && row.response != nil {
-                kept[place] = row
-            } else if notingContradictions, row.response != nil, !Self.agree(row, kept[place]) {
-                contradictions.append((row, kept[place]))
-            }
+            let winner = Self.counting(among: solved.isEmpty ? equal.filter { $0.reference != nil } : solved) ?? row
+            if notingContradictions { contradictions += solved.filter { !Self.agree($0, winner) }.map { ($0, winner) } }
+            kept.append(winner)
         }
         return kept
+    }
+
+    /// The row whose answer counts among rows with one prompt; the rule is the same in every command.
+    private static func counting(among rows: [Job.Row]) -> Job.Row? {
+        guard rows.count > 1 else { return rows.first }
+        let votes: [String?: Int] = Dictionary(grouping: rows, by: \.reference).mapValues(\.count)
+        let most = votes.values.max() ?? 0
+        let chosen = rows.last { most < fewestToOutvote || votes[$0.reference] == most }
+        return rows.first { $0.reference == chosen?.reference }
+    }
+}
+
+extension RowFile {
+    /// Rows of this file, each again in the place of each exact repetition, since that is a vote for its answer.
+    func repeating(_ read: [Job.Row]) -> [Job.Row] {
+        if repetitions.isEmpty { return read }
+        let byLine = Dictionary(read.map { ($0.line, $0) }) { first, _ in first }
+        var placed: [(line: Int, row: Job.Row)] = read.map { (line: $0.line, row: $0) }
+        for repetition in repetitions {
+            if let row = byLine[repetition.earlier] { placed.append((line: repetition.line, row: row)) }
+        }
+        return placed.sorted { $0.line < $1.line }.map(\.row)
     }
 }

@@ -1,0 +1,356 @@
+import Autodidact
+import Foundation
+import Texts
+
+/// The answers of a file, examined to recognise the kind of job and to report other readings.
+struct AnswerSurvey {
+    private struct Answer {
+        let row: JobFields
+        let value: JSONNode
+        let text: String
+    }
+
+    private let rows: [JobFields]
+    private let columns: JobColumns
+    private let numbers: NumberStyle
+    private let answers: [Answer]
+    /// Evenly spaced answers, because files are often ordered.
+    private let sample: [Answer]
+    /// The key of the answers' column.
+    private let column: String
+
+    private static let sampleSize = 2_000
+    /// The most labels of a fixed set.
+    private static let mostLabels = 1_000
+    /// The median number of words from which answers can only be free text.
+    private static let wordsOfProse = 16
+    private static let setNames = ["labels", "tags", "categories", "classes", "intents", "topics", "genres", "emotions"]
+    private static let scoreNames: Set = ["score", "rating", "stars", "similarity", "relatedness", "relevance", "grade", "quality"]
+    private static let textNames = ["summary", "translation", "reply", "paraphrase", "caption", "headline", "references"]
+    private static let sentenceEnds = Set(".!?…。！？؟۔।።։")
+
+    init(_ rows: [JobFields], columns: JobColumns, numbers: NumberStyle) {
+        let all = rows.compactMap { row -> Answer? in
+            guard let value = columns.readableAnswer(in: row)?.value else { return nil }
+            return Answer(row: row, value: value, text: value.anything.withoutOuterSpace)
+        }
+        self.rows = rows
+        self.columns = columns
+        self.numbers = numbers
+        answers = all
+        let size = min(all.count, Self.sampleSize)
+        sample = (0..<size).map { all[$0 * all.count / size] }
+        column = JobColumns.key(all.first.flatMap { columns.readableAnswer(in: $0.row) }?.field ?? "")
+    }
+
+    /// Recognises the job.
+    func kind(hasDatabase: Bool) -> JobKind {
+        if hasDatabase { return .queries }
+        if callsTools { return .toolCalls }
+        if JobColumns.queryNames.contains(column) && share({ $0.lowercased().contains("select ") }) > 0.5 { return .queries }
+        if rows.contains(where: JobColumns.hasTests) { return .programs }
+        if rows.prefix(20).contains(where: Self.hasChoices) { return .choices }
+        if columns.answers != nil { return columns.areFlags == true ? .labelSets : .objects }
+        if columns.joinsTokens == true || areTags { return .entities }
+        if needsPassageVerifier { return .passages }
+        if listsAlternatives { return isFreeText && !quotesPassages ? .text : .shortAnswers }
+        if column == JobFields.referencesName && isFreeText { return .text }
+        if share(Self.isJSON) > 0.9 { return listsLabels ? .labelSets : .objects }
+        if share({ $0.contains("####") }) > 0.5 {
+            if share({ AnswerRule.number.reference(Self.markedResult(in: $0)) != nil }) >= 0.9 { return .numbers }
+            // In Markdown the mark begins a heading, which more lines follow.
+            return share({ Self.markedResult(in: $0).contains(where: \.isNewline) }) > 0.5 ? .text : .math
+        }
+        if share({ $0.contains(#"\boxed"#) }) > 0.5 { return .math }
+        return hasEquations ? .calculations : kindOfPlainAnswers
+    }
+
+    /// A remark on the other way in which the answers of a recognised kind could be read; nil if there is none.
+    func otherReading(than kind: JobKind) -> String? {
+        switch kind {
+        case .labels:
+            let labels = Set(sample.map { LabelVerifier.key($0.text) })
+            let joined = labels.filter { Self.parts(of: $0).count > 1 && Self.parts(of: $0).allSatisfy { labels.contains($0) } }
+            return joined.min().map { "'\($0.shown)' counts as one label; if a cell may hold several labels, add --kind label-sets" }
+        case .labelSets where columns.answers == nil:
+            let other = share(Self.isJSON) > 0.9 ? "if the order counts, add --kind objects" : "if a cell is one label, add --kind labels"
+            let blanks = answers.count < rows.count ? "; an empty cell is an unknown answer, so write [] for no label" : ""
+            return "each answer is a set of labels in any order; " + other + blanks
+        case .scores: return "a score counts by its distance from the answer; if only an equal number is right, add --kind numbers"
+        case .calculations: return "the model writes an expression, and its value is the response; for the value alone, add --kind numbers"
+        case .exact: return "case, accents, signs and zeros count in the answers; if they should not, add --kind short-answers"
+        case .numbers: return otherReadingOfNumbers
+        case .text where medianWords < Self.wordsOfProse:
+            return "responses count by their overlap with the answers; if only an equal one is right, add --kind exact"
+        case .shortAnswers where quotesPassages:
+            guard answers.count < rows.count else { return nil }
+            return "an empty answer counts as unknown; if it means that the passage has no answer, add --kind passages"
+        case .shortAnswers where medianWords >= 3:
+            return "only a response with the words of the answer is right; if the answers are free text, add --kind text"
+        default: return nil
+        }
+    }
+
+    /// The kind of answers that have no structure and no marked result.
+    private var kindOfPlainAnswers: JobKind {
+        let isNumeric = share { number(in: $0) != nil } >= 0.9
+        if joinsLabels(isNumeric: isNumeric) { return .labelSets }
+        let isNamed = JobColumns.labelNames.contains(column) || column == "labels"
+        let mayBeLabels = columns.solution == nil || !isNumeric
+        let isClosed = mayBeLabels && areLabels(answers.map(\.text), isNumeric: isNumeric, isNamed: isNamed)
+        if isNumeric && areCodes { return isClosed ? .labels : .exact }
+        if isNumeric && columns.solution == nil && areScores(mayBeLabels: isClosed) { return .scores }
+        if isClosed { return .labels }
+        if isNumeric && share({ $0.wholeMatch(of: /0[0-9]+/) != nil }) == 0 { return .numbers }
+        if respellsPrompts { return .exact }
+        let isText = isFreeText && !quotesPassages
+        if medianWords < Self.wordsOfProse && share({ $0.contains(/\\[a-z]{2,}|\^/) }) > (isText ? 0.5 : 0.1) { return .math }
+        return isText || callsToolsEarlier ? .text : .shortAnswers
+    }
+
+    private func share(_ test: (String) -> Bool) -> Double { shareOfRows { test($0.text) } }
+
+    private func shareOfRows(_ test: (Answer) -> Bool) -> Double { Double(sample.count(where: test)) / Double(max(1, sample.count)) }
+
+    /// The last message before an answer.
+    private func question(of answer: Answer) -> String { columns.readableQuestion(in: answer.row)?.turns.last?.text ?? "" }
+
+    // MARK: - Structured answers
+
+    private static func isJSON(_ text: String) -> Bool {
+        text.hasPrefix("{") && text.hasSuffix("}") || text.hasPrefix("[") && text.hasSuffix("]") || text.hasPrefix("```json")
+    }
+
+    private static func hasChoices(_ row: JobFields) -> Bool {
+        ((try? TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice))) ?? nil) != nil
+    }
+
+    private static func markedResult(in text: String) -> String {
+        guard let mark = text.ranges(of: "####").last else { return "" }
+        return String(text[mark.upperBound...]).withoutOuterSpace
+    }
+
+    private var callsTools: Bool {
+        sample.contains { answer in
+            let offersTools = answer.row["tools"] != nil || answer.row["functions"] != nil
+            return ToolCall.response(stated: answer.value, offersTools: offersTools) != nil
+        }
+    }
+
+    private var callsToolsEarlier: Bool {
+        sample.contains { answer in columns.readableQuestion(in: answer.row)?.turns.contains { !$0.calls.isEmpty } == true }
+    }
+
+    /// Whether the answers are IOB tags with spaces between them.
+    private var areTags: Bool {
+        func isTag(_ word: Substring) -> Bool { word == "O" || ["B-", "I-", "E-", "S-", "L-", "U-"].contains(String(word.prefix(2))) }
+        return share { $0.contains(" ") } > 0.5 && share { $0.split(separator: " ").allSatisfy(isTag) } > 0.9
+    }
+
+    /// Whether each answer lists alternatives, as in SQuAD and TriviaQA.
+    private var listsAlternatives: Bool {
+        ["answer", "answers"].contains(column)
+            && answers.allSatisfy { answer in
+                if case .string = answer.value { return false }
+                if case .object(let members) = answer.value, members["aliases"] == nil, members["text"] == nil { return false }
+                return RightAnswers.all(in: answer.value).allSatisfy { if case .string = $0 { true } else { false } }
+            }
+    }
+
+    /// Whether nearly all answers are parts of their rows' passages.
+    private var quotesPassages: Bool {
+        let quoting = shareOfRows { answer in
+            guard let passage = answer.row.passage, columns.prompt.count != 1 else { return false }
+            guard let text = TextVerifier.alternatives(in: answer.value.spelled).first else { return true }
+            return passage.contains(text)
+        }
+        return quoting >= AnswerCodec.leastLocatedShare
+    }
+
+    /// Whether questions on passages have answers that short answers cannot state: none at all, or spans with their offsets.
+    private var needsPassageVerifier: Bool {
+        guard ["answer", "answers"].contains(column), shareOfRows({ $0.row.passage != nil }) > 0.9 else { return false }
+        if rows.contains(where: { $0["is_impossible"].flatMap(LabelSetVerifier.flag) == true }) { return true }
+        if listsAlternatives { return answers.contains { RightAnswers.all(in: $0.value).isEmpty } }
+        return share { $0.contains("answer_start") } > 0.1
+    }
+
+    // MARK: - Labels
+
+    /// Whether texts come from a fixed set, so that a new row is unlikely to need one that was not seen.
+    private func areLabels(_ texts: [String], isNumeric: Bool, isNamed: Bool) -> Bool {
+        let counts = Dictionary(texts.map { (LabelVerifier.key($0), 1) }, uniquingKeysWith: +)
+        // The share of answers that occur once estimates the chance of an unseen one (Good and Turing).
+        let unseen = Double(counts.values.count { $0 == 1 }) / Double(max(1, texts.count))
+        guard counts.count <= Self.mostLabels, counts.keys.allSatisfy({ $0.count <= 120 }) else { return false }
+        // Results of sums repeat too, which does not make them labels.
+        return isNamed ? unseen <= 0.3 : unseen <= 0.02 && (!isNumeric || counts.count <= 10 || column == "target")
+    }
+
+    private var isNamedLikeSets: Bool { JobColumns.labelNames.contains(column) || Self.setNames.contains(column) }
+
+    /// Whether the items of the sampled answers are sets of labels, and not sequences.
+    private func areSets(_ items: [[String]]) -> Bool {
+        let all: [String] = items.flatMap { $0 }
+        let repeating = items.count { Set($0).count < $0.count }
+        guard Set(all).count > 1, 50 * repeating <= items.count, areLabels(all, isNumeric: false, isNamed: isNamedLikeSets) else {
+            return false
+        }
+        if isNamedLikeSets { return true }
+        // Numbers and words of the prompt are more often sorted or extracted than assigned.
+        let copied = sample.indices.count { index in
+            let prompt = question(of: sample[index]).lowercased()
+            return items[index].allSatisfy { prompt.contains($0) || !$0.contains(where: \.isLetter) }
+        }
+        return 10 * copied < 9 * sample.count
+    }
+
+    /// Whether the answers are JSON lists of labels, or of a flag for each label.
+    private var listsLabels: Bool {
+        let lists: [[JSONNode]] = sample.map { $0.value.elements ?? [$0.value] }
+        if isNamedLikeSets && lists.allSatisfy({ $0.count == lists[0].count && LabelSetVerifier.isVector($0) }) { return true }
+        let items: [[String]] = lists.map { list in list.map { LabelVerifier.key($0.anything) } }
+        return !items.joined().contains(where: Self.isJSON) && areSets(items)
+    }
+
+    /// Whether cells hold several labels with a separator between them.
+    private func joinsLabels(isNumeric: Bool) -> Bool {
+        let cells: [[String]] = sample.map { Self.parts(of: $0.text) }
+        let joined = cells.filter { $0.count > 1 }
+        // `3,5` may be a decimal number.
+        guard 50 * joined.count >= cells.count, !isNumeric || joined.contains(where: { $0.count > 2 }) else { return false }
+        var places: [String: Set<Int>] = [:]
+        for cell in cells {
+            for (place, part) in cell.enumerated() { places[part, default: []].insert(cell.count == 1 ? -1 : place) }
+        }
+        // The end of a name such as `Paris, France`, or of a path in a hierarchy, never stands alone or in another place.
+        let movable = joined.count { cell in cell.dropFirst().contains { places[$0, default: []].count > 1 } }
+        let isCombined = Self.setNames.contains(column) && places.count < Set(cells).count
+        return (isCombined || 2 * movable > joined.count) && share(Self.isSentence) < 0.5 && areSets(cells)
+    }
+
+    /// The keys of the labels in a cell, in their order.
+    private static func parts(of cell: String) -> [String] {
+        let sign: Character = LabelSetVerifier.separators.first { cell.contains($0) } ?? ","
+        return cell.split(separator: sign).map { LabelVerifier.key(String($0)) }.filter { !$0.isEmpty }
+    }
+
+    // MARK: - Numbers
+
+    /// The number that an answer is, in canonical form.
+    private func number(in text: String) -> String? {
+        var bare = text[...]
+        if let first = bare.first, "$€£".contains(first) { bare.removeFirst() }
+        if let last = bare.last, "%€".contains(last) { bare.removeLast() }
+        return ExactNumber(numbers.plain(String(bare).withoutOuterSpace, mayList: false))?.text
+    }
+
+    private var isNamedLikeScores: Bool { column.split(separator: "_").contains { Self.scoreNames.contains(String($0)) } }
+
+    private var promptsHaveNumbers: Bool { shareOfRows { question(of: $0).contains(where: \.isNumber) } > 0.5 }
+
+    /// Whether the spelling of numbers has a meaning, as in telephone numbers, or in the versions 3.1 and 3.10.
+    private var areCodes: Bool {
+        if isNamedLikeScores { return false }
+        if share({ $0.hasPrefix("+") && $0.count > 7 && !$0.contains(".") }) > 0.1 { return true }
+        let decimals = Set(sample.map(\.text).filter { $0.contains(".") })
+        return share { !$0.hasSuffix("0") && decimals.contains($0 + "0") } > 0.05
+    }
+
+    /// Whether numbers are points on a scale, and neither results nor the ids of classes.
+    private func areScores(mayBeLabels: Bool) -> Bool {
+        let values: [Double] = sample.compactMap { number(in: $0.text) }.compactMap { Double($0) }
+        let isFine = Set(values).count > 10
+        if isNamedLikeScores { return isFine || !mayBeLabels }
+        let fractions = values.count { $0 != $0.rounded() }
+        guard isFine, 3 * fractions > values.count, !["answer", "final_answer", "result"].contains(column) else { return false }
+        let isUsual = ["label", "labels", "target", "sentiment"].contains(column)
+        if isUsual && values.allSatisfy({ abs($0) <= 10 }) { return true }
+        return !mayBeLabels && !promptsHaveNumbers
+    }
+
+    /// Whether most of the rows' equations can be computed.
+    private var hasEquations: Bool {
+        let name = columns.solution ?? column
+        guard JobColumns.equationNames.contains(JobColumns.key(name)) else { return false }
+        let equations = rows.compactMap { $0[name]?.anything }.prefix(200)
+        let computed = equations.count { CalculationVerifier.value(of: $0) != nil }
+        return 2 * computed > equations.count
+    }
+
+    private var otherReadingOfNumbers: String? {
+        guard columns.solution == nil, share({ number(in: $0) != nil }) >= 0.9 else { return nil }
+        var remarks: [String] = []
+        for answer in sample where remarks.isEmpty {
+            guard let plain = number(in: answer.text), plain != LabelVerifier.key(answer.text) else { continue }
+            remarks.append("answers such as '\(answer.text.shown)' are learned as plain numbers; to keep their spelling, add --kind exact")
+        }
+        if !promptsHaveNumbers { remarks.append("only an equal number is right; if a close one is good too, add --kind scores") }
+        return remarks.isEmpty ? nil : remarks.joined(separator: "; ")
+    }
+
+    // MARK: - Texts
+
+    /// Whether the answers differ from their prompts only in case, accents, spacing or punctuation, which short answers ignore.
+    private var respellsPrompts: Bool {
+        func letters(_ text: String) -> [Unicode.Scalar] {
+            let scalars = Array(String(text.prefix(400)).lowercased().decomposedStringWithCanonicalMapping.unicodeScalars)
+            return scalars.filter { $0.properties.generalCategory != .nonspacingMark && (Character($0).isLetter || Character($0).isNumber) }
+        }
+        return shareOfRows { letters($0.text).prefix(200) == letters(question(of: $0)).prefix(200) } > 0.8
+    }
+
+    private var isFreeText: Bool {
+        let counts = wordCounts
+        if counts.isEmpty { return false }
+        let median = counts[counts.count / 2]
+        if median >= 5 || counts[3 * counts.count / 4] >= 8 { return true }
+        return median >= 3 && (Self.textNames.contains(column) || share(Self.isSentence) >= 0.5)
+    }
+
+    private var medianWords: Int { wordCounts.dropFirst(sample.count / 2).first ?? 0 }
+
+    /// The number of words of each sampled answer, in ascending order.
+    private var wordCounts: [Int] { sample.map { Self.words(in: TextVerifier.alternatives(in: $0.value).first ?? "") }.sorted() }
+
+    private static func isSentence(_ text: String) -> Bool { text.last.map { sentenceEnds.contains($0) } ?? false }
+
+    /// The number of words with a letter at the beginning of a text, estimated for scripts that put no spaces between them.
+    private static func words(in text: String) -> Int {
+        var count = 0.0
+        var isCounted = false
+        for scalar in text.unicodeScalars.prefix(400) {
+            if let length = unspacedWordLength(of: scalar) {
+                count += 1 / length
+            } else if scalar.properties.isWhitespace {
+                isCounted = false
+            } else if !isCounted && scalar.properties.isAlphabetic {
+                count += 1
+                isCounted = true
+            }
+        }
+        return Int(count.rounded())
+    }
+
+    /// The usual number of scalars in a word of a script without spaces; nil for other scripts.
+    private static func unspacedWordLength(of scalar: Unicode.Scalar) -> Double? {
+        switch scalar.value {
+        case 0x3040...0x309F, 0x3400...0x9FFF, 0x20000...0x323AF: 2  // Hiragana, Han
+        case 0x0E00...0x109F, 0x1780...0x17FF, 0x30A0...0x30FF: 5  // Thai, Lao, Tibetan, Myanmar, Khmer, Katakana
+        default: nil
+        }
+    }
+}
+
+extension JobFields {
+    /// The column that lists several right texts.
+    static let referencesName = "references"
+
+    private static let passageNames: Set = ["context", "passage", "paragraph", "story", "article", "document"]
+
+    /// The text that the row's question is about; nil if it has none.
+    var passage: String? {
+        guard let name = members.keys.filter({ Self.passageNames.contains($0.lowercased()) }).min() else { return nil }
+        return self[name]?.anything
+    }
+}

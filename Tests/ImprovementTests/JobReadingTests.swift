@@ -1,0 +1,99 @@
+import Autodidact
+import Composition
+import TaskLibrary
+import Testing
+
+@testable import Improvement
+
+@Suite("The answers and the splits of a job")
+struct JobReadingTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    private static let labelled: [String] = ["text,label"] + (0..<80).map { "m\($0),k\($0 % 2)" }
+
+    @Test("texts for one prompt are references, and are learned in turn")
+    func references() async throws {
+        let rows: [String] = (0..<100).map { #"{"input":"m\#($0 / 2)","output":"Bus \#($0) is late again."}"# }
+        let tested: [String] = (0..<12).map { #"{"input":"t\#($0)","references":["one","two"]}"# }
+        let prepared = try await scratch.job("rows.jsonl", rows) { $0.test = try scratch.write("test.jsonl", tested) }
+        let job = prepared.job
+        #expect(job.rows.count == 62 && prepared.contradictions.isEmpty)
+        #expect(job.answered(.sealed).first?.reference == TextVerifier.reference(["one", "two"]))
+        var cycle = try #require(ReferenceCycle(JobTask(job, verifier: TextVerifier())))
+        let problems = cycle.repeating([job.problem(of: job.rows[0])])
+        let responses = cycle.next(for: problems)
+        #expect(responses == ["Bus 0 is late again.", "Bus 1 is late again."])
+    }
+
+    @Test("the earlier turns of training chats are learned, unless their weight is 0")
+    func chats() async throws {
+        let chat = """
+            {"messages":[{"role":"user","content":"bus N"},{"role":"assistant","content":"What?","weight":0},\
+            {"role":"user","content":"When?"},{"role":"assistant","tool_calls":[{"name":"find","arguments":{"bus":N}}]},\
+            {"role":"tool","content":"late"},{"role":"assistant","content":"Bus N is late again."}]}
+            """
+        let job = try await scratch.job("rows.jsonl", (0..<60).map { chat.replacing("N", with: "\($0)") }).job
+        let calls = job.rows.filter { $0.response?.contains("find") == true }
+        #expect(job.header.kind == .text && job.rows.count == 96 && calls.count == 36)
+        #expect(Set(calls.map(\.line)).isDisjoint(with: job.rows.filter { $0.split != .train }.map(\.line)))
+    }
+
+    @Test("of replies that are marked good or bad, the good ones are the answers")
+    func markedReplies() async throws {
+        let rows: [String] = (0..<100).map {
+            #"{"messages":[{"role":"user","content":"m\#($0)"},{"role":"assistant","content":"r\#($0)"}],"label":\#($0 < 50)}"#
+        }
+        let job = try await scratch.job("rows.jsonl", rows).job
+        let good: [String] = (0..<50).map { "r\($0)" }
+        #expect(job.rows.compactMap(\.response) == good)
+    }
+
+    @Test("unanswerable questions are taught, and a passage stays in one split")
+    func passages() async throws {
+        let rows = (0..<120).map { index -> String in
+            let texts = index % 3 == 0 ? "" : #""Ada""#
+            return #"{"context":"Ada drives bus \#(index / 3).","question":"q\#(index)","answers":{"text":[\#(texts)]}}"#
+        }
+        let job = try await scratch.job("rows.jsonl", rows).job
+        #expect(job.header.kind == .passages && job.rows[0].response == PassageVerifier.noAnswer && job.rows[1].response == "Ada")
+        for index in job.rows.indices { #expect(job.rows[index].split == job.rows[index - index % 3].split) }
+    }
+
+    @Test("every label is trained on, and one with enough rows has its share of each split")
+    func rareLabels() async throws {
+        let common: [String] = (0..<240).map { "m\($0),usual" }
+        let rare: [String] = (0..<150).map { "r\($0),rare\($0 % 15)" }
+        let single: [String] = (0..<10).map { "s\($0),single\($0)" }
+        let job = try await scratch.job("rows.csv", ["text,label"] + common + rare + single).job
+        let counts = [Split.train, .heldOut, .sealed].map { Set(job.answered($0).compactMap(\.response)).count }
+        let usual = job.answered(.sealed).count { $0.response == "usual" }
+        #expect(counts == [26, 16, 16] && job.answered(.sealed).count == 50)
+        #expect(usual >= 30 && usual <= 32)
+    }
+
+    @Test("a column of splits is honoured")
+    func statedSplits() async throws {
+        let names = ["train", "train", "dev", "Test"]
+        let splits: [Split] = [.train, .train, .heldOut, .sealed]
+        let rows: [String] = (0..<80).map { "m\($0),k\($0 % 3),\(names[$0 % 4])" }
+        let job = try await scratch.job("rows.csv", ["text,label,split"] + rows).job
+        let expected: [Split] = (0..<80).map { splits[$0 % 4] }
+        #expect(job.rows.map(\.split) == expected)
+    }
+
+    @Test("of equal prompts the last counts, unless three agree", arguments: zip(["01", "001", "010", "0001"], ["k1", "k1", "k0", "k0"]))
+    func equalRows(given: String, counting: String) async throws {
+        let rows: [String] = given.map { "same,k\($0)" }
+        let job = try await scratch.job("rows.csv", Self.labelled + rows).job
+        #expect(job.rows.filter { $0.prompt == "same" }.compactMap(\.response) == [counting])
+    }
+
+    @Test("a full stop makes no other label, and the user is told")
+    func fullStop() async throws {
+        let prepared = try await scratch.job("rows.csv", Self.labelled + ["odd,k1."])
+        #expect(prepared.job.header.labels == ["k0", "k1"] && prepared.job.header.codec?.names == ["k0", "k1"])
+        #expect(prepared.notes.contains { $0.hasSuffix("'k1.' is 'k1'") })
+    }
+}
