@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import Randomness
 import TaskLibrary
 import Testing
 
@@ -22,7 +23,7 @@ struct JobReadingTests {
         #expect(job.rows.count == 62 && prepared.contradictions.isEmpty)
         #expect(job.answered(.sealed).first?.reference == TextVerifier.reference(["one", "two"]))
         var cycle = try #require(ReferenceCycle(JobTask(job, verifier: TextVerifier())))
-        let problems = cycle.repeating([job.problem(of: job.rows[0])])
+        let problems = cycle.draw(2, from: [job.problem(of: job.rows[0])], key: SeedTree(root: 1))
         let responses = cycle.next(for: problems)
         #expect(responses == ["Bus 0 is late again.", "Bus 1 is late again."])
     }

@@ -51,12 +51,12 @@ public struct SFT: Recipe {
             rehearsal = Rehearsal(problems, newShare: settings.newShare, key: workshop.seed("rehearsal")) {
                 job?.row(of: $0)?.isOld == true
             }
-        } else if let references {
-            let problems = references.repeating(given.next(settings.problems).uniqued(on: \.id))
-            given = ProblemStream(of: problems, recycles: true, key: workshop.seed("references"))
         }
+        let pool: [Problem] = references != nil && rehearsal == nil ? given.next(settings.problems).uniqued(on: \.id) : []
+        let key = workshop.seed("references")
+        let size = settings.sequencesPerStep
         try await workshop.fineTune(by: settings.plan, isOffline: true) { _ in
-            let problems = rehearsal?.next(settings.sequencesPerStep) ?? given.next(settings.sequencesPerStep)
+            let problems: [Problem] = rehearsal?.next(size) ?? references?.draw(size, from: pool, key: key) ?? given.next(size)
             guard let responses = references?.next(for: problems) else { return try await workshop.givenAnswers(to: problems) }
             return try await workshop.givenAnswers(responses, to: problems)
         }

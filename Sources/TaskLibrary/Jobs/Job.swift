@@ -111,6 +111,8 @@ package struct Job: Sendable, Hashable {
         package var rubric: TaskRubric?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
         package var codec: AnswerCodec?
+        /// The form to which a language model's responses are held; nil if they are free.
+        package var shape: ResponseShape?
 
         package init(name: String, kind: JobKind, columns: JobColumns, labels: [String] = []) {
             self.name = name

@@ -138,9 +138,11 @@ package struct JobReader {
             let turns = ChatTurns(of: job, sources: sources, known: options.known)
             if let remark = turns.add(to: &job) { notes.append(remark) }
         }
-        let learned: AnswerCodec? = options.isTestOnly && options.verifier == nil ? options.learned?.codec : nil
-        let whole = job
-        job.header.codec = learned ?? AnswerCodec(whole)
+        let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
+        job.header.codec = learned?.codec ?? AnswerCodec(job)
+        // `run`, which has no time limit, samples objects freely.
+        let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
+        job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.
