@@ -236,6 +236,11 @@ final class OpenImprovement {
             result.encoderCommand = record.request.encoderCommand
         }
         result.id = record.id
+        if record.header.kind == .calculations, record.request.kind == nil {
+            // Earlier releases took a file with an equation in each row for numbers, and its responses still are numbers.
+            let rows = job.job.answered(.train)
+            if 10 * rows.count(where: { $0.response == nil }) < rows.count { result.kind = JobKind.numbers.rawValue }
+        }
         if let runID {
             result.runID = runID
             result.weightsHash = try store.run(runID).weightsHash

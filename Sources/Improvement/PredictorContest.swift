@@ -72,10 +72,10 @@ struct PredictorContest {
             var search = PredictorSearch(
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
-if let newBest, trial.value > saved { try newBest.save(to: folder) }
+                if let newBest, trial.value > saved { try newBest.save(to: folder) }
                 try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
             }
-for note in try search.run(encoders: encoders) { open.note(note) }
+            for note in try search.run(encoders: encoders) { open.note(note) }
         } else if state.trials.isEmpty {
             open.note("the language model needs all the time, so no cheap model was tried; give it more --time, or add --by encoder")
         }

@@ -75,6 +75,8 @@ struct StagePlanner: Sendable {
     var isPlayed = false
     /// The training rows with a response that the continued result already had.
     var rehearsed = 0
+    /// The responses of training rows beyond their first, such as further references of a text.
+    var alternatives = 0
     /// Whether the stages continue a result.
     var continues = false
     /// Whether the gate keeps whatever is ahead in greedy answers, and leaves the proof to the final test.
@@ -232,7 +234,7 @@ struct StagePlanner: Sendable {
     ///
     /// Free text is soon learned by heart, and gets three passes, or up to six.
     private var fineTuningSteps: Int {
-        let perPass = Double(given) / Double(defaults.batch)
+        let perPass = Double(given + alternatives) / Double(defaults.batch)
         let usual: Double = (kind == .text ? 3 : 6) * perPass
         let most: Double = (kind == .text ? 6 : 25) * perPass
         return max(1, Int(min(max(usual, min(150, most)), Double(CountLimits.items))))
@@ -342,6 +344,7 @@ extension StagePlanner {
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
             isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
             defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
-            rehearsed: train.count { $0.response != nil && $0.isOld == true })
+            rehearsed: train.count { $0.response != nil && $0.isOld == true },
+            alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
     }
 }

@@ -26,7 +26,10 @@ struct JobColumnTests {
             ["", "§\tlamp§\tk¶", "lamp7", "k1"],
             ["", "lamp § is on,lamp § is lit,k¶", "text1: lamp 7 is on\ntext2: lamp 7 is lit", "k1"],
             ["text,batch,gold_label", "m§,b§,k¶", "m7", "k1"],
-            ["body,question,answer", "A shelf holds § old lamps.,A shelf holds § old lamps. Odd?,k¶", "A shelf holds 7 old lamps. Odd?", "k1"],
+            [
+                "body,question,answer", "A shelf holds § old lamps.,A shelf holds § old lamps. Odd?,k¶", "A shelf holds 7 old lamps. Odd?",
+                "k1",
+            ],
             ["", #"{"messages":[{"role":"User","content":"m§"},{"role":"Chatbot","content":"k¶"}]}"#, "m7", "k1"],
             [
                 "", #"{"messages":[{"role":"user","content":"m§"},{"role":"assistant","content":[{"type":"text","value":"k¶"}]}]}"#, "m7",
@@ -74,7 +77,8 @@ struct JobColumnTests {
 
     @Test("that tell contradicting rows apart are advised, and the advice keeps all rows")
     func decisive() async throws {
-        let rows: [String] = (0..<60).flatMap { number -> [String] in ["m\(number),left,k\(number % 2)", "m\(number),right,k\(number % 3)"] }
+        let rows: [String] = (0..<60).flatMap { number -> [String] in ["m\(number),left,k\(number % 2)", "m\(number),right,k\(number % 3)"]
+        }
         let lines = ["text,side,label"] + rows
         let advice = try await scratch.job("rows.csv", lines).introduction.last ?? ""
         #expect(try await job(lines, following: advice).rows.count == 120)

@@ -86,10 +86,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     private func read(_ path: String, for reading: TaskReading, host: ProgramHost) async throws -> (
         task: OpenedTask, faults: [TaskFileError], job: String
     ) {
-        var silent = reading
-        silent.reportsJob = false
         var table: (faults: [TaskFileError], outline: String)?
-        let opened = try await host.task(task, for: silent) {
+        let opened = try await host.task(task, for: reading) {
             let verifier = try task.rowVerifier(programs: host)
             let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
             let (read, faults) = try JSONLTask.examine(rows, fields: task.fields, verifier: verifier, runner: host.needed)

@@ -48,7 +48,8 @@ struct DelimitedHeader: Sendable {
         // Two known names make a header for certain, and most files have them.
         if !header.mayBeQuiz, names.count(where: columns.isRead) < 2, let sample = TableSample(text) {
             if columns.infersNames, sample.lacksHeader(columns: columns) {
-                let named = DelimitedHeader(separator: sample.separator, line: 1, written: [], names: sample.names, mayBeQuiz: false, text: "")
+                let named = DelimitedHeader(
+                    separator: sample.separator, line: 1, written: [], names: sample.names, mayBeQuiz: false, text: "")
                 return (named, RecordReader(text))
             }
             header.missingHeader = .noHeader(likely: sample.taskNames, separator: String(UnicodeScalar(sample.separator)))
@@ -57,7 +58,9 @@ struct DelimitedHeader: Sendable {
     }
 
     /// The names of the columns as they are written.
-    var columns: [String] { isQuiz || written.isEmpty ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written }
+    var columns: [String] {
+        isQuiz || written.isEmpty ? names : separator == UInt8(ascii: "|") ? written.map(\.withoutOuterSpace) : written
+    }
 
     /// Whether a record has the same quiz form as the first.
     func fitsQuiz(_ cells: [String]) -> Bool {

@@ -250,7 +250,9 @@ extension RowConversation {
         if case .string(let text) = content { return text }
         if case .array(let parts) = content {
             let texts = parts.compactMap { part -> String? in
-                guard case .string(let text)? = part[["text"]] ?? part[["value"]], case .string(let type)? = part[["type"]] else { return nil }
+                guard case .string(let text)? = part[["text"]] ?? part[["value"]], case .string(let type)? = part[["type"]] else {
+                    return nil
+                }
                 return ["text", "input_text", "output_text"].contains(type) ? text : nil
             }
             if texts.count == parts.count { return texts.joined(separator: "\n") }

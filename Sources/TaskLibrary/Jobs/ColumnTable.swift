@@ -67,7 +67,9 @@ struct ColumnTable {
     func holdsTokens(_ column: String, taggedIn tagColumn: String) -> Bool {
         let sample = firstRows(with: tagColumn, atMost: 50)
         let fitting = sample.count { row in
-            guard let tokens = row[column].flatMap(JobColumns.tokens), case .array(let tags)? = row[tagColumn]?.spelled else { return false }
+            guard let tokens = row[column].flatMap(JobColumns.tokens), case .array(let tags)? = row[tagColumn]?.spelled else {
+                return false
+            }
             return tokens.count == tags.count
         }
         return 2 * fitting > sample.count

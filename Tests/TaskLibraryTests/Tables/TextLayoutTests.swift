@@ -10,7 +10,8 @@ struct TextLayoutTests {
     @Test(
         "a sentence of CoNLL is a row",
         arguments: [
-            "[ O\nUlm B-LOC\n\n", "-DOCSTART- -X- O O\r\n\r\n[ P O O\r\nUlm N B-NP B-LOC\r\n\r\n", "# id 4\n1\t[\tO\tO\n2\tUlm\tB-LOC\tO\n\n",
+            "[ O\nUlm B-LOC\n\n", "-DOCSTART- -X- O O\r\n\r\n[ P O O\r\nUlm N B-NP B-LOC\r\n\r\n",
+            "# id 4\n1\t[\tO\tO\n2\tUlm\tB-LOC\tO\n\n",
         ])
     func sentences(text: String) throws {
         let expected = ["Ulm", "Hof"].map { #"{"tokens":["[","\#($0)"],"tags":["O","B-LOC"]}"# }
