@@ -58,7 +58,7 @@ struct DatasetRows {
     /// The switches of the run's format, and those of the row.
     private func arguments(of turn: ExportedTurn) -> [String: Bool]? {
         var switches = reader.templateArguments
-        for (name, value) in turn.conversation?.arguments.flatMap(JSONNode.parts) ?? [] {
+        for (name, value) in turn.conversation?.arguments.flatMap(JSONNode.parts(of:)) ?? [] {
             if let name, let flag = Bool(value) { switches[name] = flag }
         }
         return switches.isEmpty ? nil : switches

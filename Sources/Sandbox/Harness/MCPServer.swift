@@ -99,7 +99,7 @@ package final class MCPServer: Toolbox {
         var (cursors, parameters) = (Set<String>(), [String: JSONNode]())
         while true {
             let page = try await session.request("tools/list", parameters, within: limit)
-            for (_, json) in JSONNode.member("tools", of: page).flatMap(JSONNode.parts) ?? [] {
+            for (_, json) in JSONNode.member("tools", of: page).flatMap(JSONNode.parts(of:)) ?? [] {
                 guard let tool = try? JSONNode.read(json), let name = tool.string(at: "name"), case .object? = tool[["inputSchema"]],
                     let schema = JSONNode.member("inputSchema", of: json)
                 else { throw .ended("lists a tool without 'name' or 'inputSchema', \(json.shown)") }

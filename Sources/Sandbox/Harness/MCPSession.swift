@@ -61,7 +61,7 @@ struct MCPSession: Sendable {
             if error == .cancelled { throw error }
             return false
         }
-        let revisions = JSONNode.member("supportedVersions", of: result).flatMap(JSONNode.parts) ?? []
+        let revisions = JSONNode.member("supportedVersions", of: result).flatMap(JSONNode.parts(of:)) ?? []
         return revisions.contains { $0.text == JSONNode.string(statelessRevision).text }
     }
 
