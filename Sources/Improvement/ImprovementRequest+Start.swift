@@ -67,7 +67,7 @@ extension PreparedJob {
         if start == nil, let winner = try request.earlierWinner(in: environment) {
             let rows = try winner.rows(in: environment)
             lacksRows = rows == nil
-            reading = TaskReading(continuing: winner.card, rows: rows ?? [], known: try winner.knownRows())
+            reading = TaskReading(continuing: winner.header, rows: rows ?? [], known: try winner.knownRows())
         }
         reading.known = reading.known.merging(notebook.knownRows)
         if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {

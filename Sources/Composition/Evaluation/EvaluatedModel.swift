@@ -1,6 +1,7 @@
 import Autodidact
 import LanguageModel
 import RunStore
+import Systems
 import TaskLibrary
 
 /// A model of an evaluation, before anything is downloaded or opened.
