@@ -61,6 +61,12 @@ struct ApplyTests {
             recipe: "sft", model: scratch.path("out"), task: task, settings: settings + ["gate.enabled=false", "retention.tasks="])
         let manifest = try await next.run(in: store, environment: environment).manifest
         #expect(try manifest.recordedInstruction == instruction)
+        var peered = RunRequest(recipe: "rlccf", task: task, settings: ["retention.tasks="])
+        peered.peers = [scratch.path("out")]
+        let versions = try await ProgramHost.with(in: environment) { [peered] host in
+            try await RunSetup(peered, environment: host.environment, programs: host, store: { store }).manifest.versions
+        }
+        #expect(versions["peer-1 instruction"] == instruction && versions["peer-1 conversation"] == "plain")
     }
 
     @Test("a GGUF file knows the rows of its run")

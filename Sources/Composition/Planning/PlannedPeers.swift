@@ -10,12 +10,13 @@ extension RunPeers {
     /// - Returns: The cost of the run if each local peer were its only model, with the peer's parameters; empty if they are not probed.
     func costs(in run: ComposedRun, isProbed: Bool, environment: RunEnvironment) async throws -> [(cost: RunCost, parameters: Int)] {
         var costs: [(cost: RunCost, parameters: Int)] = []
-        for name in models {
+        for (index, name) in models.enumerated() {
+            let settings = try prompting(ofPeer: index, in: run, after: run.parent).settings
             switch name {
             case .here(let place):
                 let (model, policy) = try await Self.naming(name) {
-                    let model = try OpenedModel(toTry: place, for: run.peerSettings)
-                    let policy = try model.policy(environment.cores, of: run.peerSettings)
+                    let model = try OpenedModel(toTry: place, for: settings)
+                    let policy = try model.policy(environment.cores, of: settings)
                     try run.check(policy)
                     return (model, policy)
                 }
@@ -26,7 +27,7 @@ extension RunPeers {
                 let speed = try await SpeedProbe(model, as: policy, for: run, cores: environment.cores, clock: environment.world.clock)
                 costs.append((RunCost(run, policy: policy, speed: speed), Architecture(model.directory.configuration).parameterCount))
             case .service(let address):
-                do { _ = try LocalText.read(for: address, conversation: run.peerSettings.conversation, settings: run.backend) } catch let
+                do { _ = try LocalText.read(for: address, conversation: settings.conversation, settings: run.backend) } catch let
                     error as BadInput
                 {
                     environment.notify("note: a run will be refused: \(error)")

@@ -88,7 +88,27 @@ struct RunPeers: Sendable {
         }
     }
 
-    /// Opens the models with the run's adapter, precision and instruction; one that began as a run is prompted as in that run.
+    /// The settings with which a peer is opened, and whether a run or an export's card has decided its prompt.
+    ///
+    /// A peer that `earlier` had in the same place is prompted as it was there.
+    func prompting(ofPeer index: Int, in run: ComposedRun, after earlier: RunManifest?) throws -> (settings: RunSettings, isOwn: Bool) {
+        var settings = run.peerSettings
+        if let origin = resolved[index].run?.manifest {
+            settings.conversation = try RecordedAsking(of: origin).format
+            settings.instruction = try origin.recordedInstruction
+        } else if let earlier, earlier.peers?.dropFirst(index).first == models[index].exactName {
+            guard let instruction = earlier.versions[PeerVersion.instruction.key(index)] else { return (settings, false) }
+            settings.conversation = earlier.versions[PeerVersion.conversation.key(index)] ?? settings.conversation
+            settings.instruction = instruction
+        } else {
+            guard let card = try resolved[index].result?.card(), let format = card.conversation else { return (settings, false) }
+            settings.conversation = format
+            if !card.instruction.isEmpty { settings.instruction = card.instruction }
+        }
+        return (settings, true)
+    }
+
+    /// Opens the models with the run's adapter and precision.
     ///
     /// - Parameter earlier: The run that is resumed, or the parent.
     /// - Throws: Also `BadInput` if a model cannot be trained so, or has no room for the task's prompts.
@@ -96,16 +116,9 @@ struct RunPeers: Sendable {
         for (index, model) in models.enumerated() {
             var environment = host.environment
             if model.url == nil { environment.keyFile = nil }
-            var settings = run.peerSettings
-            let instructionKey = PeerVersion.instruction.key(index)
-            if let origin = resolved[index].run?.manifest {
-                settings.conversation = try RecordedAsking(of: origin).format
-                versions[instructionKey] = try origin.recordedInstruction
-            } else if let earlier, earlier.versions[instructionKey] != nil, earlier.peers?.dropFirst(index).first == model.exactName {
-                settings.conversation = earlier.versions[PeerVersion.conversation.key(index)] ?? settings.conversation
-                versions[instructionKey] = earlier.versions[instructionKey]
-            }
-            settings.instruction = versions[instructionKey] ?? settings.instruction
+            let prompted = try prompting(ofPeer: index, in: run, after: earlier)
+            let settings = prompted.settings
+            if prompted.isOwn { versions[PeerVersion.instruction.key(index)] = settings.instruction }
             let peer = try await Self.naming(model) {
                 let peer = try await TrainedPolicy(
                     model.exactName, settings: settings, backend: run.backend, environment: environment, host: host)
