@@ -28,6 +28,15 @@ struct JobReadingTests {
         #expect(responses == ["Bus 0 is late again.", "Bus 1 is late again."])
     }
 
+    @Test("a column of references is named as left out unless it gives alternatives", arguments: [true, false])
+    func unreadReferences(listsAnswer: Bool) async throws {
+        let first = listsAnswer ? "Bus N is late again." : "timetable"
+        let row = #"{"input":"mN","output":"Bus N is late again.","references":["\#(first)","Bus N is delayed."]}"#
+        let job = try await scratch.job("rows.jsonl", (0..<60).map { row.replacing("N", with: "\($0)") }).job
+        #expect(job.header.kind == .text)
+        #expect(job.summary().hasSuffix(" Columns left out: 'references'.") == !listsAnswer)
+    }
+
     @Test("the earlier turns of training chats are learned, unless their weight is 0")
     func chats() async throws {
         let chat = """

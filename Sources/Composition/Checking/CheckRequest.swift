@@ -116,7 +116,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         do {
             let job = try JobOutline(of: rows, rows: usable, fields: task.fields, kind: kind, options: options)
             return "It would judge by verifier \(job.header.verifierName.shown), hold out about \(job.sizes.heldOut) rows for the gate and "
-                + "\(job.sizes.sealed) for the test, and learn from the others. \(job.header.columnSummary)"
+                + "\(job.sizes.sealed) for the test, and learn from the others. \(job.columnSummary)"
         } catch {
             return "It would refuse the file: \(error)."
         }

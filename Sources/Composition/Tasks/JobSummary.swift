@@ -45,7 +45,8 @@ extension Job {
         ]
         let job = [kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places.compactMap(\.self)
         let sizes = counts.compactMap(\.self).joined(separator: ", ")
-        return "The rows were taken for \(job.joined(separator: ", ")): \(sizes).\(header.unreadColumns)"
+        let unread = header.unreadColumns(hasAlternatives: rows.contains { $0.alternatives != nil })
+        return "The rows were taken for \(job.joined(separator: ", ")): \(sizes).\(unread)"
     }
 }
 
@@ -89,10 +90,14 @@ extension Job {
     }
 }
 
-extension Job.Header {
+extension JobOutline {
     /// The columns that are read and those that are left out, in one or two sentences.
-    package var columnSummary: String { "It finds \(readColumns ?? "the usual columns").\(unreadColumns)" }
+    package var columnSummary: String {
+        "It finds \(header.readColumns ?? "the usual columns").\(header.unreadColumns(hasAlternatives: hasAlternatives))"
+    }
+}
 
+extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
     fileprivate var readColumns: String? {
         let prompts = columns.prompt + (columns.impliedPrompt ?? [])
@@ -108,10 +113,10 @@ extension Job.Header {
     }
 
     /// A space and a sentence on the columns that are left out; empty if there are none.
-    fileprivate var unreadColumns: String {
+    fileprivate func unreadColumns(hasAlternatives: Bool) -> String {
         var unread = columns.unread ?? []
         if let solution = columns.solution, !readsSolutions { unread.append(solution) }
-        if kind == .text { unread.removeAll { $0 == "references" } }
+        if kind == .text && hasAlternatives { unread.removeAll { $0 == "references" } }
         if unread.isEmpty { return "" }
         // These verifiers may read further columns.
         let fate = verifier != nil || kind == .queries ? "that the model does not see" : "left out"

@@ -6,6 +6,8 @@ package struct JobOutline: Sendable {
     package let header: Job.Header
     /// The sizes of the measured splits, if no prompt has a twin.
     package let sizes: (heldOut: Int, sealed: Int)
+    /// Whether one of the first rows lists further references beside its answer.
+    package let hasAlternatives: Bool
 
     /// The fewest rows of a job.
     package static let fewestRows = JobSplits.fewestRows
@@ -22,6 +24,11 @@ package struct JobOutline: Sendable {
         try header.recognise(rows, of: file, fields: fields, kind: kind, hasDatabase: false, options: options)
         self.header = header
         sizes = JobSplits.sizes(of: count)
+        let columns = header.columns
+        hasAlternatives = rows.contains { row in
+            guard let listed = row[JobFields.referencesName]?.spelled.elements, listed.count > 1 else { return false }
+            return columns.readableAnswer(in: row).map { listed.contains($0.value) } ?? true
+        }
     }
 }
 
