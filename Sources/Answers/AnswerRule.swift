@@ -24,7 +24,13 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     case math
 
     /// Named in run records; changes with the rule.
-    public var version: String { "\(rawValue)/\(self == .exact ? 2 : 3)" }
+    public var version: String {
+        switch self {
+        case .exact: "\(rawValue)/2"
+        case .stated, .choice: "\(rawValue)/3"
+        case .number, .math: "\(rawValue)/4"
+        }
+    }
 
     /// One line for people.
     public var summary: String {

@@ -20,7 +20,8 @@ package enum StatedNumber {
             if let rival = mark.rival.flatMap({ marked($0, to: question) }), rival != number { return (.none, .marked) }
             return (number.counted(in: question), .marked)
         }
-        let prose = ProseAnswer(inDigits(text), to: inDigits(question)), words = prose.response.words(in: prose.response.tokens.indices)
+        let prose = reading(text, to: question, isMarked: false)
+        let words = prose.response.words(in: prose.response.tokens.indices)
         // A number alone, perhaps with its unit.
         let isBare = words.count <= 2 && words.first?.kind == .number && prose.response.sentences.count == 1
         return (prose.number().counted(in: question), isBare ? .marked : .prose)
@@ -45,14 +46,25 @@ package enum StatedNumber {
         if 1...15 ~= bare.utf8.count, bare.utf8.allSatisfy(\.isDecimalDigit), let number = ExactNumber(bare) {
             return .number(number, power: 0)
         }
-        let prose = ProseAnswer(inDigits(content), to: inDigits(question)), all = prose.response.tokens.indices
+        let prose = reading(content, to: question, isMarked: true)
+        let all = prose.response.tokens.indices
         guard prose.response.tokens.contains(where: { $0.kind == .number }) else { return nil }
         return prose.number(in: all, isMarked: true) ?? LastNumber.none
     }
 
+    /// A text and its question in digits; a new number in words counts beside digits if these only repeat the question.
+    private static func reading(_ text: String, to question: String, isMarked: Bool) -> ProseAnswer {
+        let said = inDigits(text)
+        let asked = inDigits(question)
+        let prose = ProseAnswer(said, to: asked)
+        let beginsMark = isMarked && prose.response.tokens.first(where: { $0.kind != .sign })?.kind == .number
+        guard !beginsMark, prose.hasNewNumberOnlyInWords, let spelled = SpelledNumber.inDigits(said) else { return prose }
+        return ProseAnswer(spelled, to: SpelledNumber.inDigits(asked) ?? asked)
+    }
+
     /// The text with each number in one notation.
     ///
-    /// Numbers in words count only if there are no digits.
+    /// Numbers in words are left as they are if there are digits.
     private static func inDigits(_ text: String) -> String {
         let scalars = text.unicodeScalars.suffix(Passage.longest)
         if scalars.contains(where: \.isNumeral) { return String(PlainNumbers(scalars).text[...]) }
@@ -62,6 +74,17 @@ package enum StatedNumber {
 }
 
 extension ProseAnswer {
+    /// Whether all numbers in digits are quoted from the prompt, and a number in words is not in it.
+    fileprivate var hasNewNumberOnlyInWords: Bool {
+        let numbers = response.tokens.indices.filter { response.tokens[$0].kind == .number }
+        guard !numbers.isEmpty, numbers.count <= Passage.reach, numbers.allSatisfy(isQuoted) else { return false }
+        let given = Set(prompt.tokens.map(\.text))
+        return response.tokens.contains { token in
+            guard token.kind == .word, !given.contains(token.text), let number = SpelledNumber.value(of: token.text) else { return false }
+            return !given.contains("\(number)")
+        }
+    }
+
     /// The number of the last sentence that asserts one.
     fileprivate func number() -> LastNumber {
         if response.refuses || response.breaksOff { return .none }

@@ -65,6 +65,16 @@ struct AnswerRuleTests {
     }
 
     @Test(
+        "a number in words counts beside digits that only repeat the question",
+        arguments: [
+            ("Ida has three parcels heavier than 9 kg.", "3"), ("The answer is three parcels heavier than 9 kg.", "3"),
+            ("Ida has 5 parcels heavier than 9 kg on two shelves.", "5"), ("Answer: 9 kg on two shelves", "9"),
+        ])
+    func wordsBesideDigits(response: String, answer: String) {
+        #expect(AnswerRule.number.answer(in: response, to: "How many of her parcels are heavier than 9 kg?") == answer)
+    }
+
+    @Test(
         "number guesses nothing where the last digit belongs to something else",
         arguments: [
             "none", "", "17 + 25", "17+25", "5-3", "5 - 3", "x = - 5", "6*7", "6 * 7", "\\frac{x}{2}", "3 to 5", "3–5",

@@ -15,10 +15,10 @@ struct VerifierVersionTests {
         "json-schema/2": "a80faf3be39d",
         "json/1": "5cd3d1b883fa",
         "label/1": "1a71797cab8e",
-        "math/3": "c42dae533c71",
-        "math:marked/3": "27266b7c6485",
-        "number/3": "07fb2b55b1ba",
-        "number:marked/3": "f29a1da9674c",
+        "math/4": "c42dae533c71",
+        "math:marked/4": "27266b7c6485",
+        "number/4": "07fb2b55b1ba",
+        "number:marked/4": "f29a1da9674c",
         "regex/2": "f16281ede836",
     ]
 
