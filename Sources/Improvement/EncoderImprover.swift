@@ -24,7 +24,10 @@ struct EncoderImprover {
                 "--by encoder is for labels, label sets, scores, entities and answers in a passage, judged without --verifier, and the "
                     + "rows of \(prepared.files.rows) need a language model; leave --by out, or name their --kind")
         }
-        let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
+        if request.fromWinner != nil, let reason = PredictorContest.objection(toContinuing: prepared.job) {
+            throw BadInput("\(prepared.files.rows): \(reason)")
+        }
+let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         if sources.isEmpty && codec.kind == .passage {
             throw BadInput("the answers of \(prepared.files.rows) need a sentence encoder; name one with --embeddings, or leave --by out")
@@ -54,7 +57,7 @@ struct EncoderImprover {
         guard let winner = try contest.best() else {
             throw BadInput("\(Figures.seconds(limit)) is too little for an encoder to learn from these rows; start anew with more --time")
         }
-        let ending = open.watch.seconds < 0.75 * limit ? "it stopped because no further trial promised a gain" : "all trials have run"
+        let ending = "no further trial promised a gain in the time that was left"
         let baselines = open.baselines()
         let began = open.watch.seconds
         let earlier = try contest.earlier()

@@ -69,7 +69,8 @@ extension PreparedJob {
             lacksRows = rows == nil
             reading = TaskReading(continuing: winner.header, rows: rows ?? [], known: try winner.knownRows())
         }
-        reading.known = reading.known.merging(notebook.knownRows)
+        if start != nil, let winner = try request.earlierWinner(in: environment) { reading.known = reading.known.merging(try winner.knownRows()) }
+reading.known = reading.known.merging(notebook.knownRows)
         if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {
             reading.known = try teacher.knownRows().merging(reading.known)
         }

@@ -14,6 +14,8 @@ struct PredictorContest {
         /// The time on the improvement's clock at which the search ends.
         let deadline: Double
         var trials: [ImprovementResult.Trial] = []
+/// The result of the saved predictor on the held-out rows; nil if there is none.
+var savedValue: Double?
         /// The seconds that the language model cannot use: those of the search and of the predictors' test; nil while it searches.
         var seconds: Double?
         /// The part of them that is kept back for the test.
@@ -37,7 +39,16 @@ struct PredictorContest {
     /// The seconds of a search that leaves a language model the time limit `least`, with a margin for its next measurement.
     static func searchSeconds(limit: Double, leaving least: Double) -> Double { max(0, min(searchShare * limit, limit - 1.3 * least)) }
 
-    /// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
+    /// The reason why predictors, which always learn from scratch, would lose a continued result's knowledge; nil if they would not.
+    static func objection(toContinuing job: Job) -> String? {
+        let train = job.answered(.train)
+        let lost = Set(job.header.labels).subtracting(train.compactMap(\.response)).min()
+        if lost == nil && train.contains(where: { $0.isOld == true }) { return nil }
+        let lack = lost.map { "no training row has the label '\($0.shown)'" } ?? "there are no old rows"
+        return "encoders and models on words learn from scratch, and \(lack); add the old rows to the file, or leave --from out"
+    }
+
+/// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
     static func displaces(lead: Double, pValue: Double, n: Int, of all: Int) -> Bool {
         lead > 1e-9 && (n >= min(all, enoughRows) || pValue < 0.05)
     }
@@ -66,13 +77,18 @@ struct PredictorContest {
             open.watch = watch
         }
         let left = max(0, state.deadline - open.watch.seconds)
-        if left > 0 || request.means == .encoder && state.trials.isEmpty {
+        if request.from ?? request.fromWinner != nil, let reason = Self.objection(toContinuing: job) {
+            open.note("no cheap model was tried: \(reason)")
+        } else if left > 0 || request.means == .encoder && state.trials.isEmpty {
             environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
-            let saved: Double = state.trials.map(\.value).max() ?? -.infinity
+            let saved: Double = state.savedValue ?? -.infinity
             var search = PredictorSearch(
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
-                if let newBest, trial.value > saved { try newBest.save(to: folder) }
+                if let newBest, trial.value > saved {
+try newBest.save(to: folder)
+open.record.contest?.savedValue = trial.value
+}
                 try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
@@ -137,11 +153,11 @@ struct PredictorContest {
             return (predictor, own)
         }
         environment.notify("The language model wins: \(figures).")
-        try FileManager.default.removeItem(at: folder)
+        try Predictor.remove(from: folder)
         return (nil, own)
     }
 
-    /// Lets the continued result's predictor compete, so that the result is never behind it, and returns the seconds of its test.
+    /// Lets the continued result's predictor compete, and returns the seconds of its test.
     private func enterEarlier() async throws -> Double {
         guard let predictor = try earlier() else { return 0 }
         let answers = answers(of: predictor)
@@ -149,9 +165,17 @@ struct PredictorContest {
         let episodes = try await answers.episodes(on: try answers.problems(.heldOut, atMost: CountLimits.items))
         let seconds = open.watch.seconds - began
         let value = JobScoring(open.record.header).value(of: episodes)
-        let trials = open.record.contest?.trials ?? []
-        if trials.allSatisfy({ $0.value < value - 1e-9 }) { try predictor.save(to: folder) }
-        try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
+        // The new predictor knows the new rows, which few held-out rows show, so it stays unless it is behind by a standard error.
+        var isAhead = value > open.record.contest?.savedValue ?? -.infinity
+        if isAhead, let new = try best() {
+            let rival = try await self.answers(of: new).episodes(on: episodes.map(\.problem))
+            isAhead = JobScoring(open.record.header).comparison(of: episodes, with: rival).pValue < 0.32
+        }
+        if isAhead {
+            try predictor.save(to: folder)
+            open.record.contest?.savedValue = value
+        }
+try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
         return seconds * Double(open.job.job.answered(.sealed).count) / Double(episodes.count)
     }
 

@@ -12,6 +12,14 @@ struct EncoderFeatures: Sendable {
         var isTruncated = false
 
         var count: Int { sequences.reduce(0) { $0 + $1.ids.count } }
+
+        /// Each window with its own positions, so that a long text is never in memory at once.
+        fileprivate var windows: [Tokens] {
+            if positions.isEmpty { return [self] }
+            return zip(sequences, PackedSequences(lengths: sequences.map(\.ids.count)).ranges).map { sequence, range in
+                Tokens(sequences: [sequence], positions: positions.filter(range.contains).map { $0 - range.lowerBound })
+            }
+        }
     }
 
     var checkpoint: EncoderCheckpoint
@@ -28,7 +36,8 @@ struct EncoderFeatures: Sendable {
             return Tokens(sequences: read.map(\.input), isTruncated: read.contains(where: \.isTruncated))
         case .words, .passage:
             let windows = checkpoint.windows(over: example.words.map(\.text), question: example.texts.dropLast().first)
-            return Tokens(sequences: windows.inputs, positions: (input == .passage ? [0] : []) + windows.positions)
+            if input == .words { return Tokens(sequences: windows.inputs, positions: windows.positions.map(\.lowerBound)) }
+            return Tokens(sequences: windows.inputs, positions: [0, 0] + windows.positions.flatMap { [$0.lowerBound, $0.upperBound] })
         }
     }
 
@@ -56,7 +65,8 @@ struct EncoderFeatures: Sendable {
     ///
     /// - Throws: `CancellationError`.
     func values(of rows: [Tokens], under head: TaskHead? = nil, cores: Cores) throws -> [Float] {
-        let shards = Self.shards(of: rows, tokens: 256)
+        let rows = rows.flatMap(\.windows)
+let shards = Self.shards(of: rows, tokens: 256)
         let pools = PoolStack()
         var values: [Float] = []
         for first in stride(from: 0, to: shards.count, by: 8 * cores.count) {

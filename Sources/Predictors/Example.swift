@@ -5,7 +5,7 @@ struct Example: Sendable {
     /// One text, or a pair.
     let texts: [String]
     /// The words of the last text if answers are parts of it; else none.
-    let words: [Word]
+    private(set) var words: [Word]
     /// Nil if the row has no answer that a task head could give.
     var target: Target?
 
@@ -15,7 +15,20 @@ struct Example: Sendable {
         words = kind == .entities || kind == .passage ? Word.all(in: texts[texts.count - 1]) : []
     }
 
-    /// The words that a span touches; nil if it touches none.
+    /// The row in parts of at most 400 words, which bounds the memory of training; of a passage only the part around the answer.
+    func parts(for kind: Target.Kind) -> [Example] {
+        let most = 400
+        guard words.count > most, case .spans(let spans) = target else { return [self] }
+        let answer = spans.first.flatMap(words(in:))?.lowerBound ?? 0
+        let starts = kind == .passage ? [answer - answer % (3 * most / 4)] : Array(stride(from: 0, to: words.count, by: most))
+        return starts.map { start in
+            var part = self
+            part.words = Array(words[start...].prefix(most))
+            return part
+        }
+    }
+
+/// The words that a span touches; nil if it touches none.
     func words(in span: Target.Span) -> ClosedRange<Int>? {
         guard let first = words.firstIndex(where: { $0.range.overlaps(span.range) }) else { return nil }
         return first...words[first...].prefix { $0.range.overlaps(span.range) }.endIndex - 1

@@ -4,14 +4,15 @@ enum LBFGS {
 
     /// Returns the best point after so many iterations, or after the first that gains less than a share of 1e-4.
     ///
-    /// - Throws: `CancellationError`.
-    static func minimum(from start: [Float], iterations: Int, of function: ([Float]) -> (value: Double, gradient: [Float])) throws
+    /// - Parameter isLate: Whether the time is over; the first three iterations are made anyway.
+/// - Throws: `CancellationError`.
+    static func minimum(from start: [Float], iterations: Int, isLate: () -> Bool = { false }, of function: ([Float]) -> (value: Double, gradient: [Float])) throws
         -> [Float]
     {
         var point = start
         var current = function(point)
         var history: [(step: [Float], change: [Float], curvature: Float)] = []
-        for iteration in 0..<iterations {
+        for iteration in 0..<iterations where iteration < 3 || !isLate() {
             try Task.checkCancellation()
             var direction = current.gradient
             var factors: [Float] = []

@@ -32,14 +32,15 @@ struct LinearProbe {
     }
 
     /// Lowers the penalty while that lowers the validation loss, and returns the best head.
-    func head(validationLoss: (TaskHead) throws -> Double) throws -> TaskHead {
+    func head(isLate: () -> Bool, validationLoss: (TaskHead) throws -> Double) throws -> TaskHead {
         var point = [Float](repeating: 0, count: space.width * (width + 1))
         var best = (head: head(at: point), loss: Double.infinity)
         for penalty: Float in [2, 0.5, 0.12, 0.03] {
-            point = try LBFGS.minimum(from: point, iterations: 25) { objective(at: $0, penalty: penalty) }
+            point = try LBFGS.minimum(from: point, iterations: 25, isLate: isLate) { objective(at: $0, penalty: penalty) }
             let loss = try validationLoss(head(at: point))
             guard loss < best.loss else { break }
             best = (head(at: point), loss)
+if isLate() { break }
         }
         return best.head
     }
@@ -56,19 +57,24 @@ struct LinearProbe {
 
     private func objective(at point: [Float], penalty: Float) -> (value: Double, gradient: [Float]) {
         let weights = Array(point.dropLast(space.width))
-        let results = Mutex([(value: Double, gradient: [Float])](repeating: (0, []), count: blocks.count))
-        cores.forEach(blocks.count) { index in
-            let block = blocks[index]
+        // A fixed number of partial sums bounds the memory, and gives the same bits on any number of cores.
+        let lanes = min(16, blocks.count)
+        let results = Mutex([(value: Double, gradient: [Float])](repeating: (0, []), count: lanes))
+        cores.forEach(lanes) { lane in
             let tape = Tape(recording: true)
             let matrix = Tensor(weights, shape: [space.width, width], requiresGradient: true)
             let bias = Tensor(point.suffix(space.width), shape: [space.width], requiresGradient: true)
-            let logits = tape.adding(bias: tape.scale(bias, by: Self.biasInput), to: tape.linear(block.vectors, matrix))
-            let losses = zip(space.divided(logits.values, among: block.examples), block.examples).map { space.loss(of: $0, for: $1) }
-            tape.backward(from: logits, seed: losses.flatMap(\.slopes))
+            var value = 0.0
+            for block in stride(from: lane, to: blocks.count, by: lanes).map({ blocks[$0] }) {
+                let logits = tape.adding(bias: tape.scale(bias, by: Self.biasInput), to: tape.linear(block.vectors, matrix))
+                let losses = zip(space.divided(logits.values, among: block.examples), block.examples).map { space.loss(of: $0, for: $1) }
+                tape.backward(from: logits, seed: losses.flatMap(\.slopes))
+                value += losses.reduce(0) { $0 + $1.value }
+            }
             let gradient = [matrix, bias].compactMap(\.gradientValues).flatMap(\.self)
-            results.withLock { $0[index] = (losses.reduce(0) { $0 + $1.value }, gradient) }
+            results.withLock { $0[lane] = (value, gradient) }
         }
-        var value = Double(penalty / 2 * LBFGS.dot(weights, weights))
+var value = Double(penalty / 2 * LBFGS.dot(weights, weights))
         var gradient = weights.map { penalty * $0 } + repeatElement(0, count: space.width)
         for result in results.withLock({ $0 }) {
             value += result.value

@@ -55,12 +55,12 @@ extension OutputSpace {
 
     /// The words with the highest sum of start and end logit; nil for no answer.
     private func likeliestAnswer(_ logits: [Float]) -> ClosedRange<Int>? {
-        let positions = logits.count / 2
-        var highest = allowsEmpty ? logits[0] + logits[1] : -.infinity
+        let positions = logits.count / 4
+        var highest = allowsEmpty ? logits[0] + logits[3] : -.infinity
         var best: ClosedRange<Int>?
         for start in 1..<positions {
-            for end in (start..<positions).prefix(longestAnswer) where logits[2 * start] + logits[2 * end + 1] > highest {
-                highest = logits[2 * start] + logits[2 * end + 1]
+            for end in (start..<positions).prefix(longestAnswer) where logits[4 * start] + logits[4 * end + 3] > highest {
+                highest = logits[4 * start] + logits[4 * end + 3]
                 best = start - 1...end - 1
             }
         }

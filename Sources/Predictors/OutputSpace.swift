@@ -4,7 +4,8 @@ import TaskLibrary
 /// The meaning of a row's logits, and their loss; all learners of a job share it.
 ///
 /// A row has `width` logits at each position. Labels, sets and scores have one position. Entities have one for each word, with the tags
-/// O, B-0, I-0, B-1 and so on. A passage has one for "no answer" and one for each word, with the logits of start and end.
+/// O, B-0, I-0, B-1 and so on. A passage has two for "no answer" and two for each word, its first and its last token, each with
+/// the logits of start and end; of these four, the first token's start and the last token's end count.
 struct OutputSpace: Sendable, Hashable, Codable {
     let kind: Target.Kind
     let width: Int
@@ -48,7 +49,7 @@ struct OutputSpace: Sendable, Hashable, Codable {
     func divided(_ logits: [Float], among examples: some Sequence<Example>) -> [[Float]] {
         var start = 0
         return examples.map { example in
-            let count = width * (example.words.count + (kind == .entities ? 0 : 1))
+            let count = (kind == .passage ? 2 : 1) * width * (example.words.count + (kind == .entities ? 0 : 1))
             start += count
             return Array(logits[start - count..<start])
         }
@@ -79,12 +80,12 @@ struct OutputSpace: Sendable, Hashable, Codable {
             }
         case .spans:
             let answer = Self.answer(in: example)
-            for (side, position) in [answer.lowerBound, answer.upperBound].enumerated() {
-                value += Self.crossEntropy(
-                    &slopes, at: stride(from: side, to: logits.count, by: 2), right: 2 * position + side, smoothing: 0)
+            for (side, word) in [(0, answer.lowerBound), (3, answer.upperBound)] {
+                value += Self.crossEntropy(&slopes, at: stride(from: side, to: logits.count, by: 4), right: 4 * word + side, smoothing: 0)
             }
+            for index in slopes.indices where 1...2 ~= index % 4 { slopes[index] = 0 }
         }
-        return (Double(value), slopes)
+return (Double(value), slopes)
     }
 
     /// The mean loss of some rows.
@@ -120,7 +121,7 @@ struct OutputSpace: Sendable, Hashable, Codable {
         return gap + log(sum)
     }
 
-    /// The positions of the answer in a passage.
+    /// The words of the answer in a passage, counted from 1; 0 is "no answer".
     private static func answer(in example: Example) -> ClosedRange<Int> {
         guard case .spans(let spans) = example.target, let words = spans.first.flatMap(example.words) else { return 0...0 }
         return words.lowerBound + 1...words.upperBound + 1

@@ -152,7 +152,13 @@ extension Predictor {
         }
     }
 
-    static func damage(of place: URL) -> JobError {
+    /// Removes a stored predictor, its card first, so that a crash leaves no half of one.
+    package static func remove(from folder: URL) throws {
+        try FileManager.default.removeItem(at: folder.appending(path: Card.fileName))
+        try FileManager.default.removeItem(at: folder)
+    }
+
+static func damage(of place: URL) -> JobError {
         JobError("\(place.path.shown) is damaged; export the model again, or restore a backup")
     }
 }

@@ -68,18 +68,19 @@ package struct PredictorSearch {
         let rows = job.answered(.train)
         let key = SeedTree(root: seed)("predictors")
         let order = rows.indices.map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }
-        examples = order.map { Example(rows[$0.row], codec: codec) }.filter { $0.target != nil }
+        let located = order.map { Example(rows[$0.row], codec: codec) }.filter { $0.target != nil }
+examples = located.flatMap { $0.parts(for: codec.kind) }
         testRows = job.answered(.sealed).count
-        space = OutputSpace(codec.kind, names: codec.names, training: examples)
-        board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
+        space = OutputSpace(codec.kind, names: codec.names, training: located)
+board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
         elapsed = { (clock.monotonic() - began) / .seconds(1) }
         self.key = key
         self.cores = cores
         self.seconds = seconds
         self.found = found
-        if examples.count < rows.count, let first = rows.first(where: { codec.target(of: $0) == nil }) {
+        if located.count < rows.count, let first = rows.first(where: { codec.target(of: $0) == nil }) {
             notes.append(
-                "the cheap models leave out \(counted(rows.count - examples.count, "training row")) whose answer is not found in the text "
+                "the cheap models leave out \(counted(rows.count - located.count, "training row")) whose answer is not found in the text "
                     + "(line \(first.line))")
         }
     }
@@ -91,8 +92,14 @@ package struct PredictorSearch {
         if examples.isEmpty { return notes }
         if space.kind != .passage { try fitWords() }
         var starts: [Start] = []
-        for encoder in encoders where !isSolved && (starts.isEmpty || elapsed() < Self.frozenShare * seconds) {
-            let checkpoint = try EncoderCheckpoint(folder: encoder.folder)
+        for encoder in encoders where !isSolved && elapsed() < (encoder == encoders[0] ? 1 : Self.frozenShare) * seconds {
+            let checkpoint: EncoderCheckpoint
+            do {
+                checkpoint = try EncoderCheckpoint(folder: encoder.folder)
+            } catch where encoder != encoders[0] {
+                notes.append("\(encoder.name) is left out: \(error)")
+                continue
+            }
             for input in space.inputs(forPairs: examples[0].texts.count > 1) {
                 let name = URL(fileURLWithPath: encoder.name).lastPathComponent + (input == .similarity ? " as bi-encoder" : "")
                 let features = EncoderFeatures(checkpoint: checkpoint, input: input)
@@ -116,9 +123,9 @@ package struct PredictorSearch {
     }
 
     private mutating func fitWords() throws {
-        // About 5,000 texts or words are learned in a second.
-        let rows = firstExamples(positions: Int(max(5_000, min(300_000, 1_000 * seconds))))
-        if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
+        // With up to 200 outputs this takes about a fifth of the time.
+        let rows = firstExamples(positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
+if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
         let model = WordModel(training: rows, in: space)
         try enter(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits), began: 0)
     }
@@ -157,7 +164,7 @@ package struct PredictorSearch {
         func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }
         let head =
             try stored
-            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head { try board.loss(of: logits(under: $0)) }
+            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head(isLate: { secondsLeft(pace: 0) <= 0 }) { try board.loss(of: logits(under: $0)) }
         let validated = logits(under: head)
         try enter(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace, began: began)
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
@@ -173,7 +180,10 @@ package struct PredictorSearch {
             guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { return }
             let start = starts.remove(at: index)
             let settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
-            guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else { return }
+            guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else {
+                if isFirst { notes.append("the time is too short to fine-tune an encoder; more --time may gain") }
+                return
+            }
             let began = elapsed()
             let before = board.best?.loss ?? .infinity
             let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)

@@ -53,6 +53,12 @@ struct PredictorContestTests {
         #expect(continued.from == result.id && continued.after.accuracy.value == 1, "\(continued.text())")
         let earlier: [Double]? = continued.groups?.map(\.before.accuracy.value)
         #expect(earlier == [1, 0, 1, 0])
+
+        let export = store.folder.appendingPathComponent("export")
+        _ = try store.winner(named: result.id)?.export(to: export, cores: environment().cores)
+        next.from = export.path
+        let refusal = await #expect(throws: BadInput.self) { [next] in try await next.run(in: store, environment: environment()) }
+        #expect(refusal?.description.contains("no training row has the label 'lx'") == true)
     }
 
     @Test("the language model is still trained, after a stop too, and does not displace a predictor that is as good")

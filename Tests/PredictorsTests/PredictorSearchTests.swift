@@ -47,7 +47,7 @@ struct PredictorSearchTests {
         let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: Self.encoder), input: input)
         func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
         let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
-        let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head { _ in 0 }
+        let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(isLate: { false }, validationLoss: { _ in 0 })
         let tuned = try [1, 2].map { count in
             let settings = FineTuning.Settings(rate: 0.01, batch: 16, mostSteps: 150)
             let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
@@ -70,7 +70,15 @@ struct PredictorSearchTests {
         let windows = checkpoint.windows(over: words, question: "where")
         let ids = windows.inputs.flatMap(\.ids)
         #expect(windows.inputs.allSatisfy { $0.ids.count <= 48 })
-        #expect(windows.positions.map { ids[$0] } == words.map { checkpoint.input(for: [$0]).input.ids[1] })
+        #expect(windows.positions.map { ids[$0.lowerBound] } == words.map { checkpoint.input(for: [$0]).input.ids[1] })
+
+        #expect(checkpoint.windows(over: ["a", "ahl"], question: nil).positions == [1...1, 2...4])
+
+let long = Example(texts: [words.joined(separator: " ")], target: .spans([Target.Span(900..<901, type: 0)]), kind: .entities)
+        let features = EncoderFeatures(checkpoint: checkpoint, input: .words)
+        let tokens = [features.tokens(of: long)]
+        #expect(try features.values(of: tokens, cores: Cores(2)) == features.vectors(of: tokens[...], on: Tape(recording: false)).values)
+        #expect(long.parts(for: .entities).map { OutputSpace.tags(of: $0).firstIndex(of: 1) } == [nil, 50])
     }
 
     @Test("a search tries the cheapest model first, and its stored winner answers as the trained one")

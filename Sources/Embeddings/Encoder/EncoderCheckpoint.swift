@@ -50,30 +50,32 @@ package struct EncoderCheckpoint: Sendable {
 
     /// The tokens of any number of words, in overlapping windows that each begin with the question.
     ///
-    /// - Returns: The windows, and for each word the position of its first token in them, counted end to end.
-    package func windows(over words: [String], question: String?) -> (inputs: [BERT.Input], positions: [Int]) {
+    /// - Returns: The windows, and for each word the positions of its tokens in them, counted end to end.
+    package func windows(over words: [String], question: String?) -> (inputs: [BERT.Input], positions: [ClosedRange<Int>]) {
         let context = min(configuration.architecture.positions, 512)
         func tokens(of text: String) -> [Int32] { tokenizer.tokens(of: text, most: context / 4, lowercasing: configuration.lowercases).ids }
         let first = question.map(tokens)
         var ids: [Int32] = []
-        var starts: [Int] = []
+        var places: [Range<Int>] = []
         for word in words {
-            starts.append(ids.count)
+            let start = ids.count
             ids += tokens(of: word)
+            places.append(start..<ids.count)
         }
-        let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
+let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
         // A word is read in a window that has at least so many tokens on each side of it.
         let margin = room / 8
         var inputs: [BERT.Input] = []
-        var positions: [Int] = []
+        var positions: [ClosedRange<Int>] = []
         var start = 0
         var offset = 0
         repeat {
             let end = min(ids.count, start + room)
             let window = tokenizer.framed(ids[start..<end], after: first)
-            let own = starts[positions.count...].prefix { end == ids.count || $0 < end - margin }
-            positions += own.map { offset + min(window.start + $0 - start, window.input.ids.count - 1) }
-            inputs.append(window.input)
+            func position(_ index: Int) -> Int { offset + min(window.start + index - start, window.input.ids.count - 1) }
+            let own = places[positions.count...].prefix { end == ids.count || $0.lowerBound < end - margin }
+            positions += own.map { position($0.lowerBound)...position($0.last ?? $0.lowerBound) }
+inputs.append(window.input)
             offset += window.input.ids.count
             start = end - 2 * margin
         } while positions.count < words.count

@@ -11,7 +11,7 @@ package struct TaskHead: Sendable, Hashable {
         case similarity
         /// Each word's first token, as for `AutoModelForTokenClassification`.
         case words
-        /// The sequence's first token and each word's, as for `AutoModelForQuestionAnswering`.
+        /// The sequence's first token twice, and each word's first and last, as for `AutoModelForQuestionAnswering`.
         case passage
 
         /// The length of such a vector if hidden states have this width.

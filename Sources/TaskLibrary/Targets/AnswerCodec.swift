@@ -90,7 +90,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             guard let labels = LabelForm(sets: answers) else { return nil }
             return (.labels(form: labels), layout)
         case .scores:
-            guard let scores = ScoreForm(rows) else { return nil }
+            guard let scores = ScoreForm(rows.filter { $0.split != .sealed }) ?? ScoreForm(rows) else { return nil }
             return (.score(form: scores), layout)
         case .objects, .entities:
             if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
