@@ -45,7 +45,8 @@ struct ErrorAnalysis {
         var result = ImprovementResult(
             after: scoring.score(isChanged ? "improved model" : "unchanged model", of: answers),
             before: scoring.score(startName, of: pairs.map(\.before), improved: pairs.map(\.after)))
-        for (name, respond) in baselines.responders {
+        // A baseline of the winner's own kind would differ from it only by chance.
+        for (name, respond) in baselines.responders where name != measured.predictor?.name {
             var own: [JobScoring.Answer] = []
             for problem in judged.map(\.problem) {
                 let response = job.row(of: problem).map(respond) ?? ""

@@ -69,8 +69,10 @@ extension PreparedJob {
             lacksRows = rows == nil
             reading = TaskReading(continuing: winner.header, rows: rows ?? [], known: try winner.knownRows())
         }
-        if start != nil, let winner = try request.earlierWinner(in: environment) { reading.known = reading.known.merging(try winner.knownRows()) }
-reading.known = reading.known.merging(notebook.knownRows)
+        if start != nil, let winner = try request.earlierWinner(in: environment) {
+            reading.known = reading.known.merging(try winner.knownRows())
+        }
+        reading.known = reading.known.merging(notebook.knownRows)
         if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {
             reading.known = try teacher.knownRows().merging(reading.known)
         }
@@ -80,6 +82,13 @@ reading.known = reading.known.merging(notebook.knownRows)
         if let warning = reading.warning { environment.notify(warning) }
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
+        if let learned = try request.earlierWinner(in: environment)?.header ?? start?.card()?.job,
+            let old = learned.columns.answer, let new = job.header.columns.answer, old.lowercased() != new.lowercased()
+        {
+            environment.notify(
+                "warning: the result that is continued learned '\(old.shown)' of \(learned.name.shown), and these answers are in "
+                    + "'\(new.shown)'; if this is another job, leave --from out")
+        }
         let lost = Set(try exported?.card()?.job.labels ?? []).subtracting(job.header.labels)
         guard let first = lost.min() else { return }
         environment.notify(

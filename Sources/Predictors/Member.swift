@@ -26,6 +26,9 @@ enum Member: Sendable {
 
     /// Reads a folder that `save` wrote.
     init(folder: URL, input: TaskHead.Input?, space: OutputSpace) throws {
+        guard try FileManager.default.contents(atPath: folder.appending(path: Self.checksumFile).path) == Self.checksums(in: folder) else {
+            throw Predictor.damage(of: folder)
+        }
         if let input {
             let checkpoint = try EncoderCheckpoint(folder: folder)
             guard let head = try checkpoint.storedHead(for: input, outputs: space.width) else { throw Predictor.damage(of: folder) }
@@ -49,6 +52,7 @@ enum Member: Sendable {
         case .encoder(let features, let head):
             try features.checkpoint.save(with: head, for: features.input, names: names, to: folder)
         }
+        try Self.checksums(in: folder).write(to: folder.appending(path: Self.checksumFile), options: .atomic)
     }
 
     /// The logits of each row, and the rows of which an encoder has read only a part.
@@ -61,6 +65,19 @@ enum Member: Sendable {
             let logits = try features.values(of: tokens, under: head, cores: cores)
             return (space.divided(logits, among: examples), Set(tokens.indices.filter { tokens[$0].isTruncated }))
         }
+    }
+
+    private static let checksumFile = "SHA256SUMS"
+
+    /// The digests of a folder's weights, as `sha256sum` prints them.
+    private static func checksums(in folder: URL) throws -> Data {
+        let paths = [SafetensorsCollection.fileName, "head/" + SafetensorsCollection.fileName]
+        let lines = try paths.filter { FileManager.default.fileExists(atPath: folder.appending(path: $0).path) }.map { path in
+            // Opening it first refuses whatever is not a whole regular file.
+            _ = try SafetensorsFile(folder.appending(path: path))
+            return "\(try BERTEncoder.hash(of: folder.appending(path: path)))  \(path)\n"
+        }
+        return Data(lines.joined().utf8)
     }
 }
 

@@ -158,7 +158,7 @@ extension Predictor {
         try FileManager.default.removeItem(at: folder)
     }
 
-static func damage(of place: URL) -> JobError {
-        JobError("\(place.path.shown) is damaged; export the model again, or restore a backup")
+    static func damage(of place: URL) -> JobError {
+        JobError("\(place.path.shown) is damaged; restore it from a backup, or copy or export the model again")
     }
 }

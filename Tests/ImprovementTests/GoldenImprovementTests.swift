@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Predictors
 import Reports
 import RunStore
 import Systems
@@ -47,6 +48,18 @@ struct GoldenImprovementTests {
         #expect(job.rows.count == 80 && job.rows.allSatisfy { known.split(of: job.problem(of: $0).question) == $0.split })
         let card = try #require(try result.card())
         #expect(card.job.labels == ["p", "s"] && card.job.verifier == "exact" && card.calibration?.steps.first?.answers == 16)
+    }
+
+    @Test("one that a predictor has won gives its result and its answers")
+    func predictor() async throws {
+        let store = try store(record: "finished.json", format: 6)
+        let stored = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-6/predictor")
+        try FileManager.default.copyItem(at: stored, to: try ImprovementFolder(named: "last", in: store).predictorFolder)
+        #expect(try await ImprovementRequest.resume("last", in: store, environment: environment).kind == "label-sets")
+        let winner = try #require(try store.winner(named: "last"))
+        #expect(try !winner.knownRows().isEmpty)
+        let answers = try await winner.predictor(cores: environment.cores).predictions(for: ["a x y e", "u y m i"])
+        #expect(answers.map(\.response) == ["ex|why", "why"])
     }
 
     @Test("a file of notes is read whole")

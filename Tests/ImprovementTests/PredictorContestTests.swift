@@ -61,6 +61,35 @@ struct PredictorContestTests {
         #expect(refusal?.description.contains("no training row has the label 'lx'") == true)
     }
 
+    @Test("of improvements within one second the later is the last, and a changed weight is found")
+    func lastAndDamage() async throws {
+        let store = try scratch.store()
+        let world = World(clock: TickingClock(tick: .microseconds(100)), disk: SystemDisk())
+        for words in [["warm", "cold"], ["late", "paid"]] {
+            var request = try request(words)
+            request.by = .encoder
+            _ = try await request.run(in: store, environment: RunEnvironment(world: world))
+        }
+        let winner = try #require(try store.winner(named: "last"))
+        #expect(winner.header.labels == ["lx", "px"])
+        #expect(try store.verify(named: []).findings == [])
+        let path = try #require(try FileManager.default.subpathsOfDirectory(atPath: winner.folder.path).first { $0.hasSuffix("tensors") })
+        let file = winner.folder.appending(path: path)
+        try (Data(contentsOf: file).dropLast(4) + [0, 0, 0, 0]).write(to: file)
+        #expect(try store.verify(named: ["last"]).findings.map(\.file) == [winner.folder.path])
+    }
+
+    @Test("scores with decimal commas keep their size between tabs")
+    func decimalCommas() async throws {
+        let rows = (0..<100).map { "row \($0)\t\(1 + $0 % 4),\($0 % 2 == 0 ? 100 + $0 : $0)" }
+        var request = ImprovementRequest(file: try scratch.write("scores.tsv", ["text\tscore"] + rows))
+        request.by = .encoder
+        request.embeddings = "words"
+        let result = try await request.run(in: try scratch.store(), environment: environment())
+        #expect(result.kind == "scores" && result.course.hasPrefix("Spearman"))
+        #expect(try #require(result.after.measures?.first { $0.key == "meanAbsoluteError" }).value.value < 4)
+    }
+
     @Test("the language model is still trained, after a stop too, and does not displace a predictor that is as good")
     func contest() async throws {
         let store = try scratch.store()

@@ -192,7 +192,7 @@ extension RunsCommand {
                 guard error.isDamage else { throw error }
                 return StoreVerification(unopened: store.folder.path, error: error)
             }
-            return try opened.verify(runs: names.isEmpty ? nil : try names.flatMap(opened.runIDs(named:)))
+            return try opened.verify(named: names)
         }
     }
 }

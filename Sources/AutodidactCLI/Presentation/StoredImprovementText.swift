@@ -6,7 +6,7 @@ import RunStore
 extension StoredImprovement {
     /// Its row in the list of runs: the stages count as generations, and the accuracy is that of the final test.
     var row: [String] {
-        let course = result.map { "\(Figures.percent($0.before.accuracy.value)) → \(Figures.percent($0.after.accuracy.value))" }
+        let course = result?.course
         let answering = result?.winner ?? model
         return [id, "\(state.rawValue) improvement", "\(finishedStages)", course ?? "–", Figures.seconds(seconds), answering]
     }

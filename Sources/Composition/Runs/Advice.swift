@@ -104,6 +104,7 @@ package enum Advice {
 
     /// A sample response beside the right answer, if no response was right; often the model knows the answer but adds other words.
     package static func wrongExample(_ result: EvaluationResult, _ greedy: [Episode], of family: any TaskFamily) -> String? {
+        if (family as? any CorpusScoredTask)?.isAlwaysScored == true { return nil }
         guard result.meanAtK().value == 0, let episode = greedy.first, !greedy.contains(where: \.verdict.isCorrect) else { return nil }
         func short(_ text: String) -> String { String(text.split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(100)).shown }
         var right = ""

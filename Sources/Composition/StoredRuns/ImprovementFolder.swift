@@ -72,7 +72,16 @@ package struct ImprovementFolder: Sendable {
         let root = root(of: store)
         let disk = SystemDisk()
         guard disk.exists(root) else { return [] }
-        return try disk.contents(of: root).map { Self(root.appendingPathComponent($0)) }.filter { disk.exists($0.recordFile) }
+        let folders = try disk.contents(of: root).map { Self(root.appendingPathComponent($0)) }.filter { disk.exists($0.recordFile) }
+        // An id begins with its second; within one, only the records know the order.
+        let length = RunSetup.text(ofTime: 0).count
+        return try folders.sorted { $0.id.prefix(length) == $1.id.prefix(length) ? try $0.createdAt() < $1.createdAt() : $0.id < $1.id }
+    }
+
+    /// Seconds since 1970; a damaged record counts as the newest, so that `last` reports it.
+    private func createdAt() throws -> Double {
+        struct Record: Decodable { let createdAt: Double }
+        do { return try record(as: Record.self).createdAt } catch is BadInput { return .infinity }
     }
 
     /// Reads the record, or the part of it that `Record` declares.

@@ -1,9 +1,11 @@
-// Archiving and deleting, for runs and for improvements as a whole.
+// Verifying, archiving and deleting, for runs and for improvements as a whole.
 
 import Autodidact
 package import Foundation
+import Predictors
 import Reports
 package import RunStore
+import Tensors
 import Texts
 
 /// The contents of an archive, as `runs archive --json` prints them.
@@ -29,12 +31,27 @@ package struct DeletedEntry: Sendable, Encodable {
 }
 
 extension RunStore {
+    /// Checks the named runs and improvements, or all without a name, with their predictors.
+    package func verify(named names: [String]) throws -> StoreVerification {
+        var verification = try verify(runs: names.isEmpty ? nil : try names.flatMap(runIDs(named:)))
+        let all = try ImprovementFolder.all(in: self)
+        for folder in all where folder.hasPredictor {
+            guard names.isEmpty || names.contains(where: { $0 == "last" ? folder.id == all.last?.id : folder.id.hasPrefix($0) }) else {
+                continue
+            }
+            var problem: String?
+            do { _ = try Predictor(folder: folder.predictorFolder, cores: Cores(1)) } catch { problem = "\(error)" }
+            verification.add(artifact: folder.predictorFolder.path, problem: problem)
+        }
+        return verification
+    }
+
     /// Writes a run, or an improvement with its stages and rows, as a store of its own.
     ///
     /// In a tar file the store's folder has the id that was named, and for `last` that of the newest run.
     package func archive(named name: String, to destination: URL, notify: (String) -> Void) throws -> ArchivedEntry {
         let run: RunOverview?
-        let verified: StoreVerification
+        var verified: StoreVerification
         var whole: String?
         switch try entry(named: name) {
         case .run(let named):
@@ -47,12 +64,14 @@ extension RunStore {
             guard standing != nil || improvement.folder.hasPredictor else {
                 throw BadInput("improvement \(improvement.id) has no stage in the store; there is nothing to archive")
             }
+            if improvement.folder.hasPredictor { _ = try Predictor(folder: improvement.folder.predictorFolder, cores: Cores(1)) }
             run = standing
             whole = improvement.id
             let folderName = name == "last" ? standing?.id ?? improvement.id : improvement.id
             verified = try holdingLock(of: improvement.id) {
                 try archive(improvement.stages.map(\.id), with: improvement.folder.url, named: folderName, to: destination)
             }
+            if improvement.folder.hasPredictor { verified.add(artifact: improvement.folder.predictorFolder.path, problem: nil) }
         }
         return ArchivedEntry(
             runID: run?.id ?? "", improvement: whole, gated: run?.manifest.isGated ?? false, archive: destination.path,

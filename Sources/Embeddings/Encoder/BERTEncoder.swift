@@ -111,7 +111,7 @@ public final class BERTEncoder: SentenceEncoder {
     }
 
     /// The SHA-256 of a file that has passed the checks of `ModelFile`.
-    private static func hash(of file: URL) throws -> String {
+    package static func hash(of file: URL) throws -> String {
         let handle = try FileHandle(forReadingFrom: file)
         return try ContentHash.hexadecimal { try handle.read(upToCount: 4 << 20).map { [UInt8]($0) } }
     }

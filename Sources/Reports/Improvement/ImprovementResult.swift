@@ -298,6 +298,13 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     /// The path of the HTML report.
     public var report = ""
 
+    /// The primary measure or the accuracy, before and after.
+    package var course: String {
+        let values = [before, after].compactMap { $0.measures?.first { $0.key == primaryMeasure } }
+        guard values.count == 2 else { return "\(Figures.percent(before.accuracy.value)) → \(Figures.percent(after.accuracy.value))" }
+        return "\(values[0].name) \(values[0].text) → \(values[1].text)"
+    }
+
     package init(after: Score, before: Score) { (self.after, self.before) = (after, before) }
 
     /// Whether a new predictor won, or else any stage passed the gate.

@@ -57,6 +57,13 @@ package struct NumberStyle: Sendable {
         return hasDecimalCommas ? text.withDecimalPoint : text
     }
 
+    /// The style of scores, which are rarely thousands: one decimal comma shows that `3,643` has one too, whatever separates the cells.
+    package var ofScores: NumberStyle {
+        var style = self
+        style.isBetweenSemicolons = isBetweenSemicolons || hasCommas
+        return style
+    }
+
     /// Whether no cell resolves the meaning of a number such as `12.000`.
     package var isUnclear: Bool { isBetweenSemicolons && !hasPoints && !hasCommas }
 

@@ -225,6 +225,12 @@ public struct StoreVerification: Sendable, Hashable, Codable {
     /// Nothing looked at yet.
     public init() {}
 
+    /// Counts a file that another part of the program has checked, with its fault if it has one.
+    package mutating func add(artifact file: String, problem: String?) {
+        artifacts += 1
+        if let problem { findings.append(Finding(run: nil, file: file, problem: problem)) }
+    }
+
     /// The result for a store that could not even be opened.
     public init(unopened file: String, error: StoreError) {
         findings = [Finding(run: nil, file: file, problem: "\(error)")]

@@ -242,7 +242,7 @@ struct AnswerSurvey {
         var bare = text[...]
         if let first = bare.first, "$€£".contains(first) { bare.removeFirst() }
         if let last = bare.last, "%€".contains(last) { bare.removeLast() }
-        return ExactNumber(numbers.plain(String(bare).withoutOuterSpace, mayList: false))?.text
+        return ExactNumber((isNamedLikeScores ? numbers.ofScores : numbers).plain(String(bare).withoutOuterSpace, mayList: false))?.text
     }
 
     private var isNamedLikeScores: Bool { column.split(separator: "_").contains { Self.scoreNames.contains(String($0)) } }

@@ -315,6 +315,6 @@ extension JobColumns {
         let all = contradictions(byPrompt: true, column: nil)
         guard all > 0, 20 * all >= rows.count else { return nil }
         // A column that alone gives the answer identifies the row, or repeats the answer.
-        return candidates.first { 5 * contradictions(byPrompt: true, column: $0) <= all && contradictions(byPrompt: false, column: $0) > 0 }
+        return candidates.first { 2 * contradictions(byPrompt: true, column: $0) <= all && contradictions(byPrompt: false, column: $0) > 0 }
     }
 }

@@ -65,9 +65,8 @@ extension JobMeasure {
 
     private static func macroF1(_ form: LabelForm) -> JobMeasure {
         JobMeasure("macroF1", name: "macro F1", .macroF1) { answer, reference, _ in
-            let stated: [Int] = form.indices(in: answer).compactMap { $0 }
-            // Labels that only the test has form one class, which is never found.
-            let expected: [Int] = form.indices(in: reference).map { $0 ?? -1 }
+            let expected = form.classes(in: reference)
+            let stated = form.classes(in: answer).filter { $0 >= 0 || expected.contains($0) }
             return Set(stated + expected).sorted().flatMap { label -> [Double] in
                 let isStated: Double = stated.contains(label) ? 1 : 0
                 let isExpected: Double = expected.contains(label) ? 1 : 0

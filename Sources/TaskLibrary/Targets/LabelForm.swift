@@ -1,3 +1,4 @@
+import Randomness
 import Texts
 
 /// A job's labels, and the way in which one of them or a set is written.
@@ -75,6 +76,12 @@ struct LabelForm: Sendable, Hashable, Codable {
             return [whole]
         }
         return found
+    }
+
+    /// The same with a negative number of its own for each unknown label, so that a measure does not depend on the model's labels.
+    func classes(in answer: String) -> [Int] {
+        let stated = notation == .name ? [LabelVerifier.key(answer)] : LabelSetVerifier.keys(in: answer) ?? []
+        return zip(indices(in: answer), stated).map { $0 ?? -1 - Int(SeedTree(root: 0)(named: $1).key >> 16) }
     }
 
     /// The target of an answer; nil if it names an unknown label.

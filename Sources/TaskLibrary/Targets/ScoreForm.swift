@@ -11,7 +11,9 @@ struct ScoreForm: Sendable, Hashable, Codable {
         let references = rows.compactMap(\.reference)
         let scores = references.compactMap { ScoreVerifier.number(in: $0) }
         guard let low = scores.min(), let high = scores.max() else { return nil }
-        decimals = min(12, references.map { ScoreVerifier.decimals(of: $0) }.max() ?? 0)
+        // A few given means with endless decimals do not make a prediction more precise than a ten-thousandth of the range.
+        let meaningful = high > low ? max(0, 4 - Int(log10(high - low).rounded(.down))) : 12
+        decimals = min(12, meaningful, references.map { ScoreVerifier.decimals(of: $0) }.max() ?? 0)
         hasDecimalComma = rows.contains { row in
             guard let written = row.response, let reference = row.reference else { return false }
             return written.contains(",") && !written.contains(".") && reference.contains(".")

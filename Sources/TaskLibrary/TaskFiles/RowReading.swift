@@ -20,7 +20,8 @@ struct RowReading: Sendable {
     init(
         of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
     ) throws(TaskFileFault) {
-        (self.fields, numbers) = (fields, file.numbers)
+        self.fields = fields
+        numbers = verifier is ScoreVerifier ? file.numbers.ofScores : file.numbers
         let names = ColumnNames(fields)
         self.names = names
         if let verifier {

@@ -72,6 +72,13 @@ struct JobMeasureTests {
         #expect(value(measures[0], ["1", "1", "1", "1"], references) == 0)
     }
 
+    @Test("macro F1 does not depend on the labels that a model knows", arguments: [["a", "b"], ["a", "b", "c", "d"]])
+    func unknownLabels(known: [String]) {
+        let measure = JobMeasure.all(for: AnswerCodecTests.job(.labels, known).header)[0]
+        let rows = zip(["a", "b", "b", "b"], ["a", "b", "c", "d"]).map { measure.statistics(of: $0, reference: $1, prompt: "") }
+        #expect(measure.value(of: rows) == 0.375)
+    }
+
     @Test("a job has the measures of its field")
     func catalogue() {
         let cases: [(kind: JobKind, answers: [String], keys: [String], primary: String?)] = [
