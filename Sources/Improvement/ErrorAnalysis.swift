@@ -45,15 +45,15 @@ struct ErrorAnalysis {
         var result = ImprovementResult(
             after: scoring.score(isChanged ? "improved model" : "unchanged model", of: answers),
             before: scoring.score(startName, of: pairs.map(\.before), improved: pairs.map(\.after)))
-        // A baseline of the winner's own kind would differ from it only by chance.
-        for (name, respond) in baselines.responders where name != measured.predictor?.name {
+        for (name, respond) in baselines.responders {
             var own: [JobScoring.Answer] = []
             for problem in judged.map(\.problem) {
                 let response = job.row(of: problem).map(respond) ?? ""
                 let verdict = await job.verifier.verdict(on: response, for: problem)
                 own.append(scoring.answer(response, to: problem, isRight: verdict.isCorrect))
             }
-            result.baselines.append(scoring.score(name, of: own, improved: answers))
+            // A second model of the winner's own kind would differ from it only by chance.
+            result.baselines.append(scoring.score(name, of: name == measured.predictor?.name ? answers : own, improved: answers))
         }
         if measured.before.isEmpty && !result.baselines.isEmpty { result.before = result.baselines.removeFirst() }
         result.primaryMeasure = scoring.primary?.key

@@ -57,7 +57,7 @@ struct PredictorContestTests {
         let export = store.folder.appendingPathComponent("export")
         _ = try store.winner(named: result.id)?.export(to: export, cores: environment().cores)
         next.from = export.path
-        let refusal = await #expect(throws: BadInput.self) { [next] in try await next.run(in: store, environment: environment()) }
+        let refusal = await #expect(throws: BadInput.self) { try await next.run(in: store, environment: environment()) }
         #expect(refusal?.description.contains("no training row has the label 'lx'") == true)
     }
 

@@ -47,11 +47,13 @@ struct PredictorSearchTests {
         let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: Self.encoder), input: input)
         func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
         let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
-        let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(isLate: { false }, validationLoss: { _ in 0 })
+        let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(
+            isLate: { false }, validationLoss: { _ in 0 })
         let tuned = try [1, 2].map { count in
             let settings = FineTuning.Settings(rate: 0.01, batch: 16, mostSteps: 150)
             let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
-            #expect(try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 } == 150)
+            let steps = try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 }
+            #expect(steps == 150)
             return Member.encoder(tuning.encoder, tuning.head)
         }
         let after = try logits(of: tuned[0])
@@ -74,7 +76,7 @@ struct PredictorSearchTests {
 
         #expect(checkpoint.windows(over: ["a", "ahl"], question: nil).positions == [1...1, 2...4])
 
-let long = Example(texts: [words.joined(separator: " ")], target: .spans([Target.Span(900..<901, type: 0)]), kind: .entities)
+        let long = Example(texts: [words.joined(separator: " ")], target: .spans([Target.Span(900..<901, type: 0)]), kind: .entities)
         let features = EncoderFeatures(checkpoint: checkpoint, input: .words)
         let tokens = [features.tokens(of: long)]
         #expect(try features.values(of: tokens, cores: Cores(2)) == features.vectors(of: tokens[...], on: Tape(recording: false)).values)

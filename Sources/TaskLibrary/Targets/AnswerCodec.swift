@@ -1,3 +1,4 @@
+import Autodidact
 import Texts
 
 /// The conversion between a job's written answers and the targets of a task head; it holds no rows.
