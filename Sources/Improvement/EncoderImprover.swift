@@ -27,7 +27,7 @@ struct EncoderImprover {
         if request.fromWinner != nil, let reason = PredictorContest.objection(toContinuing: prepared.job) {
             throw BadInput("\(prepared.files.rows): \(reason)")
         }
-let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
+        let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         if sources.isEmpty && codec.kind == .passage {
             throw BadInput("the answers of \(prepared.files.rows) need a sentence encoder; name one with --embeddings, or leave --by out")

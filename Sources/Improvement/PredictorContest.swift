@@ -14,8 +14,8 @@ struct PredictorContest {
         /// The time on the improvement's clock at which the search ends.
         let deadline: Double
         var trials: [ImprovementResult.Trial] = []
-/// The result of the saved predictor on the held-out rows; nil if there is none.
-var savedValue: Double?
+        /// The result of the saved predictor on the held-out rows; nil if there is none.
+        var savedValue: Double?
         /// The seconds that the language model cannot use: those of the search and of the predictors' test; nil while it searches.
         var seconds: Double?
         /// The part of them that is kept back for the test.
@@ -48,7 +48,7 @@ var savedValue: Double?
         return "encoders and models on words learn from scratch, and \(lack); add the old rows to the file, or leave --from out"
     }
 
-/// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
+    /// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
     static func displaces(lead: Double, pValue: Double, n: Int, of all: Int) -> Bool {
         lead > 1e-9 && (n >= min(all, enoughRows) || pValue < 0.05)
     }
@@ -86,9 +86,9 @@ var savedValue: Double?
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
                 if let newBest, trial.value > saved {
-try newBest.save(to: folder)
-open.record.contest?.savedValue = trial.value
-}
+                    try newBest.save(to: folder)
+                    open.record.contest?.savedValue = trial.value
+                }
                 try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
@@ -175,7 +175,7 @@ open.record.contest?.savedValue = trial.value
             try predictor.save(to: folder)
             open.record.contest?.savedValue = value
         }
-try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
+        try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
         return seconds * Double(open.job.job.answered(.sealed).count) / Double(episodes.count)
     }
 

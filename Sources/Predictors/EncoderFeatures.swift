@@ -66,7 +66,7 @@ struct EncoderFeatures: Sendable {
     /// - Throws: `CancellationError`.
     func values(of rows: [Tokens], under head: TaskHead? = nil, cores: Cores) throws -> [Float] {
         let rows = rows.flatMap(\.windows)
-let shards = Self.shards(of: rows, tokens: 256)
+        let shards = Self.shards(of: rows, tokens: 256)
         let pools = PoolStack()
         var values: [Float] = []
         for first in stride(from: 0, to: shards.count, by: 8 * cores.count) {

@@ -28,7 +28,7 @@ struct Example: Sendable {
         }
     }
 
-/// The words that a span touches; nil if it touches none.
+    /// The words that a span touches; nil if it touches none.
     func words(in span: Target.Span) -> ClosedRange<Int>? {
         guard let first = words.firstIndex(where: { $0.range.overlaps(span.range) }) else { return nil }
         return first...words[first...].prefix { $0.range.overlaps(span.range) }.endIndex - 1

@@ -5,8 +5,10 @@ enum LBFGS {
     /// Returns the best point after so many iterations, or after the first that gains less than a share of 1e-4.
     ///
     /// - Parameter isLate: Whether the time is over; the first three iterations are made anyway.
-/// - Throws: `CancellationError`.
-    static func minimum(from start: [Float], iterations: Int, isLate: () -> Bool = { false }, of function: ([Float]) -> (value: Double, gradient: [Float])) throws
+    /// - Throws: `CancellationError`.
+    static func minimum(
+        from start: [Float], iterations: Int, isLate: () -> Bool = { false }, of function: ([Float]) -> (value: Double, gradient: [Float])
+    ) throws
         -> [Float]
     {
         var point = start

@@ -40,7 +40,7 @@ struct LinearProbe {
             let loss = try validationLoss(head(at: point))
             guard loss < best.loss else { break }
             best = (head(at: point), loss)
-if isLate() { break }
+            if isLate() { break }
         }
         return best.head
     }
@@ -74,7 +74,7 @@ if isLate() { break }
             let gradient = [matrix, bias].compactMap(\.gradientValues).flatMap(\.self)
             results.withLock { $0[lane] = (value, gradient) }
         }
-var value = Double(penalty / 2 * LBFGS.dot(weights, weights))
+        var value = Double(penalty / 2 * LBFGS.dot(weights, weights))
         var gradient = weights.map { penalty * $0 } + repeatElement(0, count: space.width)
         for result in results.withLock({ $0 }) {
             value += result.value

@@ -85,7 +85,7 @@ struct OutputSpace: Sendable, Hashable, Codable {
             }
             for index in slopes.indices where 1...2 ~= index % 4 { slopes[index] = 0 }
         }
-return (Double(value), slopes)
+        return (Double(value), slopes)
     }
 
     /// The mean loss of some rows.

@@ -69,10 +69,10 @@ package struct PredictorSearch {
         let key = SeedTree(root: seed)("predictors")
         let order = rows.indices.map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }
         let located = order.map { Example(rows[$0.row], codec: codec) }.filter { $0.target != nil }
-examples = located.flatMap { $0.parts(for: codec.kind) }
+        examples = located.flatMap { $0.parts(for: codec.kind) }
         testRows = job.answered(.sealed).count
         space = OutputSpace(codec.kind, names: codec.names, training: located)
-board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
+        board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
         elapsed = { (clock.monotonic() - began) / .seconds(1) }
         self.key = key
         self.cores = cores
@@ -96,7 +96,7 @@ board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
             let checkpoint: EncoderCheckpoint
             do {
                 checkpoint = try EncoderCheckpoint(folder: encoder.folder)
-            } catch where encoder != encoders[0] {
+            } catch  where encoder != encoders[0] {
                 notes.append("\(encoder.name) is left out: \(error)")
                 continue
             }
@@ -125,7 +125,7 @@ board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
     private mutating func fitWords() throws {
         // With up to 200 outputs this takes about a fifth of the time.
         let rows = firstExamples(positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
-if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
+        if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
         let model = WordModel(training: rows, in: space)
         try enter(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits), began: 0)
     }
@@ -164,7 +164,9 @@ if rows.count < examples.count { notes.append("the linear model on words learns 
         func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }
         let head =
             try stored
-            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head(isLate: { secondsLeft(pace: 0) <= 0 }) { try board.loss(of: logits(under: $0)) }
+            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head(isLate: { secondsLeft(pace: 0) <= 0 }) {
+                try board.loss(of: logits(under: $0))
+            }
         let validated = logits(under: head)
         try enter(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace, began: began)
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)

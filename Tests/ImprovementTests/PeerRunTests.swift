@@ -150,7 +150,7 @@ struct PeerRunTests {
         _ = try await RunRequest.resume(id, in: store, with: named, environment: environment)
         #expect(try weights(of: id) == weights(of: whole.runID))
         let unlike = request(peers: [origin.id], rank: 4)
-        #expect(await refusal { _ = try await unlike.run(in: store, environment: environment) }.contains("--set adapter.rank=2"))
+        #expect(await refusal { _ = try await unlike.run(in: store, environment: environment) }.contains(" adapter.rank=2 "))
     }
 
     @Test("a run and its plan refuse unfit peers before any work")

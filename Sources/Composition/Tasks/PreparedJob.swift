@@ -75,6 +75,7 @@ package struct PreparedJob: Sendable {
         let remarks = instruct()
         notes += remarks
         if reading.continues { markOldRows(of: reading) }
+        if reading.keepsHash { dropDescriptiveFields() }
     }
 
     /// The job as a task, in its harness if it has one.
@@ -82,6 +83,18 @@ package struct PreparedJob: Sendable {
         let task = try ownVerifier.map { JobTask(job, verifier: $0) } ?? JobTask(job, programs: host)
         try task.table.checkRubric()
         return try OpenedTask(task, programs: host)
+    }
+
+    /// Removes from the header all that only messages and predictors read; columns that are left out are noted instead.
+    private mutating func dropDescriptiveFields() {
+        if let unread = job.header.columns.unread, !unread.isEmpty {
+            notes.append("columns that are neither prompt nor answer: \(unread.joined(separator: ", ").shown)")
+        }
+        job.header.columns.impliedPrompt = nil
+        job.header.columns.impliedAnswer = nil
+        job.header.columns.unread = nil
+        job.header.columns.decisive = nil
+        if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }
     }
 
     /// Marks the rows that the continued result knows, and notes how many of them are rehearsed.

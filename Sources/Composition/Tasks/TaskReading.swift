@@ -19,6 +19,8 @@ package struct TaskReading: Sendable {
     var isTestOnly = false
     /// Whether the user is told at once which job was recognised.
     package var reportsJob = true
+    /// Whether the job's hash names a comparison, which must be found again if an earlier release began it.
+    package var keepsHash = false
     /// Whether training continues a result, whose rows are rehearsed.
     private(set) var continues = false
     private(set) var rehearsed: [Job.Row] = []

@@ -62,7 +62,7 @@ package struct EncoderCheckpoint: Sendable {
             ids += tokens(of: word)
             places.append(start..<ids.count)
         }
-let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
+        let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
         // A word is read in a window that has at least so many tokens on each side of it.
         let margin = room / 8
         var inputs: [BERT.Input] = []
@@ -75,7 +75,7 @@ let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tok
             func position(_ index: Int) -> Int { offset + min(window.start + index - start, window.input.ids.count - 1) }
             let own = places[positions.count...].prefix { end == ids.count || $0.lowerBound < end - margin }
             positions += own.map { position($0.lowerBound)...position($0.last ?? $0.lowerBound) }
-inputs.append(window.input)
+            inputs.append(window.input)
             offset += window.input.ids.count
             start = end - 2 * margin
         } while positions.count < words.count

@@ -179,6 +179,7 @@ struct Arena {
         var reading = try TaskReading(for: [try request.model.flatMap { try host.environment.result(named: $0) }])
         reading.instruction = request.instruction
         reading.reportsJob = false
+        reading.keepsHash = true
         return try await host.task(recognising: task, levels: request.levels, for: reading)
     }
 

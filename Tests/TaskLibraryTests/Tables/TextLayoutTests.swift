@@ -20,8 +20,8 @@ struct TextLayoutTests {
 
     @Test("a token without a tag is refused with its line")
     func missingTag() {
-        let error = #expect(throws: TaskFileError.self) { try rows(String(repeating: "in O\nUlm B-LOC\n\n", count: 10) + "Hof\n") }
-        #expect(error?.line == 31)
+        let error = #expect(throws: TaskFileError.self) { try rows(String(repeating: "born O\nin O\nUlm B-LOC\n\n", count: 10) + "Hof\n") }
+        #expect(error?.line == 41)
     }
 
     @Test("flat XML gives rows, and nested XML is refused")
