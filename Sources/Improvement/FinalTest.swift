@@ -14,6 +14,8 @@ struct FinalTest {
     var predictor: TestedPredictor?
     /// The language model's answers to held-out rows, beside those that the gates know.
     var validated: [Episode] = []
+    /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
+    var overtime = 0.0
 
     /// The facts about a predictor that a result states.
     struct TestedPredictor {
@@ -67,6 +69,8 @@ struct FinalTest {
 
     /// The rows that are answered however short the time is.
     private static let fewestRows = 16
+    /// The rows on which a gain of 25 points can usually be proved.
+    private static let pairedRows = 48
 
     /// Answers as many rows as the budget allows, which under a meter may be none.
     ///
@@ -105,7 +109,8 @@ struct FinalTest {
         if case .commonestAnswer = start { before = [] }
         if case .last(let answers, let restore) = start {
             try await restore()
-            before = Array(try await inBlocks(played.map(\.problem), "testing the base", share: 1, answers.episodes).joined())
+            before = Array(
+                try await inBlocks(played.map(\.problem), "testing the base", share: 1, overtime: overtime, answers.episodes).joined())
         }
         try family.verifier.confirm()
         return Measurement(
@@ -127,7 +132,8 @@ struct FinalTest {
     ///   - share: Nil to work on all problems.
     ///   - isRequired: Whether the first block is answered even if no time is left.
     private func inBlocks<Block>(
-        _ problems: [Problem], _ activity: String, share: Double?, isRequired: Bool = true, _ work: ([Problem]) async throws -> Block
+        _ problems: [Problem], _ activity: String, share: Double?, isRequired: Bool = true, overtime: Double = 0,
+        _ work: ([Problem]) async throws -> Block
     ) async throws -> [Block] {
         let progress = LongWork(activity, of: problems.count, "rows", isCountedBelow: false)
         defer { progress.end() }
@@ -149,7 +155,9 @@ struct FinalTest {
             return try await blocks { done in
                 if done == 0 { return isRequired || seconds > 0 ? Self.fewestRows : 0 }
                 let spent = max(watch.seconds - began, 1e-9)
-                let affordable = (seconds - spent) * Double(done) / spent
+                let pace = spent / Double(done)
+                let late = min(Double(Self.pairedRows - done), (seconds + overtime - spent) / pace)
+                let affordable = max((seconds - spent) / pace, late)
                 return affordable < 4 ? 0 : Int(min(affordable, Double(min(256, 4 * done))))
             }
         case .spending(let meter, let call):

@@ -13,13 +13,17 @@ struct GreedyAnswers {
     var isUnconstrained = false
     /// How the policy meets the problems; nil for the task's own environments.
     var usage: PolicyUsage?
+    /// Whether the policy has not learned the form of the answers.
+    var isUntrained = false
 
     /// The judged answer to each problem.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
         let usage = usage ?? PolicyUsage(of: family)
+        var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
+        decoding.expectsMalformed = isUntrained
         let rollouts = Rollouts(
             policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
-            decoding: isUnconstrained ? Decoding() : Decoding(of: family))
+            decoding: decoding)
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
         return try await rollouts.episodes(
             on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)

@@ -195,12 +195,16 @@ final class Improver {
         try await policy.restore(weights)
         let cache = evaluations.cache
         let hash = weights.weightsHash
+        let baseHash = model.base.weightsHash
         let choice = try await contest.choose(
-            against: improved, known: { cache.greedy(of: hash, on: $0) }, seconds: 0.4 * (deadline - began))
+            against: improved, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
+            seconds: 0.4 * (deadline - began))
         if let earlier {
             start = .interleaved(contest.answers(of: earlier))
-        } else if base != nil || choice.winner != nil || hash != model.base.weightsHash {
-            start = .last(base ?? improved) { [snapshot = model.base] in try await policy.restore(snapshot) }
+        } else if base != nil || choice.winner != nil || hash != baseHash {
+            var answers = base ?? improved
+            answers.isUntrained = open.start == nil
+            start = .last(answers) { [snapshot = model.base] in try await policy.restore(snapshot) }
         }
         // A language model that wins has had little time kept back for its test, and gets a part of the limit's tolerance.
         if choice.winner == nil && !choice.heldOut.isEmpty { deadline += 0.1 * limit }
@@ -208,7 +212,8 @@ final class Improver {
         try await open.noteFewNewRows(answeredBy: winner)
         let test = FinalTest(
             improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
-            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) }, validated: choice.heldOut)
+            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) }, validated: choice.heldOut,
+            overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
         let measured = try await test.run(known: cache)
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)

@@ -27,7 +27,9 @@ struct PredictorContest {
     let open: OpenImprovement
 
     /// The most of the time limit that the search takes if a language model follows.
-    static let searchShare = 0.7
+    ///
+    /// It ends sooner once it stops gaining. While it does gain, a language model in the rest of the time has been far behind.
+    static let searchShare = 0.8
     /// The same if none follows; the rest is for the baselines and the test.
     static let soleShare = 0.88
     /// The held-out rows on which any lead of the language model counts.
@@ -49,8 +51,10 @@ struct PredictorContest {
     }
 
     /// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
-    static func displaces(lead: Double, pValue: Double, n: Int, of all: Int) -> Bool {
-        lead > 1e-9 && (n >= min(all, enoughRows) || pValue < 0.05)
+    ///
+    /// Any lead is enough over a predictor that is behind the base model.
+    static func displaces(lead: Double, pValue: Double, n: Int, of all: Int, isBehindBase: Bool = false) -> Bool {
+        lead > 1e-9 && (isBehindBase || n >= min(all, enoughRows) || pValue < 0.05)
     }
 
     /// The best predictor so far; nil if there is none, or if the language model has won.
@@ -115,9 +119,10 @@ struct PredictorContest {
     ///
     /// - Parameters:
     ///   - known: The language model's answer to a problem, if a gate has asked for it.
+    ///   - base: The same of the base model, which the winner must not be behind.
     ///   - seconds: The time for further answers.
     /// - Returns: The predictor if it has won, and the language model's answers.
-    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, seconds: Double) async throws
+    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
         -> (winner: Predictor?, heldOut: [Episode])
     {
         guard let predictor = try best() else { return (nil, []) }
@@ -148,7 +153,10 @@ struct PredictorContest {
         open.record.contest?.trials.removeAll { $0.name == name }
         try add(name, value: scoring.value(of: own), n: own.count, seconds: training, steps: nil)
         let figures = "the \(predictor.name) has \(scoring.text(of: scoring.value(of: rival))) on the same rows"
-        guard Self.displaces(lead: comparison.lead, pValue: comparison.pValue, n: own.count, of: problems.count) else {
+        let shared = rival.filter { base($0.problem) != nil }
+        let isBehindBase = !shared.isEmpty && scoring.value(of: shared) < scoring.value(of: shared.compactMap { base($0.problem) })
+        guard Self.displaces(lead: comparison.lead, pValue: comparison.pValue, n: own.count, of: problems.count, isBehindBase: isBehindBase)
+        else {
             environment.notify("The language model is not \(comparison.lead > 1e-9 ? "clearly " : "")ahead: \(figures).")
             return (predictor, own)
         }

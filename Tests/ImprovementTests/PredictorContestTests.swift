@@ -4,6 +4,7 @@ import Foundation
 import Reports
 import RunStore
 import TaskLibrary
+import TestSupport
 import Testing
 
 @testable import Improvement
@@ -108,6 +109,30 @@ struct PredictorContestTests {
         #expect(result.stages.first?.command.contains("gate.confidence=0.5") == true)
     }
 
+    @Test("a language model that reads letter case displaces the model on words, which cannot")
+    func displaced() async throws {
+        let store = try scratch.store()
+        let rows = (0..<100).map { $0 % 7 < 3 ? "\($0) AAA,big" : "\($0) aaa,small" }
+        var both = ImprovementRequest(file: try scratch.write("case.csv", ["text,label"] + rows), seconds: 600, model: "seedling")
+        both.embeddings = "words"
+        both.admitsPredictors = true
+        both.settings = ["recipe.sequencesPerStep=4"]
+        let result = try await both.run(in: store, environment: environment())
+        #expect(result.trials?.map(\.name) == ["linear model on words", "language model"])
+        #expect(result.winner == nil && result.after.accuracy.value == 1, "\(result.text())")
+        #expect(try store.winner(named: result.id) == nil)
+    }
+
+    @Test("after the deadline the base answers 48 rows if it has overtime, and otherwise 16", arguments: [(0.0, 16), (1_000.0, 48)])
+    func slowBase(overtime: Double, rows: Int) async throws {
+        let clock = TickingClock()
+        let watch = Stopwatch(clock: clock)
+        let answers = GreedyAnswers(family: LetterTask(), policy: ScriptedPolicy())
+        let start = FinalTest.Start.last(answers) { for _ in 0..<100 { _ = clock.monotonic() } }
+        let test = FinalTest(improved: answers, weightsHash: "", start: start, budget: .time(watch, deadline: 0.2), overtime: overtime)
+        #expect(try await test.run(known: EvaluationCache()).before.count == rows)
+    }
+
     @Test("an option for a language model is refused if none is trained")
     func refusals() async throws {
         var wrong = try request()
@@ -120,10 +145,11 @@ struct PredictorContestTests {
     @Test("the search leaves the language model its least time, and that needs a clear lead to win")
     func rules() {
         let seconds = [10.0, 50, 100].map { PredictorContest.searchSeconds(limit: 100, leaving: $0).rounded() }
-        #expect(seconds == [70, 35, 0])
+        #expect(seconds == [80, 35, 0])
         #expect(PredictorContest.displaces(lead: 0.02, pValue: 1, n: 50, of: 50))
         #expect(PredictorContest.displaces(lead: 0.4, pValue: 0.01, n: 32, of: 500))
         #expect(!PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500))
+        #expect(PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500, isBehindBase: true))
     }
 
     @Test("a gain on three of 75 rows is not proved, and 200 rows would decide")

@@ -29,6 +29,8 @@ package struct Decoding: Sendable {
     private let space: ResponseSpace
     private let shape: ResponseShape?
     private let choices: @Sendable (Question) -> [String]
+    /// Whether most free responses would break the shape, as a base model's do, so that greedy ones follow its grammar from the start.
+    package var expectsMalformed = false
 
     /// Decoding in a space; `shape` is read for `.open` only, and `choices` for `.ranking`.
     package init(
@@ -60,12 +62,16 @@ package struct Decoding: Sendable {
         case .labels(let labels): allowed = try labels.map { try policy.turn(saying: $0) }
         case .ranking: return try await ranked(requests, asking: questions, by: policy)
         }
-        let groups = try await Self.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: policy)
         // Samples stay on-policy, and a grammar has no room for thoughts or for a response that ends at a stop string.
         guard let shape, space == .open, lastIsGreedy || options.temperature == 0, options.stopStrings.isEmpty, !policy.opensThoughts,
             let guided = policy as? any GrammarPolicy
-        else { return groups }
-        return try await Self.conforming(groups, to: shape.grammar(), requests: requests, options: options, by: guided)
+        else { return try await Self.completions(of: requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, by: policy) }
+        let grammar = shape.grammar()
+        if expectsMalformed && options.temperature == 0 {
+            return try await guided.sample(requests, options: options, following: requests.map { _ in TextConstraint(grammar) })
+        }
+        let groups = try await Self.completions(of: requests, options: options, allowed: [], lastIsGreedy: lastIsGreedy, by: policy)
+        return try await Self.conforming(groups, to: grammar, requests: requests, options: options, by: guided)
     }
 
     /// The probability of each label as the response to each prompt, given that the response is one of them.

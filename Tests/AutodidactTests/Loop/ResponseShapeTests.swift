@@ -39,6 +39,16 @@ struct ResponseShapeTests {
         #expect(texts == ["12", "12", "ab", "7"])
     }
 
+    @Test("an untrained model follows the grammar without a free attempt")
+    func guidedAtOnce() async throws {
+        let policy = EchoPolicy()
+        let request = SamplingRequest(prompt: try policy.encode("12"), count: 1, key: SeedTree(root: 1))
+        var decoding = Decoding(shape: .decimal)
+        decoding.expectsMalformed = true
+        let groups = try await decoding.completions(of: [request], asking: [], options: .greedy(maximumTokens: 4), by: policy)
+        #expect(policy.decode(groups[0][0].tokens) == "7")
+    }
+
     @Test("expressions are balanced, and cells hold only known labels")
     func grammars() {
         let expression = ResponseShape.expression.grammar()
