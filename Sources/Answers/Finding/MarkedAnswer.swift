@@ -4,6 +4,9 @@ import Texts
 ///
 /// The first of these forms that the response has decides: a JSON field `answer`, the last `\boxed{…}`, the last `####`, and the
 /// announcements, such as `The answer is`. `JudgedResponse` has already reduced the response to its `<answer>` tag.
+///
+/// Two boxes in a row, two differing announcements in a row, and a negated box state no answer. An announcement does not count if a
+/// correction follows.
 package struct MarkedAnswer: Sendable {
     enum Form: Sendable { case field, box, hashes, announcement }
 

@@ -1,4 +1,9 @@
 /// The choice that a response settles on, named by its letter, its text or its place.
+///
+/// A response names a choice by its letter, its text or its place (`option 2`, `the second one`). The last choice that it calls right,
+/// concludes or corrects to counts. Otherwise it must assert only one. A letter in a term (`50°C`, `∠C`, `vitamin D`, `C#`) names no
+/// choice, and a digit alone only if the question numbers its choices. In a box, a field or an English announcement, `C major` names C only
+/// if `major` is in the text of that choice.
 package enum StatedChoice {
     /// The label, a capital letter or a digit, and the layer that found it; nil if the response settles on none.
     ///

@@ -1,6 +1,20 @@
 import Texts
 
 /// The number that a response states as its answer.
+///
+/// Marked text that begins with a number states that number. Otherwise the last sentence that asserts a number counts, and in it the last
+/// number that the question does not give. Labels (`step 3`) and the parts after a total are ignored. A bound (`at most 42`) counts only if
+/// the problem asks for one, as `How many can she buy?` does.
+///
+/// `number` reads decimals, fractions and mixed numbers (`3/4`, `2 1/2`, `\frac{1}{2}`), `6e-3`, `6 × 10^3`, and grouped digits
+/// (`1,234,567`, `1.234.567,5`, `12,34,567`, `12 500`, `1'234`). `3,5` is 3.5; `1.234` is less than two, but `1.234 €` is not. `1.2
+/// million` is 1,200,000, unless the question asks for millions. It ignores currency, percent signs and units with their powers (`24 m²`).
+/// Dates, times, ranges (`3 to 5`), alternatives (`3 or 5`) and calculations (`17 + 25`, `2^5`) state no number. In both layers, neither
+/// does a number that an operator, root, variable or LaTeX command other than a unit touches: `42\pi`, `√42`, `42x`, `42 times 2`, `42 and
+/// a half`. Operators in words are known mainly in English. A number in words counts if the response has no digits, or if it is new and all
+/// digits only repeat the question.
+///
+/// A row may hold a whole right response in place of the bare answer. The verifier reads it in the same way.
 package enum StatedNumber {
     /// The number of a text without thoughts, and the layer that found it.
     package static func find(in text: String, to question: String = "") -> (value: LastNumber, layer: AnswerLayer) {

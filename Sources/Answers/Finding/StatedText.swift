@@ -1,6 +1,16 @@
 import Texts
 
 /// A short text that a response gives as its answer, such as a name or a label.
+///
+/// In prose, the row's answer must be the first new name in the sentence that answers the question. That is the first sentence, or the one
+/// that repeats most of the question. So `It flows into the Black Sea, near Romania` does not answer `Romania`.
+///
+/// A longer label is another label: `C++` is not `C`, `very positive` is not `positive`, and `cancel for fraud` is not `cancel`. A name may
+/// have a first name or title before it, or one more word after it, unless the longer name is the answer of another row (in files with up
+/// to 1,000 different answers). Synonyms and paraphrases are refused: list them as further answers of the row.
+///
+/// Two labels state no answer, also if one is a word of the lexicon: `positive or negative`, `false, true`, `left and right`. The verifier
+/// knows the answers of the other rows and common sets such as yes and no.
 package enum StatedText {
     private static let outer = Set(" \t\n\r*_\"`'$“”«»「」《》".unicodeScalars)
 

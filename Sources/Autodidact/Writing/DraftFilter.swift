@@ -2,6 +2,9 @@ import Randomness
 import Texts
 
 /// The filter that drops drafts of problems which are invalid, repeated or like an evaluation problem.
+///
+/// Case, punctuation and spacing are ignored. A draft is like an evaluation problem if it equals one, contains one of at least 4 words, or
+/// has one word more or fewer than one of 5 to 100 words.
 struct DraftFilter: Sendable {
     /// An evaluation problem of at least this many words also matches a draft with one word more or fewer.
     private static let fewestWordsOfNearMatch = 5

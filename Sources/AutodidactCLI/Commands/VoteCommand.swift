@@ -14,6 +14,11 @@ struct VoteCommand: AsyncParsableCommand {
             Each prompt is answered several times; the answer that most responses give becomes the row's, if enough agree. The new file is \
             a task for 'autodidact run'. If the rows have answers already, leave --output out: it then reports how often the majority is \
             right.
+
+            Responses without an answer count against the agreement, and a tie gives no label. Labelled rows keep their fields and gain \
+            'answer', 'agreement', 'voters' (responses that state an answer) and 'voted_by'; the others are left out and counted. Equal \
+            calls give equal files on one machine. Ctrl-C writes nothing. If backend.tokenBudget runs out, the finished rows are written, \
+            and the command for the rest is printed.
             """)
 
     @Argument(help: "A file of prompts: JSON lines, JSON, CSV or Parquet.") var file: String

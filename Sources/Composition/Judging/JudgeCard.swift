@@ -9,6 +9,9 @@ import Tensors
 import Texts
 
 /// The description of a trained judge that its exported folder carries: its question, its system message and its measured accuracy.
+///
+/// The properties are the fields of the file. The accuracy is that of greedy judgements on the sealed problems, or without any on the
+/// held-out ones, which the gate has read.
 public struct JudgeCard: Sendable, Hashable, Codable, VersionedFile {
     /// The version of the file's format.
     public let format: Int

@@ -5,6 +5,15 @@ import Synchronization
 ///
 /// Some models accept only their default temperature, some no `top_p` together with a temperature, some servers no unknown field, and a
 /// field may have another name. A rejected field is left out from then on.
+///
+/// Requests switch off a server's own defaults with `top_k`, `min_p` and the three penalties. Otherwise vLLM samples by the model's
+/// `generation_config.json`, and llama.cpp with its own `min_p`. These refusals are known from providers' documents and users' reports:
+///
+/// - OpenAI's reasoning models: `max_tokens` (sent as `max_completion_tokens`), `top_p`, `stop`, `logprobs`, any temperature but 1.
+/// - Claude behind a gateway: `top_p` together with a temperature.
+/// - Gemini and Mistral: unknown fields and `seed`, which Mistral takes as `random_seed`.
+/// - TGI: `top_p: 1` and `temperature: 0`.
+/// - Groq: `n` above 1, and `logprobs`.
 struct EndpointDialect: Sendable, Hashable {
     /// The fields that are not sent any more.
     private(set) var refused: Set<RequestField> = []

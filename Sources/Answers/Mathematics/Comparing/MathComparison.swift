@@ -1,6 +1,23 @@
 import BigInt
 
 /// A comparison of an answer with a reference, which is not symmetric because only the reference is trusted.
+///
+/// `MathAnswer` lists the notation. An ambiguous or unreadable answer, such as `1/2x`, is right only if it is written like the reference;
+/// `check` counts such rows. Equality is proved by exact arithmetic, with these rules:
+///
+/// - Decimals: a decimal equals exactly what it says; if the *reference* has four significant digits or more, an exact non-terminating
+///   answer that rounds to it also counts (π for 3.142; never 3.14 for π, 0.33 for ⅓).
+/// - Calculations: if the reference is a plain number, an unfinished sum, product or function (`17*23`) is wrong; powers, roots, factorials
+///   and binomials count.
+/// - Repetitions: an answer copied from the question is wrong, unless it is written like the reference or is a plain number.
+/// - Units: one side may omit them; otherwise they must agree after conversion (metric, imperial, time, money).
+/// - Percent: `50%` is 0.5; the sign may be missing above 1 (`50` for 50 %), not below.
+/// - Several values: any order, each as often (`5 or 6` are two values); the reference's order for words and letters, or if the question
+///   asks for an order.
+/// - Brackets: a set may omit its braces, a point may not; `(2,5)` is a point or an interval; a column vector is a tuple.
+/// - Equations: `x = 5` may be written `5`; if the reference is solved for a variable, the answer must be; otherwise a multiple of the
+///   equation counts.
+/// - Base: `101_2` may be written `101`, not 5.
 struct MathComparison {
     var algebra = Algebra(work: 60_000)
     /// Whether the items of a list must be in the reference's order.
